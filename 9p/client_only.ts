@@ -23,4 +23,4 @@ export { O, Qt, S } from "./qid.ts";
 export { VIEW_CTIME_NSEC } from "./invalidation.ts";
 export { Reader } from "./wire/reader.ts";
 export { Writer } from "./wire/writer.ts";
-export { BULK_XATTR, READS_XATTR } from "./xattrs.ts";
+export { BULK_XATTR, mayTakeMessages, MESSAGE_BYTES_MAX, READS_XATTR } from "./xattrs.ts";

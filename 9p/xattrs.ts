@@ -1,6 +1,7 @@
 /** Extended attributes by which a mount asks what 9P has no message for, and the limit that keeps stored ones listable. */
 import { NineError } from "../os/mod.ts";
 import { bytesOfName } from "./name_bytes.ts";
+import { type Qid, Qt } from "./qid.ts";
 
 /**
  * How a file without a version is read. It is in no list.
@@ -10,6 +11,23 @@ import { bytesOfName } from "./name_bytes.ts";
  *   and a mount reads only when a program asks.
  */
 export const READS_XATTR = "user.lux9.reads";
+
+/** A file has this attribute if each write to it is one message, which a client must not split. It is empty, and in no list. */
+export const MESSAGES_XATTR = "user.lux9.messages";
+
+/** No message is longer. */
+export const MESSAGE_BYTES_MAX = 64 * 1024;
+
+/** Whether a file may have `MESSAGES_XATTR`. Stored files are not asked. */
+export function mayTakeMessages({ type, version }: Qid): boolean {
+  return version === 0 || (type & Qt.APPEND) !== 0;
+}
+
+/**
+ * Names in the server's root through which this file can be read or changed too, a line each. A borrow of the file holds back
+ * their users. It is in no list.
+ */
+export const REACHED_BY_XATTR = "user.lux9.reached-by";
 
 /** With a qid.version behind it: what other copies of a volume did to a file's contents since that version. It is in no list. */
 export const OTHERS_CHANGE_XATTR = "lux9.others@";

@@ -7,6 +7,7 @@ import {
   IDENTITY_XATTR,
   type Invalidation,
   type Later,
+  MESSAGES_XATTR,
   NineError,
   O,
   plainStatfs,
@@ -16,9 +17,11 @@ import {
   type U64,
   WATCHED_XATTR,
 } from "../9p/mod.ts";
+import { mayTakeMessages } from "../9p/client_only.ts";
 import type { BorrowGate, Use } from "./borrow_gate.ts";
 import { afterwards, type ChangeEvent, type Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
+import { closeDraft, storeDraft } from "./held_drafts.ts";
 import { type Part, pointQid, UnionListing } from "./union_listing.ts";
 import { attempt, passing } from "./members.ts";
 import type { Backing, Node } from "./node.ts";
@@ -388,7 +391,9 @@ export function serve(
 
     close: (node, handle, call) => {
       if (handle.dirtySince !== undefined) tell("write", node, undefined, call);
-      return closeAll(handle.parts, handle.union !== undefined, call);
+      const close = (call: Call) => closeAll(handle.parts, handle.union !== undefined, call);
+      const file = handle.writes && handle.parts[0]?.backing;
+      return file ? closeDraft(gate, file, handle, call, close) : close(call);
     },
 
     // A new deny holds at once, also for files that are open.
@@ -439,7 +444,8 @@ export function serve(
 
     fsync: (node, handle, dataOnly, call) => {
       const backing = tree.backing(node, handle);
-      return backing?.mount.server.fsync?.(backing.inner, part(handle), dataOnly, call);
+      const sync = () => backing?.mount.server.fsync?.(backing.inner, part(handle), dataOnly, call);
+      return backing && handle?.writes ? storeDraft(gate, backing, handle, call, sync) : sync();
     },
 
     removable: (node, call) => guard.remove(node, call),
@@ -505,19 +511,24 @@ export function serve(
       return backing?.mount.server.statfs?.(backing.inner, call) ?? plainStatfs();
     },
 
-    // As with stat(2), any user who can reach the file may read its identity.
+    // As with stat(2), any user who can reach the file may read its identity. A sender of messages need not be a reader.
     getxattr: (node, name, call) =>
       name === IDENTITY_XATTR
         ? tree.identity(node, call)
         : name === WATCHED_XATTR
         ? watched(node, call)
-        : then(guard.xattr(node, name, Want.READ, call), () => {
-          const backing = tree.backing(node, undefined);
-          if (!backing?.mount.server.getxattr) {
-            throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
-          }
-          return backing.mount.server.getxattr(backing.inner, name, call);
-        }),
+        : then(
+          name === MESSAGES_XATTR && mayTakeMessages(qid(node))
+            ? undefined
+            : guard.xattr(node, name, Want.READ, call),
+          () => {
+            const backing = tree.backing(node, undefined);
+            if (!backing?.mount.server.getxattr) {
+              throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
+            }
+            return backing.mount.server.getxattr(backing.inner, name, call);
+          },
+        ),
     listxattr: (node, call) => {
       guard.checkRules(node, "read", call);
       const backing = tree.backing(node, undefined);

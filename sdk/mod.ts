@@ -19,3 +19,4 @@ export {
 export type { Context, ServerModule } from "./server_module.ts";
 export { Database } from "./database.ts";
 export { numberOptions } from "./number_options.ts";
+export { Reserve } from "./reserve.ts";

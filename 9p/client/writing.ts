@@ -1,4 +1,5 @@
 import { ioBuffer } from "../../lib/io_buffer.ts";
+import { mayTakeMessages, MESSAGES_XATTR } from "../xattrs.ts";
 import type { RemoteFile } from "./remote_file.ts";
 import { requestsAhead } from "./reading.ts";
 
@@ -9,6 +10,7 @@ export interface Source {
 
 /** A buffer for a request of a source whose amount nobody knows, bytes. */
 const PART_BYTES_MAX = 512 * 1024;
+const NEWLINE = 0x0a;
 /** The smallest part that is left out of a sparse file, bytes. */
 export const HOLE_BYTES = 64 * 1024;
 
@@ -49,8 +51,15 @@ export async function writeFrom(
   onWritten: (bytes: number) => void = () => {},
   { size: expected = 0, isSparse = false }: WriteHints = {},
 ): Promise<number> {
+  const takesMessages = await isMessageFile(file, signal);
   // One byte more than there is, as the source may have grown: a small file needs no large buffer.
-  const most = isSparse ? HOLE_BYTES : expected > 0 ? expected + 1 : PART_BYTES_MAX;
+  const most = takesMessages
+    ? PART_BYTES_MAX
+    : isSparse
+    ? HOLE_BYTES
+    : expected > 0
+    ? expected + 1
+    : PART_BYTES_MAX;
   const size = Math.min(file.iounit, PART_BYTES_MAX, most);
   const window = new Window(file, size, signal);
   const spare: Uint8Array[] = [];
@@ -59,10 +68,10 @@ export async function writeFrom(
     while (true) {
       signal?.throwIfAborted();
       const into = spare.pop() ?? ioBuffer(size);
-      const count = await source.read(into);
+      const count = await (takesMessages ? readMessage(source, into) : source.read(into));
       if (count === null) break;
       if (count === 0) continue;
-      if (isSparse && isZero(into, count)) {
+      if (isSparse && !takesMessages && isZero(into, count)) {
         spare.push(into);
         onWritten(count);
         at += count;
@@ -73,12 +82,30 @@ export async function writeFrom(
         onWritten(count);
       });
       at += count;
+      // The source has ended, and a terminal says so only once.
+      if (takesMessages && count < size && into[count - 1] !== NEWLINE) break;
     }
   } finally {
     await window.settled();
   }
   window.throwIfFailed();
   return at - offset;
+}
+
+async function isMessageFile(file: RemoteFile, signal: AbortSignal | undefined): Promise<boolean> {
+  return mayTakeMessages(file.qid) && file.client.dialect === "9P2000.L" &&
+    await file.getxattr(MESSAGES_XATTR, signal).then(() => true, () => false);
+}
+
+/** A pipe delivers a text in any pieces. This reads on until a piece ends a line, the source ends, or `into` is full. */
+async function readMessage(source: Source, into: Uint8Array): Promise<number | null> {
+  let count = 0;
+  while (count < into.length && into[count - 1] !== NEWLINE) {
+    const more = await source.read(into.subarray(count));
+    if (more === null) return count || null;
+    count += more;
+  }
+  return count;
 }
 
 /** Whether the first `count` bytes are zeros. `bytes` begins at a multiple of 4 in its buffer. */

@@ -48,6 +48,8 @@ export class Fid {
   readonly pending = new Set<Request>();
   /** How much its last read has brought. */
   lastReadBytes = 0;
+  /** Whether its file takes writes that the client may have split, from the first such write on. */
+  wholeCheck: Promise<void> | "passed" | undefined;
 
   constructor(
     readonly node: unknown,

@@ -256,5 +256,6 @@ async function writeInPlace(
   if (modified && !WHOLE_AT_CLOSE.test(path)) {
     await unless(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
   }
-  return { info: await stat(tree, path, false), created: !old };
+  // A control file may go with its command, as that of a transaction does at the commit.
+  return { info: old ? await find(tree, path, false) ?? old : await stat(tree, path, false), created: !old };
 }

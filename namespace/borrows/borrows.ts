@@ -6,7 +6,7 @@ import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
 import type { Namespace } from "../namespace.ts";
 import { isWithin } from "../../os/mod.ts";
 import { Callers } from "./callers.ts";
-import { filesIn, isDevice, rootsOf } from "./extent.ts";
+import { filesIn, isDevice, otherWaysTo, rootsOf } from "./extent.ts";
 import { checkUnmoved, locationsOf } from "./places.ts";
 import { type Access, type Borrow, BorrowTable, conflicts, isBorrow, isInStore } from "./rules.ts";
 import type { Outcome, Waiter } from "./rules.ts";
@@ -105,6 +105,7 @@ export class Borrows implements HeldBorrows {
         await namespace.checkBorrow(mount.node(inner), request.kind === "exclusive", call)
       ),
     );
+    const reachedBy = (await Promise.all(backings.map((root) => otherWaysTo(root, call)))).flat();
     this.#checkRoom(request, call);
     const loan: Loan = {
       ...{
@@ -116,6 +117,7 @@ export class Borrows implements HeldBorrows {
         watcher,
         ending: new AbortController(),
       },
+      reachedBy,
       roots: backings.map(({ mount, inner }) => locationOf(mount, inner)),
       ...{ state: "waiting", since: new Date(), files: undefined, search: undefined },
     };

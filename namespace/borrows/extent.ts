@@ -1,11 +1,13 @@
 /** Which files a borrowed path stands for. */
-import { type Call, type Entry, O, Qt } from "../../9p/mod.ts";
+import { type Call, type Entry, O, Qt, REACHED_BY_XATTR } from "../../9p/mod.ts";
 import { Slice } from "../../lib/turns.ts";
+import { type Location, locationOf } from "../aliases.ts";
 import type { Mount } from "../mount.ts";
 import type { Backing, Node } from "../node.ts";
 
 /** In a larger folder, every file with a second name counts as covered. */
 const FILES_MAX = 1_000_000;
+const WAYS_MAX = 16;
 const PAGE_ENTRIES = 1024;
 
 /**
@@ -19,6 +21,20 @@ export function rootsOf(node: Node, isControl: (top: string) => boolean): Backin
   // A backup that borrows `/` must not hold back a set-point, so a device counts only if the path is in it.
   const isInDevice = (point?.backings ?? all).some(({ mount }) => isDevice(mount));
   return all.filter(({ mount }) => isStored(mount, isControl) || isInDevice && isDevice(mount));
+}
+
+/** The places through which a server says that a file can be read or changed too. */
+export async function otherWaysTo({ mount, inner }: Backing, call: Call): Promise<Location[]> {
+  const { server, source } = mount;
+  // In a store of plain files, users set the attributes.
+  if (source.origin || server.qid(inner).version !== 0 || server.parent(inner) === inner) return [];
+  const value = await Promise.try(() => server.getxattr?.(inner, REACHED_BY_XATTR, call)).catch(() =>
+    undefined
+  );
+  const { store } = locationOf(mount, inner);
+  return value
+    ? new TextDecoder().decode(value).split("\n", WAYS_MAX).map((name) => ({ store, names: [name] }))
+    : [];
 }
 
 /** Whether it shows a driver of `/dev`. */

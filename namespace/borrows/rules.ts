@@ -17,6 +17,8 @@ export interface Borrow {
   readonly key: string;
   /** It covers these, and everything below them. */
   readonly roots: readonly Location[];
+  /** Other ways to its files, such as the transactions of a store. It holds back requests there, but no borrows. */
+  readonly reachedBy?: readonly Location[];
   /** The files that it covers, by qid.path. While undefined, any file with a second name may be among them. */
   readonly files: ReadonlySet<number> | undefined;
   /** How long it lasts without a renewal, and how long at most. */
@@ -162,9 +164,11 @@ export function isBorrow<B extends Borrow>(wants: B | Access): wants is B {
 /** Whether `wants` cannot happen while the borrow is held, whoever asks. */
 export function conflicts(borrow: Borrow, wants: Borrow | Access): boolean {
   if (borrow.kind === "shared" && (wants.kind === "shared" || wants.kind === "read")) return false;
-  if (isBorrow(wants)) return covers(borrow, wants.roots, true);
+  if (isBorrow(wants)) return covers(borrow.roots, wants.roots, true);
   const { kind, locations, linked } = wants;
-  if (covers(borrow, locations, kind === "move")) return true;
+  if (covers(borrow.roots, locations, kind === "move") || covers(borrow.reachedBy ?? [], locations, false)) {
+    return true;
+  }
   return linked !== undefined && isInStore(borrow, locations[0].store) && (borrow.files?.has(linked) ?? true);
 }
 
@@ -172,7 +176,7 @@ export function isInStore({ roots }: Borrow, store: unknown): boolean {
   return roots.some((root) => root.store === store);
 }
 
-function covers({ roots }: Borrow, locations: readonly Location[], withAbove: boolean): boolean {
+function covers(roots: readonly Location[], locations: readonly Location[], withAbove: boolean): boolean {
   return roots.some((root) =>
     locations.some((location) => isWithin(location, root) || withAbove && isWithin(root, location))
   );

@@ -94,7 +94,7 @@ export class Search {
         lineBytesMax: 32 * 1024,
         answer: async (line, call) => `${JSON.stringify(await this.search(queryOf(line), call))}\n`,
       },
-      ctl: { command: (line, call) => this.#command(line, call) },
+      ctl: { mode: 0o600, text: () => "", command: (line, call) => this.#command(line, call) },
       status: { mode: 0o400, text },
       "status.json": { mode: 0o400, text: json },
     }, this.options.owned) as FileServer<object>;

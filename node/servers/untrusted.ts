@@ -4,9 +4,11 @@ import {
   type Entry,
   formatIdentity,
   IDENTITY_XATTR,
+  MESSAGES_XATTR,
   NineError,
   pathOfText,
   type Qid,
+  REACHED_BY_XATTR,
   READS_XATTR,
   S,
 } from "../../9p/mod.ts";
@@ -71,7 +73,7 @@ export function untrusted(server: Server, entry: () => WantedServer): Server {
 }
 
 function isHarmless(xattr: string): boolean {
-  return xattr === READS_XATTR || xattr === DURABLE_XATTR ||
+  return [READS_XATTR, DURABLE_XATTR, MESSAGES_XATTR, REACHED_BY_XATTR].includes(xattr) ||
     xattr.startsWith("user.") && !xattr.startsWith("user.lux9.");
 }
 

@@ -30,6 +30,15 @@ export interface Items {
   readonly [name: string]: Item;
 }
 
+/** A file whose length is known without calling the server's code. */
+export class FixedFile implements FileFunctions {
+  constructor(readonly contents: Contents) {}
+
+  read(): Contents {
+    return this.contents;
+  }
+}
+
 export class Folder {
   constructor(
     readonly list: (call: Call) => Later<Items>,
@@ -52,7 +61,7 @@ const KEYS: readonly string[] = [...FUNCTIONS, "mode", "isListed"];
 export function spellOut(item: Item, path: string): FileFunctions | Folder {
   if (item instanceof Folder) return item;
   if (typeof item === "function") return { read: item };
-  if (typeof item === "string" || item instanceof Uint8Array) return { read: () => item };
+  if (typeof item === "string" || item instanceof Uint8Array) return new FixedFile(item);
   if (
     typeof item !== "object" || item === null || Array.isArray(item) || item instanceof Map ||
     item instanceof Promise

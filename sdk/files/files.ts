@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import {
   type Attr,
   type Call,
@@ -5,6 +6,7 @@ import {
   type Entry,
   type FileServer,
   type Later,
+  MESSAGES_XATTR,
   NineError,
   pathOfText,
   plainAttr,
@@ -18,12 +20,14 @@ import type { SwappableServer } from "./swappable_server.ts";
 import {
   checkItems,
   type FileFunctions,
+  FixedFile,
   Folder,
   folder,
   type Item,
   type Items,
   spellOut,
 } from "./description.ts";
+import { ChangeTimes } from "./change_times.ts";
 import { OpenFile } from "./open_file.ts";
 
 /** The user and group of all files. A server's process shows this name to the node as the node's owner. */
@@ -60,11 +64,31 @@ export function files(items: Items | Folder): FileServer {
   if (!(items instanceof Folder)) checkItems(items, "");
   const root = newNode(undefined, "/", items instanceof Folder ? items : folder(items));
   const held = new Map<Qid["path"], Node>();
+  const times = new ChangeTimes();
 
   function nodeOf(dir: Node, name: string, item: Item): Node {
     const node = newNode(dir, name, item);
     const known = held.get(node.qid.path);
     return known ? Object.assign(known, { item: node.item }) : node;
+  }
+
+  /** Looks the node up again: a client may hold it for long, as a shell holds its working directory. */
+  function present(node: Node, call: Call): Later<Node["item"]> {
+    const { parent, name, path } = node;
+    if (!parent) return node.item;
+    return then(then(present(parent, call), (dir) => find(dir as Folder, name, call)), (given) => {
+      const item = given === undefined ? undefined : spellOut(given, path);
+      if (item && item instanceof Folder === node.item instanceof Folder) return node.item = item;
+      throw new NineError("ENOENT", `${path} is gone`);
+    });
+  }
+
+  function getattr(node: Node, handle?: OpenFile | Listing): Attr {
+    const item = handle instanceof OpenFile ? handle.file : node.item;
+    if (!(item instanceof FixedFile)) return plainAttr(node.qid, modeOf(node), OWNER, OWNER);
+    const size = Buffer.byteLength(item.contents);
+    const attr = plainAttr(node.qid, modeOf(node), OWNER, OWNER, times.of(node.path, item.contents));
+    return { ...attr, size, blocks: Math.ceil(size / 512) };
   }
 
   const server: SwappableServer<Node, OpenFile | Listing> = {
@@ -76,7 +100,7 @@ export function files(items: Items | Folder): FileServer {
     name: (node) => node.name,
     parent: (node) => node.parent ?? root,
     walk: (dir, name, call) =>
-      then(find(dir.item as Folder, name, call), (item) => {
+      then(then(present(dir, call), (item) => find(item as Folder, name, call)), (item) => {
         if (item === undefined) throw new NineError("ENOENT", `No ${name} in ${dir.path || "/"}`);
         return nodeOf(dir, name, item);
       }),
@@ -86,23 +110,28 @@ export function files(items: Items | Folder): FileServer {
     drop(node) {
       if (--node.holders === 0) held.delete(node.qid.path);
     },
-    getattr: attrOf,
+    getattr,
     /** Shells truncate before they write, and touch sets times: neither means anything here. */
     setattr(node, { mode, uid, gid }) {
       if ((mode ?? uid ?? gid) !== undefined) {
         throw new NineError("EPERM", `The mode and owner of ${node.path || "/"} are fixed`);
       }
     },
-    open: ({ item, path }, flags) => item instanceof Folder ? {} : new OpenFile(item, path, flags),
+    open: (node, flags, call) =>
+      node.item instanceof Folder
+        ? {}
+        : then(present(node, call), (item) => new OpenFile(item as FileFunctions, node.path, flags)),
     close: (_node, handle) => handle instanceof OpenFile ? handle.close() : undefined,
     read: (_node, handle, offset, into, call) => (handle as OpenFile).read(offset, into, call),
     write: (_node, handle, offset, data, call) => (handle as OpenFile).write(offset, data, call),
     list(dir, handle, cookie, max, _withAttr, call) {
       const [listing, from] = [handle as Listing, Number(cookie)];
-      const all = from > 0 && listing.entries || entriesOf(dir, call);
+      const all = from > 0 && listing.entries ||
+        then(present(dir, call), () => entriesOf(dir, getattr, call));
       return then(all, (entries) => (listing.entries = entries).slice(from, from + max));
     },
     getxattr({ item }, name) {
+      if (name === MESSAGES_XATTR && "write" in item && item.write) return new Uint8Array();
       if (item instanceof Folder || name !== READS_XATTR) {
         throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       }
@@ -135,7 +164,7 @@ function find(dir: Folder, name: string, call: Call): Later<Item | undefined> {
   return then(dir.list(call), (items) => Object.hasOwn(items, name) ? items[name] : undefined);
 }
 
-function entriesOf(dir: Node, call: Call): Later<Entry[]> {
+function entriesOf(dir: Node, attrOf: (node: Node) => Attr, call: Call): Later<Entry[]> {
   return then((dir.item as Folder).list(call), (items) =>
     Object.entries(items)
       .map(([name, item]) => (checkNewName(name), newNode(dir, name, item)))
@@ -147,10 +176,6 @@ function entriesOf(dir: Node, call: Call): Later<Entry[]> {
         mode: modeOf(node),
         attr: attrOf(node),
       })));
-}
-
-function attrOf(node: Node): Attr {
-  return plainAttr(node.qid, modeOf(node), OWNER, OWNER);
 }
 
 function modeOf({ item }: Node): number {

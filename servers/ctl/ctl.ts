@@ -51,6 +51,8 @@ export function ctl(tree: CtlTree | (() => CtlTree), options: CtlOptions): FileS
   }
 
   function childrenOf(dir: Node): readonly Node[] {
+    // A client may stay in a folder that a dynamic one above it describes.
+    if (dir.parent) childrenOf(dir.parent);
     if (dir.files !== undefined) become(dir, dir.files());
     return dir.children;
   }

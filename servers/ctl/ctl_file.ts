@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, O, READS_XATTR, S, then } from "../../9p/mod.ts";
+import { type Call, type Later, MESSAGES_XATTR, NineError, O, READS_XATTR, S, then } from "../../9p/mod.ts";
 
 /** A control file's operations. Leave out those it lacks: its permission bits follow from that. */
 export interface CtlFile {
@@ -49,8 +49,9 @@ export function ctlMode(file: CtlFile): number {
   return S.IFREG | (file.mode ?? reads | writes);
 }
 
-/** The one attribute of control files; undefined for other names. */
+/** The attributes of control files; undefined for other names. */
 export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
+  if (name === MESSAGES_XATTR) return new Uint8Array();
   if (name !== READS_XATTR) return undefined;
   return utf8.encode(!file.stream ? "finite" : file.isDialogue || file.command ? "stream" : "waiting");
 }

@@ -4,11 +4,12 @@ import {
   type Context,
   DURABLE_XATTR,
   type Entry,
+  MESSAGES_XATTR,
   NineError,
-  O,
   plainAttr,
   type Qid,
   Qt,
+  REACHED_BY_XATTR,
   READS_XATTR,
   S,
   type SwappableServer,
@@ -134,15 +135,11 @@ export function kvFiles(
     setattr(node, { size }, file, { user }) {
       if (size === undefined || node.kind !== "key") return;
       if (file && canWrite(file.flags)) return opens.truncate(file, size, user.name);
-      const own = opens.open(node, O.WRONLY, user.name);
-      try {
-        opens.truncate(own, size, user.name);
-        opens.sync(own, user.name);
-      } finally {
-        opens.close(own);
-      }
+      opens.truncateKey(node, size, user.name);
     },
-    getxattr({ kind }, name) {
+    getxattr({ kind, view }, name) {
+      if (kind === "ctl" && name === MESSAGES_XATTR) return new Uint8Array();
+      if (view === PRESENT && name === REACHED_BY_XATTR) return new TextEncoder().encode("ctl\ntx");
       // So a mount makes close(2) wait for the commit, and does not mix the values that two readers have opened.
       if (kind === "keys" && name === DURABLE_XATTR) return new Uint8Array();
       if (MODES[kind] & S.IFREG && name === READS_XATTR) return new TextEncoder().encode("finite");
@@ -213,7 +210,7 @@ export function kvFiles(
     write({ view }, file, offset, data, { user }) {
       if (data.length === 0) return 0;
       if (file) opens.write(file, offset, data, user.name);
-      else command(view, new TextDecoder().decode(data.subarray(0, 100)).trim(), user.name);
+      else command(view, new TextDecoder().decode(data).trim(), user.name);
       return data.length;
     },
     fsync: (_node, file, _dataOnly, { user }) => file && opens.sync(file, user.name),
@@ -261,5 +258,5 @@ function exists(name: string): NineError {
 }
 
 function noCommand(line: string, commands: string): NineError {
-  return new NineError("EINVAL", `${JSON.stringify(line)} is no command: write ${commands}`);
+  return new NineError("EINVAL", `${JSON.stringify(line.slice(0, 100))} is no command: write ${commands}`);
 }

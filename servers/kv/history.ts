@@ -177,6 +177,15 @@ export class History {
     this.db.run("DELETE FROM commits WHERE id < ?", id);
   }
 
+  /** Forgets the commits before `needed`, and one of their values, which keeps SQLite's log short. False if none was left. */
+  forgetSome(needed: number): boolean {
+    this.db.run("DELETE FROM commits WHERE id < ?", needed);
+    return this.db.run(
+      "DELETE FROM versions WHERE rowid = (SELECT rowid FROM versions WHERE until <= ?)",
+      needed,
+    ) > 0;
+  }
+
   #checkLimits(before: Totals, next: Totals): void {
     for (const unit of ["keys", "bytes"] as const) {
       if (next[unit] <= Math.max(this.limits[unit], before[unit])) continue;

@@ -29,8 +29,12 @@ export interface OpenFile {
   readonly key: KeyAddress | undefined;
   readonly flags: number;
   contents: Contents;
+  /** Of a file that is open for writing, until its first change: who opened it, and when. */
+  opening?: { readonly user: string; readonly atMs: number };
 }
 
+/** A truncation by name belongs to an open that came at most so long before it. */
+const OPENING_MS = 5000;
 const EMPTY = new Uint8Array();
 
 /** Each open file has its own copy of a value. Writes change the copy, which is stored whole at close or fsync. */
@@ -77,7 +81,8 @@ export class OpenFiles {
     const bytes = isCut || this.isNew(key) ? EMPTY : this.store.view(address.view, user).value(key.name);
     const state = isCut || this.isNew(key) ? "draft" : "stored";
     const appendedAt = flags & O.APPEND && !isCut ? bytes.length : undefined;
-    return this.#add({ key: address, flags, contents: { bytes, state, appendedAt } });
+    const opening = canWrite(flags) ? { user, atMs: this.store.now() } : undefined;
+    return this.#add({ key: address, flags, contents: { bytes, state, appendedAt }, opening });
   }
 
   openText(text: string): OpenFile {
@@ -99,6 +104,31 @@ export class OpenFiles {
   truncate(file: OpenFile, size: number, user: string): void {
     this.#resize(file, size, user);
     file.contents.appendedAt = undefined;
+  }
+
+  /**
+   * For O_TRUNC, 9pfuse and v9fs open a key and then truncate it by name. That goes into the opener's draft, so the value still
+   * changes whole. Several may be opening it at once, so none of them keeps the old tail.
+   */
+  truncateKey(address: KeyAddress, size: number, user: string): void {
+    const openers = [...this.#files].filter(({ key, opening }) =>
+      key?.view === address.view && key.file === address.file && opening?.user === user
+    );
+    const last = openers.at(-1);
+    if (last && size === 0 && this.store.now() - last.opening!.atMs < OPENING_MS) {
+      this.truncate(last, size, user);
+    } else {
+      const own = this.open(address, O.WRONLY, user);
+      try {
+        this.truncate(own, size, user);
+        this.sync(own, user);
+      } finally {
+        this.close(own);
+      }
+    }
+    for (const { contents } of openers) {
+      if (contents.appendedAt === undefined) contents.bytes = contents.bytes.slice(0, size);
+    }
   }
 
   /** Stores the draft. As on a disk, writes to a key that was removed meanwhile go nowhere. */
@@ -138,7 +168,9 @@ export class OpenFiles {
     return file;
   }
 
-  #resize({ key: address, contents }: OpenFile, size: number, user: string): void {
+  #resize(file: OpenFile, size: number, user: string): void {
+    const { key: address, contents } = file;
+    file.opening = undefined;
     if (contents.state === "failed") throw failed();
     contents.state = "failed";
     if (address && address.view !== PRESENT && !contents.isCounted) {

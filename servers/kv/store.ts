@@ -1,4 +1,4 @@
-import { Database, NineError } from "lux9";
+import { Database, NineError, Reserve } from "lux9";
 import { type Cause, History, HISTORY_SCHEMA, type Key, type Update } from "./history.ts";
 import { LIMITS, TRANSACTIONS_MAX, USER_TRANSACTIONS_MAX } from "./limits.ts";
 import { Transaction, type TransactionRow, TRANSACTIONS_SCHEMA } from "./transaction.ts";
@@ -20,16 +20,19 @@ export const PRESENT = 0;
 export class Store implements Disposable {
   readonly history: History;
   readonly #db: Database;
+  readonly #reserve: Reserve;
   readonly #present: View = {
     find: (by, wanted) => this.history.find(this.history.head().id, by, wanted),
     value: (name) => this.history.value(this.history.head().id, name),
     list: (afterFile, count) => this.history.list(this.history.head().id, afterFile, count),
-    update: (updates, cause) => this.#db.transaction(() => this.#commit(updates, cause)),
+    update: (updates, cause) => this.#apply(updates, () => this.#commit(updates, cause)),
   };
 
   constructor(folder: string, readonly limits = LIMITS, readonly now = Date.now) {
     this.#db = new Database(`${folder}/kv.db`, [HISTORY_SCHEMA + TRANSACTIONS_SCHEMA]);
     this.history = new History(this.#db, limits);
+    this.#reserve = new Reserve(this.#db);
+    this.#reserve.fill();
   }
 
   view(id: number, user: string): View {
@@ -42,7 +45,7 @@ export class Store implements Disposable {
     const row = this.#db.get<TransactionRow>(sql, id, this.#expiredMs);
     if (!row) throw new NineError("ENOENT", "The transaction has ended: begin another");
     if (row.user !== user) throw new NineError("EACCES", `The transaction ${row.name} is another user's`);
-    return new Transaction(this.history, row, this.now);
+    return new Transaction(this.history, this.#reserve, row, this.now);
   }
 
   transactions(): TransactionRow[] {
@@ -73,7 +76,7 @@ export class Store implements Disposable {
       hasListed: 0,
       drafts: 0,
     };
-    this.#db.transaction(() => {
+    this.#reserve.shrink(() => {
       this.#expire();
       this.#db.run("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?)", ...Object.values(row));
     });
@@ -95,7 +98,7 @@ export class Store implements Disposable {
     }
     const updates = transaction.updates();
     const conflict = updates.length > 0 ? transaction.conflict() : undefined;
-    this.#db.transaction(() => {
+    this.#apply(conflict === undefined ? updates : [], () => {
       this.#db.run("DELETE FROM transactions WHERE id = ?", id);
       if (updates.length > 0 && conflict === undefined) {
         this.#commit(updates, { user, action: "commit", transaction: name });
@@ -109,16 +112,27 @@ export class Store implements Disposable {
   }
 
   abort({ row }: Transaction): void {
-    this.#db.transaction(() => this.#db.run("DELETE FROM transactions WHERE id = ?", row.id));
+    this.#reserve.shrink(() => this.#db.run("DELETE FROM transactions WHERE id = ?", row.id));
   }
 
   /** A new commit, so that it can be undone too. */
   rollback(target: number, user: string): void {
-    this.#db.transaction(() => this.#commit(this.history.undo(target), { user, action: "rollback", target }));
+    this.#reserve.grow(() => this.#commit(this.history.undo(target), { user, action: "rollback", target }));
   }
 
   [Symbol.dispose](): void {
     this.#db[Symbol.dispose]();
+  }
+
+  /** Removals work on a full disk. They free nothing while the history has the old values, so it is forgotten then. */
+  #apply(updates: readonly Update[], change: () => void): void {
+    const reserve = this.#reserve;
+    if (updates.some(({ value }) => value)) return reserve.grow(change);
+    reserve.shrink(change);
+    if (updates.length === 0 || !reserve.isFull()) return;
+    const needed = Math.min(this.history.head().id, ...this.transactions().map(({ base }) => base));
+    while (reserve.shrink(() => this.history.forgetSome(needed), { syncs: false }));
+    reserve.reclaim();
   }
 
   #commit(updates: Iterable<Update>, cause: Cause): void {

@@ -1,4 +1,4 @@
-import { NineError } from "lux9";
+import { NineError, type Reserve } from "lux9";
 import type { History, Key, Update } from "./history.ts";
 import { TRANSACTION_BYTES_MAX, TRANSACTION_KEYS_MAX } from "./limits.ts";
 
@@ -31,7 +31,12 @@ export interface TransactionRow {
  * different by then, so transactions have the effect of running one after the other.
  */
 export class Transaction {
-  constructor(readonly history: History, readonly row: TransactionRow, readonly now: () => number) {}
+  constructor(
+    readonly history: History,
+    readonly reserve: Reserve,
+    readonly row: TransactionRow,
+    readonly now: () => number,
+  ) {}
 
   find(by: "name" | "file", wanted: string | number): Key | undefined {
     const { history, row: { id, base } } = this;
@@ -72,7 +77,7 @@ export class Transaction {
       for (const { name, file, value } of updates) {
         this.history.db.run(sql, this.row.id, name, file, this.now(), value);
       }
-    });
+    }, updates.some(({ value }) => value) ? "grow" : "shrink");
   }
 
   updates(): Update[] {
@@ -105,8 +110,8 @@ export class Transaction {
     return (this.#touched(name)?.file ?? null) !== null;
   }
 
-  #change(change: () => void): void {
-    this.history.db.transaction(() => {
+  #change(change: () => void, how: "grow" | "shrink" = "shrink"): void {
+    this.reserve[how](() => {
       change();
       this.history.db.run("UPDATE transactions SET usedMs = ? WHERE id = ?", this.now(), this.row.id);
       const { touched, bytes } = this.counts();

@@ -4,6 +4,7 @@ import {
   type Context,
   type FileServer,
   type Later,
+  MESSAGES_XATTR,
   NineError,
   plainAttr,
   type Qid,
@@ -151,7 +152,9 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
         throw new NineError("EPERM", "Modes and owners are fixed in /net");
       }
     },
-    getxattr({ kind }, name) {
+    getxattr({ kind, protocol }, name) {
+      const isBytes = kind === "data" && protocol === "tcp";
+      if (name === MESSAGES_XATTR && MODES[kind] !== FOLDER && !isBytes) return new Uint8Array();
       if (name === READS_XATTR && kind === "data") return utf8.encode("stream");
       if (name === READS_XATTR && MODES[kind] === TEXT) return utf8.encode("finite");
       throw new NineError("ENODATA", `There is no attribute ${JSON.stringify(name)}`);

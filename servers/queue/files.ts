@@ -3,6 +3,7 @@ import {
   canWrite,
   type Context,
   type Entry,
+  MESSAGES_XATTR,
   NineError,
   plainAttr,
   type Qid,
@@ -91,10 +92,13 @@ export function queueFiles(queues: Queues, owner: Context["owner"]): SwappableSe
   }
 
   function command(queue: number, data: Uint8Array): void {
-    const line = new TextDecoder().decode(data.subarray(0, 100)).trim();
+    const line = new TextDecoder().decode(data).trim();
     if (line === "retry") queues.retryDead(queue);
     else if (line === "purge") queues.purge(queue);
-    else throw new NineError("EINVAL", `${JSON.stringify(line)} is no command: write retry or purge`);
+    else {throw new NineError(
+        "EINVAL",
+        `${JSON.stringify(line.slice(0, 100))} is no command: write retry or purge`,
+      );}
   }
 
   return {
@@ -126,6 +130,7 @@ export function queueFiles(queues: Queues, owner: Context["owner"]): SwappableSe
       throw new NineError("EPERM", "Modes and owners are fixed here: write a policy");
     },
     getxattr({ kind }, name) {
+      if (name === MESSAGES_XATTR && (SENDS[kind] || kind === "ctl")) return new Uint8Array();
       // Never "waiting": a mount would read ahead, and so acknowledge messages that no program has handled.
       if (name === READS_XATTR && IN_ROOT.includes(kind)) return utf8.encode("finite");
       throw new NineError("ENODATA", `There is no attribute ${JSON.stringify(name)}`);

@@ -1,5 +1,4 @@
-import { appendFileSync, existsSync, statSync, truncateSync } from "node:fs";
-import { Database, Errno, errnoOf, NineError } from "lux9";
+import { Database, NineError, Reserve } from "lux9";
 
 export const PRIORITIES = ["high", "normal", "low"] as const;
 export type Priority = typeof PRIORITIES[number];
@@ -14,11 +13,6 @@ export const LIMITS = {
   /** A message that is given back this often is dead. */
   attempts: 5,
 };
-
-/** Disk space that is kept for acknowledgements, without which a full disk could not be drained. Twice SQLite's log. */
-const RESERVE_BYTES = 8 * 1024 * 1024;
-/** The reserve is freed in steps, as another program may take at once all that SQLite does not. */
-const RESERVE_STEP_BYTES = 256 * 1024;
 
 const SCHEMA = `
   CREATE TABLE queues (
@@ -50,13 +44,11 @@ export interface NewMessage {
 /** The queues on disk. It does not know which messages readers hold, so after a crash all are delivered again. */
 export class Store implements Disposable {
   readonly #db: Database;
-  readonly #reserve: string;
-  #reservedBytes: number;
+  readonly #reserve: Reserve;
 
   constructor(folder: string, readonly limits = LIMITS) {
     this.#db = new Database(`${folder}/queue.db`, [SCHEMA]);
-    this.#reserve = `${folder}/reserve`;
-    this.#reservedBytes = statSync(this.#reserve, { throwIfNoEntry: false })?.size ?? 0;
+    this.#reserve = new Reserve(this.#db);
   }
 
   find(name: string): Queue | undefined {
@@ -77,7 +69,7 @@ export class Store implements Disposable {
     if (this.queues().length >= this.limits.queues) {
       throw new NineError("EDQUOT", `There are ${this.limits.queues} queues, which is the limit: remove one`);
     }
-    this.#grow(() => this.#db.run("INSERT INTO queues (name) VALUES (?)", name));
+    this.#reserve.grow(() => this.#db.run("INSERT INTO queues (name) VALUES (?)", name));
     return this.find(name)!;
   }
 
@@ -94,7 +86,7 @@ export class Store implements Disposable {
 
   /** Stores the messages with one fsync. Returns for each the reason why it was refused, if it was. */
   add(messages: readonly NewMessage[]): (NineError | undefined)[] {
-    return this.#grow(() => {
+    return this.#reserve.grow(() => {
       let { total } = this.#db.get<{ total: number }>("SELECT total(bytes) AS total FROM queues")!;
       return messages.map(({ queue, priority, body }) => {
         const refusal = this.#refusal(queue, total + body.length);
@@ -168,50 +160,8 @@ export class Store implements Disposable {
     }
   }
 
-  #grow<T>(change: () => T): T {
-    if (this.#reservedBytes < RESERVE_BYTES) this.#fillReserve();
-    return this.#db.transaction(change);
-  }
-
   /** Not synced: a loss of power that undoes such a change loses no message. */
   #shrink(sql: string, ...values: number[]): number {
-    for (let round = 0;; round++) {
-      try {
-        return this.#db.transaction(() => this.#db.run(sql, ...values), { syncs: false });
-      } catch (thrown) {
-        if (errnoOf(thrown) !== Errno.ENOSPC || round > 0 && this.#reservedBytes === 0) throw thrown;
-        if (round > 0) this.#cutReserve(Math.max(0, this.#reservedBytes - RESERVE_STEP_BYTES));
-        this.#checkpoint();
-      }
-    }
-  }
-
-  #fillReserve(): void {
-    this.#checkpoint();
-    try {
-      appendFileSync(this.#reserve, new Uint8Array(RESERVE_BYTES - this.#reservedBytes));
-      this.#reservedBytes = RESERVE_BYTES;
-    } catch (thrown) {
-      if ((thrown as { code?: string }).code !== "ENOSPC") throw thrown;
-      if (existsSync(this.#reserve)) this.#cutReserve(this.#reservedBytes);
-      throw new NineError(
-        "ENOSPC",
-        "The disk is full, and nothing was stored: read messages, or free some space",
-      );
-    }
-  }
-
-  #cutReserve(bytes: number): void {
-    truncateSync(this.#reserve, bytes);
-    this.#reservedBytes = bytes;
-  }
-
-  /** Frees the space of deleted messages, and lets SQLite write its log from the start, in space that the log keeps. */
-  #checkpoint(): void {
-    try {
-      this.#db.get("PRAGMA wal_checkpoint(RESTART)");
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
-    }
+    return this.#reserve.shrink(() => this.#db.run(sql, ...values), { syncs: false });
   }
 }

@@ -11,7 +11,7 @@ const valueOf = (i: number) => `${i}\n`.padStart(50_000, "x");
 /** A tmpfs, part of which a file `ballast` takes. */
 async function smallDisk(): Promise<AsyncDisposable & { stateFolder: string }> {
   const stateFolder = await Deno.makeTempDir({ prefix: "lux9-full-" });
-  await mustRun("mount", ["-t", "tmpfs", "-o", "size=20m", "lux9-full", stateFolder]);
+  await mustRun("mount", ["-t", "tmpfs", "-o", "size=24m", "lux9-full", stateFolder]);
   await Deno.writeFile(`${stateFolder}/ballast`, new Uint8Array(5_000_000));
   return {
     stateFolder,
@@ -85,5 +85,32 @@ Deno.test("kv keeps its values and transactions on a full disk, and goes on when
   await Deno.remove(`${disk.stateFolder}/ballast`);
   await tree.writeFile("/tx/t/ctl", "commit");
   assert.equal((await tree.stat("/keys/large")).size, 500_000);
+  kv.stop();
+});
+
+Deno.test("kv removes keys and transactions on a full disk, and that makes room", async ({ name }) => {
+  if (!skipUnless(name, MOUNTS)) return;
+  await using disk = await smallDisk();
+  await using tree = await connect(kv.default, disk);
+  for (const key of "abc") await tree.writeFile(`/keys/${key}`, key.repeat(1_000_000));
+  await tree.mkdir("/tx/old");
+  await fill((i) => tree.writeFile(`/keys/${i}`, valueOf(i)));
+  await assert.rejects(async () => {
+    for (let i = 0;; i++) await tree.writeFile(`/keys/small${i}`, "x");
+  }, { code: "ENOSPC" });
+  await tree.remove("/keys/a");
+  assert.equal((await tree.readText("/tx/old/keys/a")).length, 1_000_000);
+  await tree.remove("/tx/old");
+  await tree.mkdir("/tx/t");
+  for (const key of "bc") await tree.remove(`/tx/t/keys/${key}`);
+  await tree.writeFile("/tx/t/ctl", "commit");
+  await tree.writeFile("/keys/new", "n".repeat(1_000_000));
+  assert.ok(await tree.readText("/keys/0") === valueOf(0));
+
+  await Deno.remove(`${disk.stateFolder}/ballast`);
+  const { commit } = JSON.parse(await tree.readText("/status.json"));
+  await tree.remove("/keys/0");
+  await tree.writeFile("/ctl", `rollback ${commit}`);
+  assert.ok(await tree.readText("/keys/0") === valueOf(0), "With room, a removal can be undone");
   kv.stop();
 });

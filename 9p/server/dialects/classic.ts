@@ -1,7 +1,7 @@
 /** The requests that 9P2000 and 9P2000.u have and 9P2000.L does not. */
 import { NONUNAME } from "../../principal.ts";
 import { NineError } from "../../../os/mod.ts";
-import { O, Qt, S } from "../../qid.ts";
+import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
@@ -21,6 +21,7 @@ import {
   statOf,
 } from "../modes.ts";
 import { checkNewName } from "./names.ts";
+import { noteWriter, statAsWritten } from "./own_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 
@@ -32,6 +33,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     if (isDirectory(session.server.qid(fid.node)) && ((flags & ~O.EXEC) !== O.RDONLY || removeOnClose)) {
       throw new NineError("EISDIR", `Open mode 0x${mode.toString(16)} for a directory: it can only be read`);
     }
+    if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
     const allowed = removeOnClose ? session.server.removable?.(fid.node, request) : undefined;
     const opened = then(allowed, () => openFid(session, fid, flags, removeOnClose, request));
@@ -96,6 +98,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       fid,
       request,
       then(created, (node) => {
+        if (canWrite(flags)) noteWriter(session, node, message.fid);
         request.reply("Rcreate", { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ });
       }),
     );
@@ -107,7 +110,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       fid,
       request,
       then(
-        session.server.getattr(fid.node, fid.handle, request),
+        statAsWritten(session, fid, request),
         (attr) =>
           then(targetOf(session, fid, attr, request), (target) => {
             const name = fid.node === fid.root ? "/" : session.server.name(fid.node);

@@ -12,6 +12,7 @@ import { type Call, type Later, then } from "../file_server.ts";
 import { Forwarding } from "../forwarding.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
+import { checkWhole } from "./split_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 
@@ -325,6 +326,15 @@ export function writeFile(
     throw new NineError(
       "ENOBUFS",
       `${session.engine.writingBytes} bytes wait to be written; the limit is ${WRITING_BYTES_MAX}`,
+    );
+  }
+  const checking = checkWhole(session, fid, bytes, request);
+  if (checking) {
+    const copy = data.slice();
+    return writeLater(
+      session,
+      checking.then(() => session.server.write!(fid.node, handle, offset, copy, request)),
+      bytes,
     );
   }
   const now = session.server.write(fid.node, handle, offset, data, request);
