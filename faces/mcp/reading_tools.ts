@@ -110,15 +110,18 @@ async function grep(
   const forms = [...new Set([wanted, wanted.normalize("NFC"), wanted.normalize("NFD")])];
   const pattern = new RegExp(forms.map((form) => RegExp.escape(form)).join("|"), "iu");
   const matches: { path: string; line: number; text: string }[] = [];
-  /** Too large or unreadable. */
+  /** Too large, unreadable, of unknown length, or no text. */
   const skipped: string[] = [];
-  // Files that never end have the size 0.
-  for (const { path, size } of entries.filter(({ type, size }) => type === "file" && size > 0)) {
+  let complete = true;
+  const skip = (path: string) => skipped.length < ENTRIES_MAX ? skipped.push(path) : complete = false;
+  for (const { path, size, etag } of entries.filter(({ type }) => type === "file")) {
     if (signal.aborted || performance.now() > deadline) return { matches, skipped, complete: false };
-    const bytes = size <= WHOLE_BYTES_MAX &&
+    if (size === 0 && etag !== undefined) continue;
+    // Files that never end have the size 0.
+    const bytes = size > 0 && size <= WHOLE_BYTES_MAX &&
       await files.tree.readFile(path, WHOLE_BYTES_MAX, signal).catch(() => {});
-    if (!bytes && skipped.length < ENTRIES_MAX) skipped.push(path);
     const text = bytes ? textOf(bytes)?.text : undefined;
+    if (text === undefined) skip(path);
     for (const [index, line] of linesOf(text ?? "").entries()) {
       const at = line.search(pattern);
       if (at < 0) continue;
@@ -130,5 +133,5 @@ async function grep(
       });
     }
   }
-  return { matches, skipped, complete: true };
+  return { matches, skipped, complete };
 }

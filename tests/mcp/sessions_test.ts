@@ -112,6 +112,7 @@ Deno.test("MCP", async (t) => {
       );
 
       await tree.writeFile(path, Buffer.from("ffd8ffe00010", "hex"));
+      assert.deepEqual(JSON.parse((await call("search", { path, text: "two" }))[0]).skipped, [path]);
       const json = request("tools/call", { name: "read", arguments: { path } });
       assert.equal(
         (await (await rig.fetch("/mcp", { json })).json()).result.content[0].mimeType,
