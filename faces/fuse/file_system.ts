@@ -15,6 +15,7 @@ import { abi, type Opcode } from "./kernel/abi.ts";
 import type { Device } from "./kernel/device.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "./kernel/request.ts";
 import type { Packet } from "./kernel/struct.ts";
+import { Lengths } from "./lengths.ts";
 import { Locks } from "./locks.ts";
 import { Moves } from "./moves.ts";
 import type { OpenFile } from "./open_file.ts";
@@ -37,6 +38,9 @@ const RETRYING_MAX = 4096;
 /** The state of one mount, and the steps that its operations share. */
 export class FileSystem {
   readonly cache: KernelCache;
+  readonly lengths: Lengths;
+  /** Whether the kernel maps files that bypass the page cache, as it does since Linux 6.6. */
+  mapsDirectFiles = false;
   readonly locks: Locks;
   readonly moves = new Moves(this);
   readonly owners: Owners;
@@ -60,7 +64,8 @@ export class FileSystem {
     this.owners = owners;
     this.isNode = isNode;
     this.rootPath = root.map((name) => `/${name}`).join("");
-    this.cache = new KernelCache(server, inodes, device);
+    this.lengths = new Lengths(device, () => !this.isBorrowed);
+    this.cache = new KernelCache(server, inodes, device, this.lengths);
     this.locks = new Locks(server);
   }
 
@@ -76,7 +81,9 @@ export class FileSystem {
       const learning = this.cache.learn(dir, call);
       const node = await this.server.walk(dir.node, name, call);
       if (learning) await learning;
-      return this.entry(await this.enter({ dir, name, node }, undefined, call), epoch);
+      const inode = await this.enter({ dir, name, node }, undefined, call);
+      if (inode.opens.length > 0) await this.lengths.admit(inode, inode.attr.size);
+      return this.entry(inode, epoch);
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.ESTALE && retries > 0) {
         if (retries === LOOKUP_RETRIES) await this.moves.find(dir, call);
@@ -112,6 +119,7 @@ export class FileSystem {
 
   entry(inode: Inode, epoch: number): Reply {
     return (out) => {
+      this.lengths.told(inode, inode.attr.size);
       const { name, attr } = this.cache.lease(inode, epoch);
       this.putAttr(
         out.put(abi.entry_out, { nodeid: inode.id, entry_valid: name, attr_valid: attr }),

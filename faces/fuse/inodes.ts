@@ -35,6 +35,19 @@ export class Inode {
   writes = 0;
   /** Counts this mount's truncations. */
   cuts = 0;
+  /** The kernel's length of the file is at most this. */
+  lengthMax = 0;
+  /** A truncation that the kernel applies when this thread wakes, and the largest length that it was told since. */
+  lastCut: { readonly pid: number; size: number } | undefined;
+  /** When the node last reported a change by others, ms by `performance.now()`. */
+  invalidatedAtMs = -Infinity;
+  /** From this offset on, cached pages may have the kernel's padding. */
+  paddedFrom = Infinity;
+  /** Counts the padded READs. */
+  paddings = 0;
+  /** When a reader last opened it, and until when readers bypass the page cache, ms by `performance.now()`. */
+  readAtMs = -Infinity;
+  volatileUntilMs = 0;
   /** Of a directory: removals and renames under way in it. */
   changing = 0;
   /** Of a directory: whether a handle is open that uses the kernel's cached listing. */

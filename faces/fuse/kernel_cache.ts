@@ -10,6 +10,7 @@ import {
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { Slots } from "../../lib/slots.ts";
 import type { Device } from "./kernel/device.ts";
+import type { Lengths } from "./lengths.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 
 /** How long the kernel keeps names and attributes where the node reports every change, and elsewhere. */
@@ -35,7 +36,12 @@ export class KernelCache {
   readonly #directorySlot = new Slots(1);
   readonly #queued = new Set<Inode | Dentry>();
 
-  constructor(readonly server: FileServer<object>, readonly inodes: Inodes, readonly device: Device) {}
+  constructor(
+    readonly server: FileServer<object>,
+    readonly inodes: Inodes,
+    readonly device: Device,
+    readonly lengths: Lengths,
+  ) {}
 
   /** Asks the node whether it reports changes in a directory, unless that is known. Never throws. */
   learn(dir: Inode, call: Call): Promise<void> | undefined {
@@ -154,6 +160,7 @@ export class KernelCache {
 
   #dropContents(inode: Inode): void {
     inode.writes++;
+    inode.invalidatedAtMs = performance.now();
     inode.pagesOf = undefined;
     this.device.invalidateAttributes(inode.id);
     // The pages of a closed file go at its next open.
@@ -171,9 +178,7 @@ export class KernelCache {
     const { cuts } = inode;
     try {
       const { size } = await this.server.getattr(file.node, file.handle, UNINTERRUPTED);
-      // A last page that was read before this answer ends in zeros, which the new length would show.
-      await this.device.invalidatePages(inode.id);
-      if (cuts === inode.cuts) await this.device.grow(inode.id, size);
+      if (cuts === inode.cuts) await this.lengths.grow(inode, size);
     } catch { /* The next call on the file tells why. */ }
   }
 

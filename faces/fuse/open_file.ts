@@ -23,6 +23,12 @@ export class OpenFile {
   stream: { written: number } | undefined;
   /** Of a file that was opened beside a writer during a borrow: who opened it, and whether it was read since the last look. */
   reader: { readonly pid: number; hasRead: boolean } | undefined;
+  /** Once it was asked: whether each write is a message. */
+  takesMessages: boolean | undefined;
+  /** By thread: the start of a message whose rest is still to come. */
+  pieces: Map<number, Uint8Array | "refused"> | undefined;
+  /** Whether it bypasses the page cache because the file keeps changing. */
+  isVolatile = false;
   #twin: Promise<unknown> | undefined;
 
   constructor(

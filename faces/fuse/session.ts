@@ -45,6 +45,8 @@ const CHANGE_MS_MAX = 5000;
 const BACKGROUND_MAX = 64;
 /** The kernel refuses a reply with a higher errno, and its program would wait for ever. */
 const ERRNO_MAX = 511;
+/** The version of the protocol that brought FUSE_DIRECT_IO_ALLOW_MMAP. */
+const DIRECT_MMAP_MINOR = 39;
 /** All other requests count as changes. */
 const READING: ReadonlySet<number> = new Set([
   Opcode.LOOKUP,
@@ -188,7 +190,7 @@ export class FuseSession implements Receiver {
     const { inodes, device } = this.#fs;
     switch (opcode) {
       case Opcode.INIT:
-        return device.reply(unique, 0, init(request));
+        return device.reply(unique, 0, init(request, this.#fs));
       case Opcode.INTERRUPT:
         return this.#interrupt(request.take(abi.interrupt_in).unique);
       case Opcode.FORGET:
@@ -216,6 +218,7 @@ export class FuseSession implements Receiver {
     const { stamp } = cache;
     try {
       const inode = inodes.get(nodeid);
+      this.#fs.lengths.heardFrom(request.header.pid, inode, opcode === Opcode.READ);
       const later = operation(request, inode);
       const reply = later instanceof Promise ? await later : later;
       if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();
@@ -270,8 +273,9 @@ export class FuseSession implements Receiver {
   }
 }
 
-function init(request: Request): Reply {
-  const { max_readahead, flags } = request.take(abi.init_in);
+function init(request: Request, fs: FileSystem): Reply {
+  const { minor, max_readahead, flags } = request.take(abi.init_in);
+  fs.mapsDirectFiles = minor >= DIRECT_MMAP_MINOR;
   return (out) =>
     out.put(abi.init_out, {
       major: Fuse.KERNEL_VERSION,

@@ -24,6 +24,8 @@ export class Device implements Polled {
   readonly #out = new Packet(IO_BYTES_MAX + PAGE_BYTES);
   /** Buffers that another thread reads must not be collected. */
   readonly #lent = new Map<Packet, Promise<unknown>>();
+  /** By node ID: the end of a time without notifications. */
+  readonly #holds = new Map<number, Promise<unknown>>();
   #mayNotify = true;
   readonly #ended = Promise.withResolvers<void>();
   #receiver: Receiver | undefined;
@@ -56,7 +58,13 @@ export class Device implements Polled {
     this.poller.wake();
   }
 
+  /** Puts the invalidations of a file off. */
+  holdNotifications(ino: number, until: Promise<void>): void {
+    this.#holds.set(ino, until.then(() => this.#holds.delete(ino)));
+  }
+
   invalidateAttributes(ino: number): void {
+    if (this.#holds.get(ino)?.then(() => this.invalidateAttributes(ino))) return;
     this.#notifyNow(Fuse.NOTIFY_INVAL_INODE, (out) => out.put(abi.notify_inval_inode_out, { ino, off: -1 }));
   }
 
@@ -87,7 +95,8 @@ export class Device implements Polled {
 
   /** Drops attributes, and contents from byte `off` on. The kernel first writes the pages that were changed through a mapping. */
   invalidatePages(ino: number, off = 0): Promise<void> {
-    return this.#notify(Fuse.NOTIFY_INVAL_INODE, (out) => out.put(abi.notify_inval_inode_out, { ino, off }));
+    return this.#holds.get(ino)?.then(() => this.invalidatePages(ino, off)) ??
+      this.#notify(Fuse.NOTIFY_INVAL_INODE, (out) => out.put(abi.notify_inval_inode_out, { ino, off }));
   }
 
   /** An entry that only expires keeps its inode, and is looked up again when it is next used. */

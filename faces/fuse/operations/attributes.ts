@@ -9,8 +9,10 @@ import {
 import type { FileSystem, Operations } from "../file_system.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import type { Inode } from "../inodes.ts";
-import { abi, Fattr, Fuse } from "../kernel/abi.ts";
+import { abi, Fattr, Fuse, Opcode } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
+import { isStream } from "../kernel_cache.ts";
+import { attrForCaller } from "./made_up.ts";
 import type { OpenFile } from "../open_file.ts";
 import { TREE_PATH_XATTR } from "../tree_path.ts";
 
@@ -29,12 +31,19 @@ export function attributeOperations(fs: FileSystem): Operations {
     const learning = inode.isDirectory ? fs.cache.learn(inode, request) : undefined;
     const attr = await fs.getattr(inode, file, request);
     if (learning) await learning;
+    if (fs.isNode && isStream(attr) && request.header.opcode === Opcode.GETATTR) {
+      inode.attr = attr;
+      const shown = await attrForCaller(fs, inode, attr, request);
+      return (out) => fs.putAttr(out.put(abi.attr_out, {}), shown);
+    }
+    if (request.header.opcode === Opcode.GETATTR) await fs.lengths.admit(inode, attr.size);
     return attrReply(inode, attr, epoch);
   }
 
   function attrReply(inode: Inode, attr: Attr, epoch: number): Reply {
     if (attr.qid.version !== inode.attr.qid.version) inode.writes++;
     inode.attr = attr;
+    fs.lengths.told(inode, attr.size);
     return (out) =>
       fs.putAttr(out.put(abi.attr_out, { attr_valid: fs.cache.lease(inode, epoch).attr }), attr);
   }
@@ -80,13 +89,17 @@ export function attributeOperations(fs: FileSystem): Operations {
       const { getattr_flags, fh } = request.take(abi.getattr_in);
       const { fixed } = inode;
       if (fixed) return (out) => fs.putAttr(out.put(abi.attr_out, {}), fixed);
-      if (fs.cache.isRecent(inode)) return attrReply(inode, inode.attr, fs.cache.epoch);
+      if (fs.cache.isRecent(inode) && fs.lengths.isSafe(inode, inode.attr.size)) {
+        return attrReply(inode, inode.attr, fs.cache.epoch);
+      }
       return getattr(request, inode, fileOf(inode, getattr_flags & Fuse.GETATTR_FH, fh));
     },
     async SETATTR(request, inode) {
       const wanted = request.take(abi.setattr_in);
       const file = fileOf(inode, wanted.valid & Fattr.FH, wanted.fh);
       const change = changeOf(wanted, fs.owners.principals);
+      await fs.lengths.settled(inode);
+      using _cutting = change.size === undefined ? undefined : fs.lengths.cutting(inode);
       if (change.size !== undefined) {
         request.seen = undefined;
         if (!file) await fs.checkName(inode, request);
@@ -99,6 +112,7 @@ export function attributeOperations(fs: FileSystem): Operations {
         fs.through(inode, file, (node, handle) => server.setattr(node, change, handle, request)),
         change.size === undefined ? fs.getattr(inode, file, request) : undefined,
       ]);
+      if (change.size !== undefined) inode.lastCut = { pid: request.header.pid, size: change.size };
       return attr && shows(attr, change)
         ? attrReply(inode, attr, epoch)
         : await getattr(request, inode, file);

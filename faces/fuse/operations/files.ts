@@ -19,13 +19,14 @@ import { orAborted } from "../../../lib/or_aborted.ts";
 import { isMadeUp, isStream } from "../kernel_cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";
-import { abi, Fopen, Fuse } from "../kernel/abi.ts";
+import { abi, Fopen, Fuse, PAGE_BYTES } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { RecentOpens } from "../recent_opens.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
 import { checkSameResult, isSnapshot, prepareMadeUp } from "./made_up.ts";
+import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
 
 /** The flags that are the server's affair. O_SYNC and O_NONBLOCK come with each request. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND;
@@ -39,6 +40,7 @@ const POLL_READABLE = POLL_READY & ~POLL_WRITABLE;
  * inode, for which the flush of any close(2) would wait.
  */
 const STREAM_FLAGS = Fopen.STREAM | Fopen.NOFLUSH;
+const VOLATILE = { ms: 500, bytesMax: 128 * 1024 };
 const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
@@ -63,7 +65,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       const open_flags = Fopen.DIRECT_IO | Fopen.KEEP_CACHE | Fopen.NOFLUSH;
       return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
     }
-    const open_flags = (cache.revalidate(file.inode, attr) && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
+    const isUnchanged = cache.revalidate(file.inode, attr);
+    if (isStored && file.flags === O.RDONLY && fs.mapsDirectFiles) {
+      file.isDirect = file.isVolatile = keepsChanging(file.inode, isUnchanged);
+    }
+    const open_flags = (isUnchanged && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0) | (file.stream ? STREAM_FLAGS : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
       file.ahead = new ReadAhead(
@@ -78,7 +84,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
 
   /** The kernel hands no error of RELEASE to the program. */
   function close(file: OpenFile): void {
-    file.close().catch((thrown) => log(`Closing ${server.name(file.node)}: ${reasonOf(thrown)}`));
+    const sent = file.pieces &&
+      Promise.all([...file.pieces.keys()].map((pid) => sendPieces(file, pid, UNINTERRUPTED)));
+    (sent?.finally(() => file.close()) ?? file.close()).catch((thrown) =>
+      log(`Closing ${server.name(file.node)}: ${reasonOf(thrown)}`)
+    );
     fs.locks.closed(file);
   }
 
@@ -133,6 +143,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       // at once.
       const isPlain = !(flags & O.TRUNC) && !isMadeUp(inode.attr);
       if (!isPlain) request.seen = undefined;
+      if (flags & O.TRUNC) await fs.lengths.settled(inode);
+      using _cutting = flags & O.TRUNC ? fs.lengths.cutting(inode) : undefined;
       if (flags & O.TRUNC) {
         await fs.checkName(inode, request);
         request.hasEffect = true;
@@ -152,8 +164,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
         const mayBeSpecial = flags === O.RDONLY ? isMadeUp(attr) : canRead(flags) && isStream(attr);
         if (fs.isNode && mayBeSpecial) await prepareMadeUp(fs, file, attr, request);
+        else if (flags & O.TRUNC) inode.lastCut = { pid: request.header.pid, size: 0 };
         else if (attr.size > inode.attr.size && !mayMeetWrite(file)) {
-          await fs.device.grow(inode.id, attr.size);
+          await fs.lengths.grow(inode, attr.size);
         }
         if (mayMeetWrite(file)) file.reader = { pid: request.header.pid, hasRead: true };
         if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
@@ -191,7 +204,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     },
 
     async READ(request, inode) {
-      const { fh, offset, size, flags } = request.take(abi.read_in);
+      const { fh, offset, size, flags, read_flags } = request.take(abi.read_in);
       const file = files.get(fh);
       const { isStream, end, ahead, waiting, reader } = file;
       if (reader) reader.hasRead = true;
@@ -215,6 +228,12 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         done += piece.length;
         const isAtEnd = end?.writes === inode.writes && end.offset === offset + done;
         if (piece.length === 0 || isStream || isAtEnd) break;
+        // A second read could add the tail of another text.
+        if (file.isVolatile && piece.length < PAGE_BYTES) break;
+      }
+      // Only a read that bypasses the page cache names its lock owner.
+      if (done < size && !file.isDirect && !(read_flags & Fuse.READ_LOCKOWNER)) {
+        await fs.lengths.endedAt(inode, offset + done, request.header.pid);
       }
       if (file.fixed) await checkSameResult(fs, file, request);
       return (out) => {
@@ -228,6 +247,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       using kept = fs.device.keepRequest();
       const data = kept ? request.dataInPlace(size) : request.data(size);
       const file = files.get(fh);
+      if (fs.isNode && mayBePiece(file, data) && await joinPiece(file, data, request)) {
+        return (out) => out.put(abi.write_out, { size });
+      }
       const offset = file.stream?.written ?? position;
       const isMapped = (write_flags & Fuse.WRITE_CACHE) !== 0;
       const appends = !isMapped && (flags & O.APPEND) !== 0;
@@ -258,6 +280,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       if (file.isDirect && !isMapped && flags & O.DSYNC) {
         await server.fsync(file.node, handle, !(flags & O.SYNC), request);
       }
+      if (file.isDirect && !isMapped) await fs.lengths.admit(inode, offset + done);
+      else {
+        await fs.lengths.settled(inode);
+        fs.lengths.told(inode, offset + done);
+      }
       // Older kernels keep the pages that a direct write has passed.
       if (file.isDirect && !isMapped && inode.opens.some((one) => !one.isDirect)) {
         await fs.device.invalidatePages(inode.id, offset);
@@ -268,6 +295,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     async FSYNC(request, inode) {
       const { fh, fsync_flags } = request.take(abi.fsync_in);
       const file = files.get(fh);
+      if (file.pieces) await sendPieces(file, request.header.pid, request);
       // VS Code ignores an error of fdatasync(2), so close(2) must repeat a view's refusal, also of an empty text.
       if (inode.attr.ctimeNsec === VIEW_CTIME_NSEC && canWrite(file.flags)) file.syncsAtClose = true;
       for (const handle of await orAborted(file.handles(), request.signal)) {
@@ -304,6 +332,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       const file = files.get(fh);
       // close(2) of any descriptor ends the process's locks on the file.
       await fs.locks.release(inode, { owner: `${lock_owner}`, start: 0, end: Infinity });
+      if (file.pieces) await sendPieces(file, request.header.pid, request);
       if (!file.syncsAtClose) return;
       file.syncsAtClose = false;
       // The clunk comes with RELEASE, for which no program waits.
@@ -316,4 +345,16 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       if (!recent || [...fs.locks.holders(inode)].length > 0 || !recent.park(file)) close(file);
     },
   };
+}
+
+/**
+ * For a reader's open: whether a small file changes between opens in quick succession. The page cache saves nothing then, and
+ * would cut a new text to the length of an old one.
+ */
+function keepsChanging(inode: Inode, isUnchanged: boolean): boolean {
+  const now = performance.now();
+  const hasChanged = !isUnchanged || inode.opens.some(({ flags }) => flags & O.TRUNC);
+  if (hasChanged && now - inode.readAtMs < VOLATILE.ms) inode.volatileUntilMs = now + VOLATILE.ms;
+  inode.readAtMs = now;
+  return now < inode.volatileUntilMs && inode.attr.size <= VOLATILE.bytesMax;
 }

@@ -37,7 +37,7 @@ export function lockOperations(fs: FileSystem): Operations {
     }
     // The new holder must read what the last one wrote. The lock is taken, even if this getattr fails.
     const attr = await fs.getattr(inode, file, request).catch(() => undefined);
-    if (attr && attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
+    if (attr && attr.size > inode.attr.size) await fs.lengths.grow(inode, attr.size);
     if (attr && fs.cache.revalidate(inode, attr)) return;
     inode.writes++;
     await fs.device.invalidatePages(inode.id);

@@ -4,12 +4,38 @@
  */
 import { type Attr, type Call, Errno, errnoOf, NineError, O, READS_XATTR } from "../../../9p/mod.ts";
 import { type FileSystem, stale } from "../file_system.ts";
-import type { OpenFile } from "../open_file.ts";
+import type { Inode } from "../inodes.ts";
+import { programOf } from "../kernel/caller.ts";
+import type { Request } from "../kernel/request.ts";
+import { OpenFile } from "../open_file.ts";
 import { WaitingReads } from "../waiting_reads.ts";
 
 /** A read from here returns when an output is complete. */
 const BEYOND_THE_END = 2 ** 52;
 const COUNTED_BYTES = 128 * 1024;
+/** These do not open a file whose length is 0. Others, such as ls, must not wait for every output in a folder. */
+const ARCHIVERS = /^(g?tar|bsdtar|(bsd)?cpio|pax|rsync|git|zip|7z[arz]?|mksquashfs)$/;
+
+/** The attributes of a file of unknown length, for the program that asks: an archiver gets the true length. */
+export async function attrForCaller(
+  fs: FileSystem,
+  inode: Inode,
+  attr: Attr,
+  request: Request,
+): Promise<Attr> {
+  if (!(attr.mode & 0o444) || !ARCHIVERS.test(programOf(request.header.pid))) return attr;
+  if (await readsOf(fs, inode, request) !== "finite") return attr;
+  const { server } = fs;
+  const { node } = inode;
+  try {
+    const file = new OpenFile(server, inode, node, await server.open(node, O.RDONLY, request), O.RDONLY);
+    return await measured(fs, file, request).finally(() => file.close());
+  } catch (thrown) {
+    if (errnoOf(thrown) === Errno.EINTR) throw thrown;
+    // So the program opens the file, and reports the error. It would take an ENOENT from here for a removal.
+    return { ...attr, size: 1, blocks: 1 };
+  }
+}
 
 /** Sets `file.fixed`, `file.waiting` and `file.stream`, as the node describes the file. `attr` is from after the open. */
 export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<void> {
@@ -47,7 +73,7 @@ export async function isSnapshot(fs: FileSystem, file: OpenFile, attr: Attr, cal
 
 async function readsOf(
   { server }: FileSystem,
-  { node }: OpenFile,
+  { node }: OpenFile | Inode,
   call: Call,
 ): Promise<string | undefined> {
   try {
