@@ -41,10 +41,10 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
   const paths = new TopPaths(pathsOf(services.declarations));
   const policies = new NodePolicies(namespace, audit, owner, (name) => paths.isControl(name));
-  const configuration = new Configuration(options.home, {
+  const configuration: Configuration = new Configuration(options.home, {
     keys: services.keys,
     verify: (next, isEdit) => services.verify(next, isEdit),
-    apply: (config, isEdit) => services.apply(config, isEdit),
+    apply: (config, isEdit) => services.apply(config, isEdit, configuration.purpose === "force"),
     snapshot: () => services.get(configurationService).snapshot(),
     report: (message) => services.get(configurationService).report(message),
   }, options.config);

@@ -36,6 +36,8 @@ export interface SwapState<V> extends Versions<V> {
   /** Until `endMs`, a death brings `before` back, with what is left of its own probation. */
   readonly probation?: { readonly endMs: number; readonly before: Omit<SwapState<V>, "swap"> };
   readonly swap?: Swap<V>;
+  /** The version that died in probation, until `current` has started: it may be the only one that reads the state folder. */
+  readonly abandoned?: V;
 }
 
 interface SwapOrder<V> {
@@ -60,7 +62,10 @@ export type SwapEvent<V> =
   | { readonly kind: "done"; readonly isServing?: boolean; readonly keepsFiles?: boolean }
   /** `died`: the supervisor's instance crashed or hung. `cancel`: the supervisor is stopping it on request. */
   | { readonly kind: "failed" | "died" | "cancel"; readonly reason: string }
-  | { readonly kind: "deadline" };
+  /** `unstartable` comes in place of `died` when the supervisor's instance has failed to start several times. */
+  | { readonly kind: "unstartable"; readonly reason: string }
+  /** `started`: the supervisor's instance serves. */
+  | { readonly kind: "deadline" | "started" };
 
 export type SwapAction =
   | { readonly kind: "run"; readonly job: SwapJob }
@@ -78,7 +83,7 @@ export type SwapAction =
   | { readonly kind: "answer"; readonly failure?: string }
   | { readonly kind: "note"; readonly step: SwapNote; readonly reason?: string };
 
-export type SwapNote = SwapJob | "swapped" | "failed" | "passed" | "fallback";
+export type SwapNote = SwapJob | "swapped" | "failed" | "passed" | "fallback" | "forward";
 
 type Step<V> = readonly [SwapState<V>, ...SwapAction[]];
 
@@ -86,7 +91,7 @@ type Step<V> = readonly [SwapState<V>, ...SwapAction[]];
  * The next state of one server's versions, and what to do for it. It works beside `step`, which restarts the server and
  * does not notice a swap. As in MINIX 3, the new instance is made beside the old, and a death during the update rolls back.
  *
- * 1. `current` changes only when the new version serves, and when it dies in probation.
+ * 1. `current` changes only when the new version serves, when it dies in probation, and when the old one then cannot start.
  * 2. State is saved only while requests are held, and they stay held until an instance has that state.
  * 3. Two instances never have the same files open: an old one that keeps files has exited before `switch`.
  * 4. Every swap is answered once, every hold is released, and each step has a deadline.
@@ -109,6 +114,17 @@ export function swapStep<V extends { readonly id: string }>(
       return swap ? fail(state, swap, event.reason, nowMs) : [state];
     case "cancel":
       return swap ? giveUp(state, swap, swap.failure ?? event.reason) : [state];
+    case "started":
+      return [{ ...state, abandoned: undefined }];
+    case "unstartable":
+      if (!state.abandoned || swap && swap.job !== "load") {
+        return swapStep(state, { ...event, kind: "died" }, nowMs);
+      }
+      return [
+        { current: state.abandoned, previous: state.current, swap },
+        note("forward", event.reason),
+        { kind: "record", isFallback: true },
+      ];
     case "died": {
       if (swap?.job === "restart") return giveUp(state, swap, event.reason);
       // The exit of an instance that was told to stop is the end of the job `stop`.
@@ -119,7 +135,11 @@ export function swapStep<V extends { readonly id: string }>(
         : [state];
       if (!probation) return [after, ...actions];
       return [
-        { ...versionsAt(probation.before, nowMs), swap: after.swap },
+        {
+          ...versionsAt(probation.before, nowMs),
+          swap: after.swap,
+          abandoned: state.abandoned ?? state.current,
+        },
         ...actions,
         note("fallback", event.reason),
         { kind: "record", isFallback: true },

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { yamlText } from "../../yaml/mod.ts";
 
 /** The largest configuration. */
 export const CONFIG_BYTES_MAX = 1024 * 1024;
@@ -18,4 +19,9 @@ export function readConfigFile(file: string): Uint8Array | undefined {
     throw new NineError(errnoOf(thrown), `${file} cannot be read: ${reasonOf(thrown)}`);
   }
   throw new NineError("EFBIG", `${file} is too large; the limit is ${CONFIG_BYTES_MAX} characters`);
+}
+
+/** The text of a configuration file; empty if it does not exist. */
+export function readConfigText(file: string): string {
+  return yamlText(readConfigFile(file) ?? new Uint8Array());
 }

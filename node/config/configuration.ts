@@ -1,9 +1,13 @@
-import { errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { yamlText } from "../../yaml/mod.ts";
-import { type Config, type ConfigKeys, parseConfig, readConfig, textOf } from "./config.ts";
-import { configFileOf, readConfigFile } from "./config_file.ts";
+import { type Config, parseConfig, textOf } from "./config.ts";
+import { configFileOf, readConfigFile, readConfigText } from "./config_file.ts";
+import { versionsKeptIn } from "./edits/servers.ts";
+import { failuresOf, undone } from "./failures.ts";
 import { Generations } from "./generations.ts";
-import type { Candidate, Change, ConfigurationStatus, Configured, Outcome } from "./types.ts";
+import { isWithdrawal, narrowedKeys } from "./rights.ts";
+import type { Candidate, Change, ConfigurationStatus, Configured, Outcome, Purpose } from "./types.ts";
+import { Withdrawals } from "./withdrawals.ts";
 
 const HAND_EDIT = "hand edit, never applied";
 const RESTORE_RETRY_MS = 10_000;
@@ -24,19 +28,16 @@ interface Step {
   readonly trial?: ConfigurationStatus["trial"];
 }
 
-/** The configuration that a node starts with: `lux9.yaml`, unless that was on trial and nobody confirmed it. */
-export function startingConfig(home: string, keys: ConfigKeys): Config {
-  const generations = new Generations(home);
-  const back = generations.contentsOf(generations.index.trial?.back);
-  return back === undefined ? readConfig(home, keys) : parseConfig(back, configFileOf(home), keys);
-}
-
 /**
  * The one owner of a home's configuration. Every change goes through its queue: parse, let every service verify, write
- * durably, apply. Replacing `lux9.yaml` is the atomic step, so a crash leaves the old or the new generation.
+ * durably, apply. Replacing `lux9.yaml` is the atomic step, so a crash leaves the old or the new generation. Only a change
+ * that withdraws rights is applied first, since it must hold also if it cannot be written.
  */
 export class Configuration {
   readonly generations: Generations;
+  /** Of the change that is under way. */
+  purpose: Purpose | undefined;
+  readonly #withdrawals: Withdrawals;
   readonly #file: string;
   readonly #target: Configured;
   #text: string;
@@ -52,6 +53,7 @@ export class Configuration {
     this.generations = new Generations(home);
     this.#file = configFileOf(home);
     this.#target = target;
+    this.#withdrawals = new Withdrawals(home, () => this.#retryWrites());
     this.#text = running ? textOf(running) : this.#textOf(this.generations.index.current) ?? "";
   }
 
@@ -64,6 +66,11 @@ export class Configuration {
     return !this.#target.isStopped;
   }
 
+  /** Resolves when the changes so far have ended. A service must not await it in its `apply`. */
+  get idle(): Promise<unknown> {
+    return this.#queue;
+  }
+
   /** Opens the queue, once all services run. A hand edit that the node has started with becomes a generation. */
   start(): Promise<void> {
     const { generations } = this;
@@ -72,6 +79,7 @@ export class Configuration {
         return void await this.#abandonTrial("the node stopped during the trial");
       }
       const { current } = generations.index;
+      await failuresOf([() => this.#followFile(this.#textOf(current))]);
       if (this.#textOf(current) === this.#text) return;
       const reason = this.#text === "" ? "no lux9.yaml" : "lux9.yaml as it was found";
       generations.update({ current: generations.add(this.#text, reason, current), trial: undefined });
@@ -87,6 +95,8 @@ export class Configuration {
     this.#isStopping = true;
     this.#started.resolve();
     await this.#queue;
+    await this.#saveWithdrawals();
+    this.#withdrawals.stop();
     clearTimeout(this.#deadline);
   }
 
@@ -98,13 +108,20 @@ export class Configuration {
     const { current, trial } = this.generations.index;
     const unrestored = this.#unrestored?.reason;
     const isEdited = this.#written() !== this.#text;
-    return { generation: current, isEdited, ...trial && { trial }, ...unrestored && { unrestored } };
+    const unsaved = this.#withdrawals.trouble?.message;
+    return {
+      generation: current,
+      isEdited,
+      ...trial && { trial },
+      ...unsaved && { unsaved },
+      ...unrestored && { unrestored },
+    };
   }
 
   /** What `apply` would do. */
   plan(candidate?: Candidate): Promise<Outcome> {
     const plan = async () => {
-      const config = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+      const config = this.#completed(candidate);
       const warnings = candidate && this.#wouldLoseEdits(this.#written(), textOf(config))
         ? ["lux9.yaml has edits that were never applied: they would be replaced, and kept as a generation"]
         : [];
@@ -115,7 +132,7 @@ export class Configuration {
       };
     };
     // Without a node it needs no `start`, which may write.
-    return this.#target.isStopped ? plan() : this.#enqueue(plan);
+    return this.#target.isStopped ? plan() : this.#enqueue(plan, "apply");
   }
 
   /** Applies a text, or else `lux9.yaml`. With `trialMs` it goes back after that time, unless `confirm` is called. */
@@ -128,7 +145,7 @@ export class Configuration {
           `Generation ${current} is on trial: lux9 apply --confirm keeps it, lux9 rollback goes back, and --try tries another one`,
         );
       }
-      const config = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+      const config = this.#completed(candidate);
       if (candidate && textOf(config).trim() === "") {
         throw new NineError(
           "EINVAL",
@@ -139,7 +156,8 @@ export class Configuration {
         " ",
       );
       if (trialMs === undefined) {
-        return await this.#verified({ config, reason, file: candidate && textOf(config) });
+        const file = candidate || textOf(config) !== this.#written() ? textOf(config) : undefined;
+        return await this.#verified({ config, reason, file, keepsEdits: !candidate });
       }
       const until = () => new Date(Date.now() + trialMs).toISOString();
       // Writing the file even if it is unchanged proves that going back can write it. A second trial has the first one's way back.
@@ -153,7 +171,7 @@ export class Configuration {
       this.generations.update({ trial: { back, until: until() } });
       this.#goBackIn(trialMs);
       return outcome;
-    });
+    }, "apply");
   }
 
   /** Keeps the generation that is on trial. */
@@ -192,7 +210,7 @@ export class Configuration {
         const warnings = await this.#abandonTrial("rollback");
         return { generation: generations.index.current, changes: [endOfTrial(returnsTo)], warnings };
       });
-    });
+    }, "rollback");
   }
 
   /**
@@ -213,6 +231,9 @@ export class Configuration {
         return edit(text) ?? text;
       };
       const config = this.parse(edited(this.#text));
+      if (isWithdrawal(this.parse(this.#text), config)) {
+        return await this.#withdrawByEdit(config, reason, edited);
+      }
       const changes = textOf(config) === this.#text && !remounts
         ? []
         : await this.#target.verify(config, !remounts);
@@ -224,12 +245,7 @@ export class Configuration {
         // A mistake in a hand edit must not fail a command that changes nothing in the configuration.
         if (textOf(config) !== this.#text) throw thrown;
       }
-      let { trial } = generations.index;
-      const back = this.#textOf(trial?.back);
-      if (trial && back !== undefined && edited(back) !== back) {
-        const text = textOf(this.parse(edited(back)));
-        trial = { ...trial, back: generations.add(text, `${reason}, without the trial`, trial.back) };
-      }
+      const trial = this.#trialAfter(reason, edited);
       const isSame = textOf(config) === this.#text && file === written && trial === generations.index.trial;
       if (isSame && changes.length === 0) return undefined;
       const warnings = await this.#commit({
@@ -244,11 +260,97 @@ export class Configuration {
     });
   }
 
-  #enqueue<T>(job: () => Promise<T>): Promise<T> {
+  /** The trial, with a way back that has a command's edit too. */
+  #trialAfter(reason: string, edited: (text: string) => string): Step["trial"] {
+    const { trial } = this.generations.index;
+    const back = this.#textOf(trial?.back);
+    if (!trial || back === undefined || edited(back) === back) return trial;
+    const text = textOf(this.parse(edited(back)));
+    return { ...trial, back: this.generations.add(text, `${reason}, without the trial`, trial.back) };
+  }
+
+  async #withdrawByEdit(config: Config, reason: string, edited: (text: string) => string): Promise<Outcome> {
+    const edit = (text: string) => {
+      try {
+        return textOf(this.parse(edited(text)));
+      } catch (thrown) {
+        // A hand edit or the way back of a trial may lack the right already.
+        if (errnoOf(thrown) === Errno.ENOENT) return text;
+        throw thrown;
+      }
+    };
+    // No trouble of another service may leave a node its right.
+    if (isWithdrawal(this.parse(this.#text), config, ["export", "allow"])) this.purpose = "force";
+    const changes = this.purpose === "force" ? [] : await this.#target.verify(config, true);
+    const step = { config, reason, isEdit: true, trial: this.#trialAfter(reason, edit) };
+    const warnings = await this.#withdraw(step, edit);
+    return { generation: this.generations.index.current, changes, warnings };
+  }
+
+  /** Applies a step, and then makes `edit` to `lux9.yaml`. If that fails it throws, and the step stays. Returns warnings. */
+  async #withdraw(step: Step, edit: (text: string) => string): Promise<string[]> {
+    const warnings: string[] = [];
+    try {
+      await this.#target.apply(step.config, step.isEdit);
+    } catch (thrown) {
+      if (this.purpose !== "force") {
+        throw await undone(thrown, [() => this.#force(this.parse(this.#text), step.isEdit)]);
+      }
+      warnings.push(reasonOf(thrown));
+    }
+    this.#withdrawals.keys.push(...narrowedKeys(this.parse(this.#text), step.config));
+    this.#record(step);
+    this.generations.update({ trial: step.trial });
+    this.#withdrawals.edits.push(edit);
+    await this.#saveWithdrawals();
+    if (this.#withdrawals.trouble) throw this.#withdrawals.trouble;
+    return [...warnings, ...await failuresOf([() => this.generations.save()])];
+  }
+
+  #saveWithdrawals(): Promise<void> {
+    return this.#withdrawals.save(this.#text, async () => {
+      this.#requireRestored();
+      if (this.generations.index.trial) await this.generations.save();
+    });
+  }
+
+  /** At a start: takes up the changes of `lux9.yaml` since the last generation. */
+  async #followFile(last: string | undefined): Promise<void> {
+    if (last === undefined) return;
+    const written = this.#written();
+    if (last !== this.#text && !this.#withdrawals.isOfAVersion(written)) {
+      this.#withdrawals.keys = narrowedKeys(this.parse(last), this.parse(this.#text));
+      await this.#saveWithdrawals();
+    }
+    // `startingConfig` has added the versions of servers.
+    if (written !== this.#text && textOf(this.#completed()) === this.#text) {
+      await replaceFile(this.#file, this.#text);
+    }
+  }
+
+  /** A candidate, or else `lux9.yaml`, with the versions of the servers that run. */
+  #completed(candidate?: Candidate): Config {
+    const given = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+    return given.servers ? this.parse(versionsKeptIn(given, this.parse(this.#text)), candidate?.name) : given;
+  }
+
+  async #force(config: Config, isEdit?: boolean): Promise<void> {
+    this.purpose = "force";
+    await this.#target.apply(config, isEdit);
+  }
+
+  /** Every job of the queue first tries the writes that have failed. */
+  #retryWrites(): void {
+    this.#enqueue(() => Promise.resolve()).catch(() => {});
+  }
+
+  #enqueue<T>(job: () => Promise<T>, purpose: Purpose = "edit"): Promise<T> {
     const done = this.#queue.then(async () => {
       if (this.#isStopping) throw new NineError("EBADF", "The node is stopping: nothing was changed");
       for (const message of await this.#restoreAfterTrial()) this.#target.report?.(message);
-      return job();
+      await this.#saveWithdrawals();
+      this.purpose = purpose;
+      return await job().finally(() => this.purpose = undefined);
     });
     this.#queue = done.catch(() => {});
     return done;
@@ -269,7 +371,11 @@ export class Configuration {
         warnings.push(reasonOf(thrown));
       }
     }
-    warnings.push(...await this.#commit(step));
+    const [written, next] = [this.#written(), textOf(step.config)];
+    const isPlain = !step.trial && !this.generations.index.trial && !this.#wouldLoseEdits(written, next);
+    if (isPlain && isWithdrawal(this.parse(this.#text), step.config)) {
+      warnings.push(...await this.#withdraw(step, (text) => text === written ? next : text));
+    } else warnings.push(...await this.#commit(step));
     return { generation: this.generations.index.current, changes, snapshot, warnings };
   }
 
@@ -292,29 +398,29 @@ export class Configuration {
       isApplying = true;
       await this.#target.apply(step.config, step.isEdit);
     } catch (thrown) {
-      const troubles = await failuresOf([
+      throw await undone(thrown, [
         () => isWritten && this.#restoreFile(file),
-        () => isApplying && this.#target.apply(this.parse(this.#text), step.isEdit),
+        () => isApplying && this.#force(this.parse(this.#text), step.isEdit),
         () => (generations.update({ trial }), step.trial && generations.save()),
       ]);
-      const left = troubles.length === 0
-        ? "Nothing was changed"
-        : `Undoing it failed too: ${troubles.join("; ")}`;
-      throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. ${left}`);
     }
     if (!step.trial) clearTimeout(this.#deadline);
+    this.#withdrawals.keys.push(...narrowedKeys(this.parse(this.#text), step.config));
     this.#record(step);
     generations.update({ trial: step.trial });
     const warnings = await failuresOf([() => generations.save()]);
     if (warnings.length > 0 && trial && !step.trial) {
       warnings.push("After a restart the node would go back to before the trial");
     }
+    if (isWritten || step.file === this.#text) this.#withdrawals.edits = [];
+    await this.#saveWithdrawals();
+    if (this.#withdrawals.trouble) warnings.push(this.#withdrawals.trouble.message);
     return kept === undefined ? warnings : [this.#keptText(kept), ...warnings];
   }
 
   /** Saves hand edits that the step would overwrite as a generation, and returns its number. */
   #keepEdits({ file, keepsEdits }: Step, written: Uint8Array | undefined): number | undefined {
-    if (file === undefined || keepsEdits || !written || !this.#wouldLoseEdits(yamlText(written), file)) {
+    if (file === undefined || keepsEdits || !written || !this.#wouldLoseEdits(this.#written(), file)) {
       return undefined;
     }
     return this.generations.add(written, HAND_EDIT, this.generations.index.current);
@@ -340,7 +446,7 @@ export class Configuration {
   }
 
   async #restoreFile(contents: Uint8Array | undefined): Promise<void> {
-    if (this.#written() === yamlText(contents ?? new Uint8Array())) return;
+    if (readConfigText(this.#file) === yamlText(contents ?? new Uint8Array())) return;
     await (contents ? replaceFile(this.#file, contents) : Deno.remove(await Deno.realPath(this.#file)));
   }
 
@@ -364,7 +470,7 @@ export class Configuration {
     clearTimeout(this.#deadline);
     // After a restart the services already run with `back`.
     const tried = this.#text = this.#textOf(current) ?? this.#text;
-    const troubles = await failuresOf([() => this.#target.apply(config)]);
+    const troubles = await failuresOf([() => this.#force(config)]);
     this.#record({ config, reason: `back to ${back}: ${why}`, returnsTo: back });
     generations.update({ trial: undefined });
     generations.endedTrial = trial;
@@ -406,11 +512,7 @@ export class Configuration {
         }`;
       unrestored.errno = errnoOf(thrown);
       if (this.#target.isStopped) return warnings;
-      // Every job of the queue tries it first.
-      this.#deadline = setTimeout(
-        () => this.#enqueue(() => Promise.resolve()).catch(() => {}),
-        RESTORE_RETRY_MS,
-      );
+      this.#deadline = setTimeout(() => this.#retryWrites(), RESTORE_RETRY_MS);
     }
     return warnings;
   }
@@ -421,8 +523,8 @@ export class Configuration {
 
   /** The text of `lux9.yaml`. That of a trial that went back is no hand edit, and counts as restored. */
   #written(): string {
-    const text = yamlText(readConfigFile(this.#file) ?? new Uint8Array());
-    return text === this.#unrestored?.text ? this.#text : text;
+    const text = readConfigText(this.#file);
+    return text === this.#unrestored?.text ? this.#text : this.#withdrawals.appliedTo(text);
   }
 
   #textOf(generation: number | undefined): string | undefined {
@@ -434,17 +536,4 @@ export class Configuration {
 /** Stands for the changes of a way back that was not verified. */
 export function endOfTrial(back: number): Change {
   return { key: "trial", action: "remove", text: `go back to generation ${back}` };
-}
-
-/** Runs every step, and returns the reasons of those that failed. */
-async function failuresOf(steps: readonly (() => unknown)[]): Promise<string[]> {
-  const reasons: string[] = [];
-  for (const step of steps) {
-    try {
-      await step();
-    } catch (thrown) {
-      reasons.push(reasonOf(thrown));
-    }
-  }
-  return reasons;
 }

@@ -2,10 +2,13 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { NineError } from "../../os/mod.ts";
 import { type Config, KEYS } from "./config.ts";
-import { Configuration, startingConfig } from "./configuration.ts";
+import { Configuration } from "./configuration.ts";
+import { withdrawnIn } from "./edits/allow.ts";
+import { deniedIn } from "./edits/exports.ts";
 import { mountedIn } from "./edits/mounts.ts";
 import { GENERATIONS_MAX } from "./generations.ts";
 import { parseRequest } from "./requests.ts";
+import { startingConfig } from "./starting_config.ts";
 import { answerWithoutNode } from "./stopped_node.ts";
 import type { Change } from "./types.ts";
 
@@ -334,4 +337,59 @@ Deno.test("answerWithoutNode: plans, applies and serves, and rolls back a file t
   await ask("serve gone /x");
   Deno.removeSync(`${node.home}/gone`);
   assert.match((await ask("plan")).warnings[0], /:4:5: .*no folder .*gone.*does not start/);
+});
+
+const RIGHTS =
+  "export: [{path: /data, to: [beta, beta]}]\nallow: {beta: {cpu: true}}\nusers: {ann: {uid: 4000}}\n";
+const deny = ({ owner }: Node) => owner.edit("deny", (text) => deniedIn(text, "beta", "/data"));
+
+async function withRights(days = 1): Promise<Node> {
+  const node = new Node();
+  node.written = text(days) + RIGHTS;
+  return await node.start();
+}
+
+Deno.test("Configuration: a withdrawal that cannot be written holds, says so, and is saved later", async () => {
+  await using node = await withRights();
+  {
+    using _ = fullDisk();
+    await assert.rejects(deny(node), /withdrawn, but a restart would bring it back.*No space/);
+    assert.equal(node.running.export, undefined);
+    await node.owner.apply();
+    assert.equal(node.running.export, undefined);
+    await assert.rejects(node.owner.apply(file(1)), /withdrawn, but a restart/);
+    assert.deepEqual([node.running.allow, node.running.users], [undefined, {}]);
+    assert.match(node.owner.status().unsaved!, /No space/);
+  }
+  (await node.start()).assertAt(1);
+});
+
+Deno.test("Configuration: neither a hand edit nor another service's failure keeps a right in force", async () => {
+  await using node = await withRights(FAILING);
+  const lacking = node.written = node.written.replace(/allow.*\n/, "");
+  await node.owner.edit("deny", (text) => withdrawnIn(text, "beta", { cpu: true }));
+  assert.equal(node.running.allow, undefined);
+  node.written = `${lacking}typo: 1\n`;
+  await assert.rejects(deny(node), /withdrawn, but a restart.*typo/);
+  assert.equal(node.running.export, undefined);
+  node.written = lacking;
+  assert.equal((await node.start()).running.export, undefined);
+});
+
+Deno.test("Configuration: a withdrawal reaches the way back of a trial, and that of an update", async () => {
+  await using node = await withRights();
+  const saved = `${node.home}/versions/0.1.0.yaml`;
+  Deno.mkdirSync(`${node.home}/versions`);
+  Deno.writeTextFileSync(saved, text(5) + RIGHTS);
+  await node.owner.apply({ contents: text(2) + RIGHTS, name: "new.yaml" }, HOUR_MS);
+  {
+    using _ = fullDisk();
+    await assert.rejects(deny(node), /withdrawn, but a restart/);
+  }
+  await node.start();
+  assert.deepEqual([node.days, node.running.export], [1, undefined]);
+  assert.equal(Deno.readTextFileSync(saved), text(5) + RIGHTS.replace(/export.*\n/, ""));
+  node.written = text(1);
+  await node.start();
+  assert.equal(Deno.readTextFileSync(saved), text(5));
 });

@@ -20,7 +20,7 @@ export {
   type RetentionConfig,
 } from "./config.ts";
 export { CONFIG_BYTES_MAX } from "./config_file.ts";
-export { Configuration, startingConfig } from "./configuration.ts";
+export { Configuration } from "./configuration.ts";
 export { changeLines, generationLines, type ListedGeneration, listGenerations } from "./descriptions.ts";
 export {
   DEVICE_ENTRY,
@@ -49,6 +49,7 @@ export { PACKAGE_KEYS, packageFolder, type Pin, PIN_FILE, pinIn, REGISTRY_NAME }
 export { PART_NAMES, partServers } from "./part_servers.ts";
 export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
 export { codeIndex, SERVER_ENTRY, SERVER_NAME, type ServerEntry } from "./server_entry.ts";
+export { startingConfig } from "./starting_config.ts";
 export { answerWithoutNode } from "./stopped_node.ts";
 export type { Change } from "./types.ts";
 export { isolatedMounts, type WantedServer, wantedServers } from "./wanted_servers.ts";

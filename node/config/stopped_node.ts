@@ -2,8 +2,9 @@ import { resolve } from "node:path";
 import { NineError, statIfThere } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { type Config, type ConfigKeys, refusal } from "./config.ts";
-import { Configuration, endOfTrial, startingConfig } from "./configuration.ts";
+import { Configuration, endOfTrial } from "./configuration.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
+import { startingConfig } from "./starting_config.ts";
 import type { Change } from "./types.ts";
 
 /**

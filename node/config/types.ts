@@ -27,6 +27,12 @@ export interface Configured {
   report?(message: string): void;
 }
 
+/**
+ * The reason why a configuration is verified or applied. With `force` it comes into force whatever fails: a change is undone,
+ * a trial has ended, or another node loses a right.
+ */
+export type Purpose = "apply" | "rollback" | "edit" | "force";
+
 /** A text that is to become `lux9.yaml`, and its file's name for messages. */
 export interface Candidate {
   readonly contents: string | Uint8Array;
@@ -49,4 +55,6 @@ export interface ConfigurationStatus {
   readonly trial?: { readonly back: number; readonly until: string };
   /** Why `lux9.yaml` still has the text of a trial that went back. */
   readonly unrestored?: string;
+  /** Why a withdrawn right would come back at a restart. */
+  readonly unsaved?: string;
 }

@@ -11,10 +11,14 @@ export async function snapshotVolumes(volumes: Volumes, by: string): Promise<str
   const served = volumes.served();
   const existing = volumes.names().filter((volume) => served.includes(volume));
   const failures: NineError[] = [];
+  let isTaken = false;
   for (const volume of existing) {
     try {
       const store = await volumes.store(volume);
+      // A copy that this node may only read takes no snapshot, and has no work of this node to lose.
+      if (store.state.options.rights?.isReader) continue;
       await store.snapshot(name, by);
+      isTaken = true;
       const older = store.index.past.snapshots().map(({ name }) => name).filter((one) =>
         one !== name && AUTOMATIC.test(one)
       );
@@ -26,5 +30,5 @@ export async function snapshotVolumes(volumes: Volumes, by: string): Promise<str
     }
   }
   if (failures.length > 0) throw failures[0];
-  return existing.length > 0 ? name : undefined;
+  return isTaken ? name : undefined;
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type Duplex, NineError, type User } from "../../9p/mod.ts";
+import { type Duplex, errnoOf, NineError, reasonOf, type User } from "../../9p/mod.ts";
 import { checkGrants } from "../../supervisor/confine/mod.ts";
 import {
   type Change,
@@ -14,7 +14,7 @@ import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";
 import { HostedServer } from "./server.ts";
 import { codeOf } from "./swap/mod.ts";
-import { checkCode, unnamedCopy } from "./versions.ts";
+import { checkCode, hasSource, unnamedCopy, unpin } from "./versions.ts";
 
 /** The servers of a node, as the configuration in force has them. */
 export class HostedServers {
@@ -51,12 +51,13 @@ export class HostedServers {
         const at = entry.at ?? entry.part;
         add("add", `start the server ${name} (${sourceOf(entry)})${at ? ` at ${at}` : ""}`);
       } else if (isSwap(running, next, keys)) {
-        const digest = await unnamedCopy(this.node.home, name, entry);
+        const digest = !this.#readsSource(entry) && await unnamedCopy(this.node.home, name, entry);
         const code = digest
           ? `the node's copy ${digest} of ${
             sourceOf(entry)
           } (lux9 server swap ${name} reads the source again)`
-          : sourceOf(entry);
+          : sourceOf(entry) +
+            (String(keys) === "version" && entry.version ? `, version ${entry.version}` : "");
         add("change", `swap the server ${name} for ${code}`);
       } else if (needsNewProcess(keys, entry)) {
         add("change", `replace the server ${name}: ${keys.join(", ")}`, running);
@@ -74,58 +75,93 @@ export class HostedServers {
     return changes;
   }
 
-  /** Does not wait for a server to start: one that cannot shows in the status. It waits for swaps, and throws if one fails. */
+  /**
+   * Throws if a server that worked does not work with its new entry. It does not wait for a new server: one that cannot
+   * start shows in the status. Swaps come first, since undoing them loses no state, as undoing a stop would.
+   */
   async apply(config: Config): Promise<void> {
     const wanted = wantedServers(config);
     for (const { gate } of this.all.values()) gate?.review();
-    await this.#close(
-      [...this.all.values()].filter(({ name, entry }) =>
-        !wanted.has(name) || wanted.get(name)!.part !== entry.part
-      ),
+    const removed = [...this.all.values()].filter(({ name, entry }) =>
+      !wanted.has(name) || wanted.get(name)!.part !== entry.part
     );
-    const changed: HostedServer[] = [];
-    /** Their code stays, but their rights or options need a new process. */
-    const renewed: HostedServer[] = [];
-    /** With the entry that the old version runs under. */
-    const swapped = new Map<HostedServer, WantedServer>();
+    const kept = [...this.all.values()].filter((server) => !removed.includes(server));
+    const failures: unknown[] = [];
+    const onFailure = (thrown: unknown) => {
+      if (!this.#isForced) throw thrown;
+      failures.push(thrown);
+    };
+    for (const server of kept) {
+      if (config.servers?.[server.name]) await this.#swap(server, wanted.get(server.name)!).catch(onFailure);
+    }
+    await this.#close(removed);
+    const added: HostedServer[] = [];
     for (const [name, entry] of wanted) {
-      const running = this.all.get(name);
-      if (running === undefined) {
-        changed.push(this.#add(name, entry));
-        continue;
-      }
-      const swaps = isSwap(running, config, changedKeys({ ...entry, ...running.swaps.code }, entry));
-      if (swaps && !running.swaps.recorder.isOutdated(entry)) swapped.set(running, running.entry);
+      if (this.all.has(name)) continue;
+      if (this.#readsSource(entry)) await unpin(this.node.home, name, entry);
+      added.push(this.#add(name, entry));
+    }
+    for (const { entry, child } of added) if (!entry.lazy) child.send("need");
+    for (const server of kept) {
       // Only a swap changes the code.
-      const next = { ...entry, ...config.servers?.[name] && codeOf(running.entry) };
-      const keys = changedKeys(running.entry, next);
-      if (keys.length === 0) continue;
-      running.update(next);
-      if (needsNewProcess(keys, next)) running.swaps.dropSpare();
-      const restarts = needsNewProcess(keys, next) && !swapped.has(running);
-      if (restarts && running.isServing && config.servers?.[name]) renewed.push(running);
-      else if (restarts && running.child.state.phase.name !== "resting") running.restart();
-      running.swaps.keepSpare();
-      changed.push(running);
+      const code = config.servers?.[server.name] && codeOf(server.entry);
+      await this.#update(server, { ...wanted.get(server.name)!, ...code }).catch(onFailure);
     }
-    for (const server of changed) if (!server.entry.lazy) server.child.send("need");
-    for (const server of renewed) {
-      // A server must not keep a right by making the swap fail.
-      await server.swaps.swap(() => server.swaps.code, { isApplied: true, probationSeconds: 0 })
-        .catch(() => server.restart());
-    }
-    for (const server of swapped.keys()) {
-      await server.swaps.swap(() => wanted.get(server.name)!, { isApplied: true }).catch((thrown) => {
-        // Otherwise undoing this configuration would restart the servers that were not swapped.
-        for (const [other, entry] of swapped) other.update({ ...entry, ...other.swaps.code });
-        throw thrown;
-      });
-      swapped.delete(server);
-    }
+    if (failures.length > 0) throw failures[0];
   }
 
   stop(): Promise<void> {
     return this.#close([...this.all.values()]);
+  }
+
+  get #isForced(): boolean {
+    return this.node.configuration.purpose === "force";
+  }
+
+  /** Only a rollback asks for the code that a path had earlier. */
+  #readsSource(entry: WantedServer): boolean {
+    return this.node.configuration.purpose === "apply" && hasSource(this.node.home, entry);
+  }
+
+  /** Gives a server new code, grants or options with its state. If that fails, it goes on as it was. */
+  async #swap(server: HostedServer, entry: WantedServer): Promise<void> {
+    const { name, swaps } = server;
+    const options = { entry, isApplied: true, isUndo: this.#isForced };
+    if (!isDeepStrictEqual(swaps.code, codeOf(entry)) && !swaps.recorder.isOutdated(entry)) {
+      if (this.#readsSource(entry)) await unpin(this.node.home, name, entry);
+      return void await swaps.swap(() => entry, options).catch((thrown) => {
+        // The next node must start the version that can read the state.
+        if (options.isUndo) swaps.recorder.write(`server ${name} could not go back`, Promise.resolve());
+        throw thrown;
+      });
+    }
+    if (!server.isWorking) return;
+    const keys = changedKeys(server.entry, { ...entry, ...codeOf(server.entry) });
+    if (needsNewProcess(keys, entry) || keys.includes("options") && !server.isServing) {
+      await swaps.swap(() => swaps.code, { ...options, probationSeconds: 0 });
+    } else if (keys.includes("options")) {
+      swaps.dropSpare();
+      await server.instance!.configure(entry.options ?? {}).catch((thrown) => {
+        server.update(server.entry);
+        throw new NineError(errnoOf(thrown), `The server ${name} refused its options: ${reasonOf(thrown)}`);
+      });
+      server.update({ ...server.entry, options: entry.options });
+      swaps.keepSpare();
+    }
+  }
+
+  /** Makes the changes that `#swap` has left, by a restart if they need one. */
+  async #update(server: HostedServer, next: WantedServer): Promise<void> {
+    const keys = changedKeys(server.entry, next);
+    if (keys.length === 0) return;
+    const { isServing, swaps, child } = server;
+    server.update(next);
+    const restarts = needsNewProcess(keys, next);
+    if (restarts) swaps.dropSpare();
+    if (restarts && child.state.phase.name !== "resting") server.restart();
+    swaps.keepSpare();
+    if (!next.lazy) child.send("need");
+    if (restarts && isServing) await server.whenServing(undefined, 1);
   }
 
   #add(name: string, entry: WantedServer): HostedServer {

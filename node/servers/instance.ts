@@ -115,11 +115,35 @@ export class ServerInstance {
     return this.#channel?.send(order, data) ?? Promise.resolve();
   }
 
-  /** Gives a module that serves other options, unless it has these. */
-  configure(options: Readonly<Record<string, unknown>>): void {
-    if (!this.#isReady || isDeepStrictEqual(options, this.#configured ?? this.#launch!.load?.options)) return;
+  /** Sends an order, and resolves when `isAnswer` is true for a report. Rejects with the reason if the instance ends. */
+  ask(order: Order, isAnswer: (received: Received<Report>) => boolean, data?: Uint8Array): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    void this.send(order, data);
+    const unsubscribe = this.reports.subscribe((received) => {
+      try {
+        if (isAnswer(received)) resolve();
+      } catch (thrown) {
+        reject(thrown);
+      }
+    });
+    this.exited.then((reason) => reject(new NineError("EIO", reason)));
+    return promise.finally(unsubscribe);
+  }
+
+  /** Gives a module that serves other options, unless it has these. Rejects if it refuses them. */
+  async configure(options: Readonly<Record<string, unknown>>): Promise<void> {
+    const load = this.#isReady && this.#launch!.load;
+    if (!load || isDeepStrictEqual(options, this.#configured ?? load.options)) return;
     this.#configured = options;
-    void this.send({ kind: "configure", options });
+    using _timer = setTimeout(
+      () => this.kill(`did not take its options within ${START_MS / 1000} s`),
+      START_MS,
+    );
+    await this.ask({ kind: "configure", options }, ({ message }) => {
+      if (message.kind !== "configured") return false;
+      if (message.failure === undefined) return true;
+      throw new NineError("EINVAL", this.#options.log.withoutSecrets(message.failure));
+    });
   }
 
   /** Asks it to finish its work and exit. */

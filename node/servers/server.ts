@@ -125,6 +125,13 @@ export class HostedServer {
       (this.#remote.isConnected || this.swaps.isHolding);
   }
 
+  /** Whether a request would be answered, as far as the node knows. */
+  get isWorking(): boolean {
+    const { phase: { name }, failures } = this.child.state;
+    return this.isServing || this.#isRetiring || name === "resting" ||
+      name === "starting" && failures === 0 && this.#awaited === undefined;
+  }
+
   /** What a person should know about it, if anything. */
   get trouble(): string | undefined {
     const reported = this.#instance?.trouble;
@@ -212,7 +219,10 @@ export class HostedServer {
   }
 
   #configure(): void {
-    if (this.entry.liveOptions) this.#instance?.configure(this.entry.options ?? {});
+    const instance = this.#instance;
+    if (!this.entry.liveOptions) return;
+    // The options may be rights, so a process that refuses them must not go on.
+    instance?.configure(this.entry.options ?? {}).catch((thrown) => instance.kill(reasonOf(thrown)));
   }
 
   #onChange(): void {
@@ -281,7 +291,7 @@ export class HostedServer {
       const { phase } = this.child.state;
       if (phase.name === "starting") this.#failedStarts++;
       if (!hasRetired && (phase.name !== "stopping" || phase.by === "kill")) {
-        this.swaps.onDied(instance, reason);
+        this.swaps.onDied(instance, reason, this.#failedStarts);
       }
       this.#run!.exited(hasRetired ? undefined : reason);
     });

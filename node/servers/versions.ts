@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { readdir, rm } from "node:fs/promises";
 import { basename, join, relative, resolve } from "node:path";
-import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
+import { errnoOf, exists, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, packageFolder, pinIn, type WantedServer } from "../config/mod.ts";
@@ -107,6 +107,12 @@ export async function unnamedCopy(
 /** Makes an entry that does not name its copy take its source anew, after that copy has failed. */
 export async function unpin(home: string, name: string, entry: WantedServer): Promise<void> {
   if (await unnamedCopy(home, name, entry)) await rm(pinFile(home, name, entry), { force: true });
+}
+
+/** Whether the entry's source can be read now. */
+export function hasSource(home: string, entry: WantedServer): boolean {
+  const source = sourceFile(home, entry);
+  return source !== undefined && exists(source);
 }
 
 /** Removes the copies that are old, and that no configuration and no history of swaps names, so that every rollback finds its code. */

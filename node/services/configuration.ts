@@ -1,4 +1,4 @@
-import { reasonOf } from "../../os/mod.ts";
+import { reasonOf, Reserve } from "../../os/mod.ts";
 import { log } from "./log.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
@@ -15,6 +15,7 @@ export const configuration = declareService({
   paths: { configuration: { kind: "control" } },
   async start(node, { log, volumes: { volumes } }) {
     const user = node.owned.uid;
+    new Reserve(node.home).fill();
     await mountOnDemand(
       node,
       "configuration",
@@ -30,12 +31,13 @@ export const configuration = declareService({
       },
       status() {
         try {
-          const { generation, trial, isEdited, unrestored } = node.configuration.status();
+          const { generation, trial, isEdited, unrestored, unsaved } = node.configuration.status();
           return {
             ...trial &&
               { trial: `generation ${generation} goes back at ${trial.until}, unless it is confirmed` },
             ...isEdited && { configuration: "lux9.yaml has edits that are not applied: see lux9 plan" },
             ...unrestored && { configuration: unrestored },
+            ...unsaved && { configuration: unsaved },
           };
         } catch (thrown) {
           return { configuration: reasonOf(thrown) };

@@ -64,10 +64,15 @@ export class RunningServices implements Services {
     return changes;
   }
 
-  /** Applies to all in the order of starting, and then throws the first failure. To go back, apply the earlier configuration. */
-  async apply(config: Config, isEdit = false): Promise<void> {
+  /**
+   * Applies in the order of starting, and throws the first failure. Unless it `isForced`, the later services are spared: they
+   * could not bring back a `mem` mount or a client. To go back, apply the earlier configuration.
+   */
+  async apply(config: Config, isEdit = false, isForced = true): Promise<void> {
     this.config = config;
-    await runAll(this.all.map((service) => () => service.apply?.(config, isEdit)));
+    const steps = this.all.map((service) => () => service.apply?.(config, isEdit));
+    if (isForced) await runAll(steps);
+    else for (const step of steps) await step();
   }
 
   serve(duplex: Duplex, who: Listener): void {

@@ -43,7 +43,7 @@ export type Order =
   /** No request is under way: send the state. */
   | { readonly kind: "save" }
   /** After `start`, before any client's request: its data is a piece of the previous version's state. The last is answered. */
-  | { readonly kind: "restore"; readonly isLast: boolean }
+  | { readonly kind: "restore"; readonly isLast: boolean; readonly mayDrop?: boolean }
   /** The clients' files are open again. Its data has their old and new fids. */
   | { readonly kind: "adopt" }
   /** Finish the requests under way, close all files, call the module's `stop`, and exit with 0. */
@@ -69,6 +69,7 @@ export type Report =
   | { readonly kind: "unsaved"; readonly reason: string }
   | { readonly kind: "restored" }
   | { readonly kind: "adopted" }
+  | { readonly kind: "configured"; readonly failure?: string }
   /** What keeps the server from working. Without a text, it works again. */
   | { readonly kind: "trouble"; readonly text?: string }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */

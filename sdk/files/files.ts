@@ -120,7 +120,7 @@ export function files(items: Items | Folder): FileServer {
     open: (node, flags, call) =>
       node.item instanceof Folder
         ? {}
-        : then(present(node, call), (item) => new OpenFile(item as FileFunctions, node.path, flags)),
+        : then(present(node, call), (item) => new OpenFile(item as FileFunctions, node.path, flags, call)),
     close: (_node, handle) => handle instanceof OpenFile ? handle.close() : undefined,
     read: (_node, handle, offset, into, call) => (handle as OpenFile).read(offset, into, call),
     write: (_node, handle, offset, data, call) => (handle as OpenFile).write(offset, data, call),
@@ -138,9 +138,10 @@ export function files(items: Items | Folder): FileServer {
       const isTwoWay = item.write || item.writeBytes;
       return new TextEncoder().encode(!item.stream ? "finite" : isTwoWay ? "stream" : "waiting");
     },
-    saveHandle: (_node, handle) => handle instanceof OpenFile ? handle.bytes : handle.entries,
+    saveHandle: (_node, handle) =>
+      handle instanceof OpenFile ? handle.stream?.save() ?? handle.bytes : handle.entries,
     restoreHandle(_node, handle, saved) {
-      if (handle instanceof OpenFile) handle.bytes = saved instanceof Uint8Array ? saved : undefined;
+      if (handle instanceof OpenFile) handle.restore(saved);
       else handle.entries = Array.isArray(saved) ? saved : undefined;
     },
   };

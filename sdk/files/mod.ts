@@ -12,4 +12,5 @@ export {
   type Items,
 } from "./description.ts";
 export { files, OWNER } from "./files.ts";
+export { OpenFile } from "./open_file.ts";
 export type { SwappableServer } from "./swappable_server.ts";

@@ -1,23 +1,26 @@
 import { type Call, canRead, canWrite, type Later, NineError, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
+import { type SavedStream, StreamReader } from "./stream_reader.ts";
 
 /** Below the pieces in which programs copy, so that a large file is refused instead of arriving as several texts. */
 const TEXT_BYTES_MAX = 32 * 1024;
 
 /** One open file of `files`. */
 export class OpenFile {
-  /** The contents from the first read on. Of a stream: the unread rest of its last piece. */
+  /** The contents from the first read on. */
   bytes: Uint8Array | undefined;
-  /** The call of `read`, or the wait for a stream's next piece. It outlives a cancelled request, so that no piece is lost. */
+  /** In their place, for a stream. */
+  stream: StreamReader | undefined;
+  /** The call of `read`. It outlives a cancelled request. */
   #filling: Promise<void> | undefined;
-  #pieces: AsyncIterator<Contents> | undefined;
-  #hasEnded = false;
+  readonly #opener: Pick<Call, "user" | "session">;
   readonly #closed = new AbortController();
   /** A character may be split between two writes. */
   readonly #decoder = new TextDecoder("utf-8", { fatal: true });
 
-  constructor(readonly file: FileFunctions, readonly path: string, flags: number) {
+  constructor(readonly file: FileFunctions, readonly path: string, flags: number, { user, session }: Call) {
+    this.#opener = { user, session };
     if (canRead(flags) && !file.read && !file.stream) throw new NineError("EACCES", `${path} is write-only`);
     if (canWrite(flags) && !file.write && !file.writeBytes) {
       throw new NineError("EACCES", `${path} is read-only`);
@@ -25,7 +28,7 @@ export class OpenFile {
   }
 
   read(offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array> {
-    if (!this.#isReady && (this.#filling ??= this.#fill(call))) {
+    if (!this.#isReady && this.#fill()) {
       return this.#readLater(offset, into.byteLength, call);
     }
     const part = this.#take(offset, into.byteLength);
@@ -44,40 +47,48 @@ export class OpenFile {
 
   close(): void {
     this.#closed.abort();
-    // A generator that waits runs its `finally` only when it wakes, so this is not awaited.
-    this.#pieces?.return?.().catch(() => {});
+    this.stream?.close();
+  }
+
+  /** Takes the contents or the stream's state that the previous version saved. */
+  restore(saved: unknown): void {
+    if (saved instanceof Uint8Array) this.bytes = saved;
+    else if (this.file.stream && Array.isArray((saved as SavedStream | null)?.pieces)) {
+      this.#openStream().restore(saved as SavedStream);
+    }
   }
 
   get #isReady(): boolean {
-    return this.file.stream ? this.#hasEnded || Boolean(this.bytes?.byteLength) : this.bytes !== undefined;
+    return this.stream?.isReady ?? this.bytes !== undefined;
+  }
+
+  get #call(): Call {
+    return { ...this.#opener, signal: this.#closed.signal };
+  }
+
+  #openStream(): StreamReader {
+    return this.stream ??= new StreamReader(this.file, this.path, this.#call);
   }
 
   async #readLater(offset: number, max: number, call: Call): Promise<Uint8Array> {
     // Another read of the same stream may have taken the piece.
     while (!this.#isReady) {
-      await orAborted(this.#filling ??= this.#fill(call) ?? Promise.resolve(), call.signal);
+      await orAborted(this.#fill() ?? Promise.resolve(), call.signal);
     }
     return this.#take(offset, max);
   }
 
   #take(offset: number, max: number): Uint8Array {
-    const bytes = this.bytes ?? new Uint8Array();
-    if (!this.file.stream) return bytes.subarray(offset, offset + max);
-    this.bytes = bytes.subarray(max);
-    return bytes.subarray(0, max);
+    return this.stream?.take(max) ?? this.bytes!.subarray(offset, offset + max);
   }
 
   /** Returns undefined if the bytes are there at once. */
-  #fill({ user, session }: Call): Promise<void> | undefined {
-    const call = { user, session, signal: this.#closed.signal };
+  #fill(): Promise<void> | undefined {
+    if (this.file.stream) return this.#openStream().pull();
     const keep = (contents: Contents) => void (this.bytes = bytesOf(contents, this.path));
-    const filled = this.file.stream
-      ? (this.#pieces ??= this.file.stream(call)[Symbol.asyncIterator]()).next().then(({ done, value }) => {
-        if (done) this.#hasEnded = true;
-        else keep(value);
-      })
-      : then(this.file.read!(call), keep);
-    return filled?.finally(() => this.#filling = undefined);
+    return this.#filling ??= then(this.file.read!(this.#call), keep)?.finally(() =>
+      this.#filling = undefined
+    );
   }
 
   #textOf(data: Uint8Array): string {

@@ -11,6 +11,7 @@ const REPORT = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("unsaved"), reason: z.string().max(2000) }),
   z.object({ kind: z.literal("restored") }),
   z.object({ kind: z.literal("adopted") }),
+  z.object({ kind: z.literal("configured"), failure: z.string().max(2000).optional() }),
   z.object({ kind: z.literal("trouble"), text: z.string().max(2000).optional() }),
   z.object({ kind: z.literal("failed"), reason: z.string().max(2000) }),
 ]);

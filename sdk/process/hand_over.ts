@@ -9,6 +9,7 @@ import {
   type Report,
   SAVED_BYTES_MAX,
 } from "../control/mod.ts";
+import { OpenFile } from "../files/mod.ts";
 import type { SwappableServer } from "../mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
@@ -20,6 +21,12 @@ interface Saved {
   /** The results of `saveHandle`, by fid. */
   readonly handles: Map<number, unknown>;
 }
+
+/** A stream that gives nothing for so long has no backlog. */
+const QUIET_MS = 10;
+/** The time for a new stream to reach its first wait. */
+const SUBSCRIBE_MS = 2;
+const READ_AHEAD_MS = 1000;
 
 const pieces: Uint8Array[] = [];
 let handles: Saved["handles"] = new Map();
@@ -35,6 +42,7 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
   let saved: Saved;
   let bytes: Uint8Array;
   try {
+    await readStreamsAhead(served, QUIET_MS);
     saved = { state: await served.module.save?.(), handles: savedHandles(served) };
     bytes = saved.state === undefined && saved.handles.size === 0 ? new Uint8Array() : serialize(saved);
     if (bytes.byteLength > SAVED_BYTES_MAX) {
@@ -55,6 +63,15 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
   }
 }
 
+async function readStreamsAhead({ session }: Served, quietMs: number): Promise<void> {
+  const endMs = performance.now() + READ_AHEAD_MS;
+  await Promise.all(
+    [...session.fids].map(([, { handle }]) =>
+      handle instanceof OpenFile && handle.stream?.readAhead(quietMs, endMs)
+    ),
+  );
+}
+
 function savedHandles({ engine: { server }, session }: Served): Saved["handles"] {
   const all = new Map<number, unknown>();
   for (const [number, { isOpen, node, handle }] of session.fids) {
@@ -70,18 +87,23 @@ export function receive(piece: Uint8Array): void {
 }
 
 /** Gives the module the state that has arrived. */
-export async function restore({ module }: Loaded): Promise<void> {
+export async function restore({ module }: Loaded, mayDrop = false): Promise<void> {
   const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
   handles = saved.handles;
   if (saved.state === undefined) return;
-  if (module.restore) await module.restore(saved.state as never);
-  else {console.error(
-      "The state that the previous version saved is dropped: this version exports no `restore`",
-    );}
+  if (module.restore) return void await module.restore(saved.state as never);
+  if (!mayDrop) {
+    throw new NineError(
+      "EINVAL",
+      "The old version has saved a state, and this one exports no `restore`: export one, or drop the state with lux9 server stop first",
+    );
+  }
+  console.error("The state that the previous version saved is dropped: this version exports no `restore`");
 }
 
 /** Gives reopened files their state. `pairs` has each file's fid on the old connection and on this one: `(old[4] new[4])*`. */
-export async function adopt({ engine: { server }, session }: Served, pairs: Uint8Array): Promise<void> {
+export async function adopt(served: Served, pairs: Uint8Array): Promise<void> {
+  const { engine: { server }, session } = served;
   const view = new DataView(pairs.buffer, pairs.byteOffset, pairs.byteLength);
   for (let at = 0; at < pairs.byteLength; at += 8) {
     const saved = handles.get(view.getUint32(at, true));
@@ -89,4 +111,6 @@ export async function adopt({ engine: { server }, session }: Served, pairs: Uint
     if (saved !== undefined) await (server as SwappableServer).restoreHandle?.(node, handle, saved);
   }
   handles = new Map();
+  // Streams must listen before the held writes arrive.
+  await readStreamsAhead(served, SUBSCRIBE_MS);
 }

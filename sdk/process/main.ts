@@ -45,7 +45,13 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       return await channel.send({ kind: "serving" });
     }
     case "configure":
-      return await served!.module.configure?.(order.options);
+      try {
+        await served!.module.configure?.(order.options);
+      } catch (thrown) {
+        logFault(thrown, "configure: ");
+        return await channel.send({ kind: "configured", failure: describeFault(thrown) });
+      }
+      return await channel.send({ kind: "configured" });
     case "prepare":
       handOver = await import(import.meta.resolve("./hand_over.ts"));
       await handOver!.prepare(served ? undefined : await loading);
@@ -55,7 +61,7 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
     case "restore":
       handOver!.receive(data);
       if (!order.isLast) return;
-      await handOver!.restore(served!);
+      await handOver!.restore(served!, order.mayDrop);
       return await channel.send({ kind: "restored" });
     case "adopt":
       await handOver!.adopt(served!, data);

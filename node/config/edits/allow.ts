@@ -23,8 +23,8 @@ export function grantedIn(text: string, node: string, more: Allowance): string {
   }));
 }
 
-/** The text without these rights of a node. Throws ENOENT for one that it does not have. */
-export function withdrawnIn(text: string, node: string, less: Withdrawal): string {
+/** The text without these rights of a node. Throws ENOENT for one that it does not have, if `mustHave`. */
+export function withdrawnIn(text: string, node: string, less: Withdrawal, mustHave = true): string {
   const absent = (right: string, present: readonly string[] = []) =>
     new NineError(
       "ENOENT",
@@ -35,11 +35,11 @@ export function withdrawnIn(text: string, node: string, less: Withdrawal): strin
     const taken = less[kind];
     if (taken === undefined) return [...present];
     const missing = present.length === 0 ? taken[0] ?? "" : taken.find((one) => !present.includes(one));
-    if (missing !== undefined) throw absent(`--${kind} ${missing}`.trimEnd(), present);
+    if (mustHave && missing !== undefined) throw absent(`--${kind} ${missing}`.trimEnd(), present);
     return taken.length === 0 ? [] : present.filter((one) => !taken.includes(one));
   }
   return edited(text, node, ({ net, listen, cpu, dev = {} }) => {
-    if (less.cpu && !cpu) throw absent("--cpu");
+    if (mustHave && less.cpu && !cpu) throw absent("--cpu");
     return {
       net: without("net", net),
       listen: without("listen", listen),

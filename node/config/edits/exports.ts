@@ -39,10 +39,10 @@ function takeBack(rules: EditedList, node: string, path: string): boolean {
   for (const rule of rules.where("path", path)) {
     const to = rule.get("to");
     if (!isSeq(to)) continue;
-    const at = (to.toJSON() as unknown[]).indexOf(node);
-    if (at === -1) continue;
+    const names = to.toJSON() as unknown[];
+    if (!names.includes(node)) continue;
     isFound = true;
-    to.delete(at);
+    to.items = to.items.filter((_, i) => names[i] !== node);
     if (to.items.length === 0) rules.remove([rule]);
   }
   return isFound;

@@ -2,7 +2,8 @@ import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../../os/mod.ts";
 import { unshare } from "./aliases.ts";
 import { withSection } from "./list.ts";
-import type { ServerEntry } from "../server_entry.ts";
+import { type Config, textOf } from "../config.ts";
+import { codeIndex, type ServerEntry } from "../server_entry.ts";
 
 /** The text of a `lux9.yaml` with these fields of a server set, or removed if undefined. A missing server is added. */
 export function serverIn(text: string, name: string, fields: Partial<ServerEntry>): string {
@@ -22,6 +23,20 @@ export function serverRemovedIn(text: string, name: string): string | undefined 
   const { document, servers } = serversOf(text);
   if (!servers.delete(name)) return undefined;
   return withSection(text, document, "servers", servers.items.length > 0 ? servers : undefined);
+}
+
+/**
+ * The text of `next`, in which a server without a `version` has that of `running`, if both name the same source. Otherwise
+ * a file that was written before a swap would bring back the code of that time.
+ */
+export function versionsKeptIn(next: Config, running: Config): string {
+  const sourceOf = ({ module, exec }: ServerEntry) => module ?? exec?.[codeIndex(exec)];
+  return Object.entries(next.servers ?? {}).reduce((text, [name, entry]) => {
+    const old = running.servers?.[name];
+    const isKept = entry.version === undefined && old?.version !== undefined &&
+      sourceOf(old) === sourceOf(entry);
+    return isKept ? serverIn(text, name, { version: old.version }) : text;
+  }, textOf(next));
 }
 
 function serversOf(text: string) {

@@ -12,6 +12,7 @@ const STORED = VERSIONS.extend({
   before: VERSIONS.optional(),
   /** What was left of that probation. */
   probationSeconds: z.number().optional(),
+  abandoned: CODE.optional(),
   steps: z.array(z.object({ time: z.string(), step: z.string(), text: z.string() })),
 });
 
@@ -19,6 +20,7 @@ export type Step = z.infer<typeof STORED>["steps"][number];
 
 export interface Remembered extends Versions<Version> {
   readonly before?: Versions<Version> | undefined;
+  readonly abandoned?: Version | undefined;
   readonly probationSeconds?: number | undefined;
 }
 
@@ -46,14 +48,21 @@ export class History {
     if (!stored) return undefined;
     this.steps.unshift(...stored.steps.slice(-STEPS_MAX));
     const { before, probationSeconds } = stored;
-    return { ...versionsOf(stored), before: before && versionsOf(before), probationSeconds };
+    const abandoned = stored.abandoned && new Version(stored.abandoned);
+    return { ...versionsOf(stored), abandoned, before: before && versionsOf(before), probationSeconds };
   }
 
   /** Writes happen in the order of the calls. */
   write(versions: Remembered): Promise<void> {
     const before = versions.before && codesOf(versions.before);
     const { probationSeconds } = versions;
-    const text = JSON.stringify({ ...codesOf(versions), before, probationSeconds, steps: this.steps });
+    const text = JSON.stringify({
+      ...codesOf(versions),
+      before,
+      probationSeconds,
+      abandoned: versions.abandoned?.code,
+      steps: this.steps,
+    });
     const writing = this.#written.then(() => replaceFile(this.file, text));
     this.#written = writing.catch(() => {});
     return writing;

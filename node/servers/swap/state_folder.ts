@@ -8,9 +8,10 @@ const TICK_MS = 20;
 const ENTRIES_MAX = 10_000;
 
 /** Whether a server has something that two of its instances must not use at once: files that it writes, a device or a port. */
-export async function keepsFiles({ grants = {} }: WantedServer, stateFolder: string): Promise<boolean> {
-  const { write, devices, listen, unconfined } = grants;
-  if (unconfined || [write, devices, listen].some((list) => list?.length)) return true;
+export async function keepsFiles(entries: readonly WantedServer[], stateFolder: string): Promise<boolean> {
+  for (const { grants: { write, devices, listen, unconfined } = {} } of entries) {
+    if (unconfined || [write, devices, listen].some((list) => list?.length)) return true;
+  }
   try {
     for await (const _ of Deno.readDir(stateFolder)) return true;
     return false;

@@ -8,13 +8,14 @@ import { within } from "../../../lib/pause.ts";
 import { keepsFiles } from "./state_folder.ts";
 import { adopt, prepare, restore, save, type Saved } from "./transfer.ts";
 import type { Code, Version } from "./version.ts";
+import type { WayBack } from "./way_back.ts";
 
 /** What a swap needs of a hosted server. */
 export interface Swappable {
   readonly name: string;
   readonly child: Child;
   readonly handover: Handover;
-  readonly entry: WantedServer;
+  entry: WantedServer;
   readonly instance: ServerInstance | undefined;
   readonly isServing: boolean;
   newInstance(entry: WantedServer): ServerInstance;
@@ -22,6 +23,15 @@ export interface Swappable {
   update(entry: WantedServer): void;
   /** Makes this the server's instance, unnoticed by the supervisor. Undefined: none serves, and the caller reports the exit. */
   replaceInstance(instance: ServerInstance | undefined): (reason: string) => void;
+}
+
+export interface SwapTerms {
+  /** The entry that the old version runs under. */
+  readonly before: WantedServer;
+  /** A configuration is going back. */
+  readonly isUndo: boolean;
+  /** The swap fails if the state folder cannot be copied. */
+  readonly needsCopy: boolean;
 }
 
 /** How long a process that has hung up may take to exit, which gives the better reason. */
@@ -39,10 +49,16 @@ export class SwapJobs {
   #early: Client | undefined;
   /** Files have appeared since then, which it may not have seen. */
   #isOutdated = false;
+  #copying: Promise<void> | undefined;
   /** Instances that were given up. They must be gone before another opens their files. */
   readonly #killed: ServerInstance[] = [];
 
-  constructor(readonly server: Swappable, readonly stateFolder: string, readonly version: Version) {}
+  constructor(
+    readonly server: Swappable,
+    readonly wayBack: WayBack,
+    readonly version: Version,
+    readonly terms: SwapTerms,
+  ) {}
 
   /** Does a job but `restart`, and returns the fields of its event `done`. `current` is the version that serves. */
   async run(
@@ -70,14 +86,27 @@ export class SwapJobs {
       case "stop":
         await stopInstance(this.old!);
         this.#isOutdated = this.#early !== undefined && await this.#keepsFiles();
-        return;
+        if (this.#isOutdated) await this.abandon();
+        signal.throwIfAborted();
+        return this.#early ? undefined : void await this.copyState();
       case "switch":
         if (this.#isOutdated) await this.#replaceNext(this.version.code, signal);
         return void await this.#switch(false, signal);
       case "return":
         await this.#replaceNext(current.code, signal, this.old);
+        await this.wayBack.copy.putBack();
         return void await this.#switch(true, signal);
     }
+  }
+
+  /** Whether the state folder was copied for this swap, if it could be. */
+  get hasCopied(): boolean {
+    return this.#copying !== undefined;
+  }
+
+  /** Call it when no process has the state folder open. */
+  copyState(): Promise<void> {
+    return this.#copying = this.wayBack.beforeStart(this.version, this.terms);
   }
 
   /** Kills the next instance, and `other`. Resolves when all that were given up are gone. */
@@ -88,6 +117,7 @@ export class SwapJobs {
     }
     this.next = this.#early = undefined;
     await Promise.all(this.#killed.map(({ exited }) => exited));
+    await this.#copying?.catch(() => {});
   }
 
   async #load(signal: AbortSignal): Promise<void> {
@@ -120,7 +150,7 @@ export class SwapJobs {
     const [next, saved] = [this.next!, this.saved!];
     await prepare(next);
     const client: Client = this.#early ?? await next.start();
-    await restore(next, saved);
+    await restore(next, saved, isForced || this.terms.isUndo);
     try {
       await this.server.handover.switchTo(client, {
         signal,
@@ -134,7 +164,7 @@ export class SwapJobs {
   }
 
   #keepsFiles(): Promise<boolean> {
-    return keepsFiles(this.server.entry, this.stateFolder);
+    return keepsFiles([this.terms.before, this.server.entry], this.wayBack.copy.stateFolder);
   }
 }
 

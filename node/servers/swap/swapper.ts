@@ -2,7 +2,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Client, NineError, reasonOf } from "../../../9p/mod.ts";
 import {
-  STEP_MS,
   type SwapAction,
   swapDeadlineMs,
   type SwapEvent,
@@ -11,6 +10,7 @@ import {
   type SwapState,
   swapStep,
 } from "../../../supervisor/swap_step.ts";
+import type { WantedServer } from "../../config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";
 import { foldersOf } from "../server_home.ts";
@@ -18,19 +18,25 @@ import { unpin } from "../versions.ts";
 import { History } from "./history.ts";
 import { Recorder } from "./recorder.ts";
 import { Spare } from "./spare.ts";
-import { hasChanged } from "./state_folder.ts";
 import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
-import { prepare, restore, type Saved } from "./transfer.ts";
+import type { Saved } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
+import { WayBack } from "./way_back.ts";
 
 const PROBATION_SECONDS = 10;
 /** The held requests get the processor before the old instance gets it for its exit. */
 const RETIRE_MS = 10;
+/** One failed start may be an accident. Waiting requests fail at the third. */
+const UNSTARTABLE_STARTS = 2;
 
 export interface SwapOptions {
   readonly probationSeconds?: number | undefined;
   /** lux9.yaml names the new version already. */
   readonly isApplied?: boolean;
+  /** The grants, limits and options of the new version. The old one keeps its own. */
+  readonly entry?: WantedServer;
+  /** A configuration is going back. */
+  readonly isUndo?: boolean;
 }
 
 export interface Swapped {
@@ -55,7 +61,7 @@ export class Swapper {
   readonly #server: Swappable;
   readonly #node: Hosting;
   readonly #log: (text: string) => void;
-  readonly #stateFolder: string;
+  readonly #wayBack: WayBack;
   #state: SwapState<Version>;
   #running: Running | undefined;
   /** Swaps wait for each other. */
@@ -63,8 +69,6 @@ export class Swapper {
   /** Events that came while another was being handled. */
   readonly #events: SwapEvent<Version>[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** The state at the last switch, during its probation and until the old version has started again. */
-  #kept: { readonly saved: Saved; readonly atMs: number; isDue?: boolean } | undefined;
   #isClosed = false;
   /** Ends of instances that no longer serve. */
   readonly #leaving = new Set<Promise<unknown>>();
@@ -74,7 +78,7 @@ export class Swapper {
   constructor(server: Swappable, node: Hosting, log: (text: string) => void) {
     [this.#server, this.#node, this.#log] = [server, node, log];
     const { history, state } = foldersOf(node.home, server.name);
-    this.#stateFolder = state;
+    this.#wayBack = new WayBack(server.name, state, () => server.handover.requests);
     this.history = new History(history);
     this.recorder = new Recorder(server.name, node, () => this.code);
     this.#state = { current: new Version(server.entry) };
@@ -146,31 +150,29 @@ export class Swapper {
     return this.spare.take() ?? this.#server.newInstance(this.#server.entry);
   }
 
-  /** Starts that instance. The version that a failed probation brings back gets its state, unless the state folder is newer. */
+  /** Starts that instance. */
   async start(instance: ServerInstance): Promise<Client> {
-    const kept = this.#kept;
-    if (!kept?.isDue) return await instance.start();
-    this.#kept = undefined;
-    const [isNewer] = await Promise.all([hasChanged(this.#stateFolder, kept.atMs), prepare(instance)]);
-    const client = await instance.start();
-    if (isNewer) return client;
-    const timer = setTimeout(() => instance.kill("did not restore its state"), STEP_MS.switch);
-    await restore(instance, kept.saved).finally(() => clearTimeout(timer));
-    return client;
+    if (!this.#isRestarted(instance)) return await this.#wayBack.start(instance);
+    await this.#running!.jobs.copyState();
+    return await instance.start();
   }
 
   /** The supervisor's instance serves. */
   onReady(instance: ServerInstance): void {
-    if (this.#state.swap?.job === "restart" && instance === this.#running!.jobs.next) {
-      this.#take({ kind: "done" });
+    if (this.#isRestarted(instance)) this.#take({ kind: "done" });
+    else if (this.#state.abandoned) {
+      this.#await(this.#forget(this.#state.abandoned));
+      this.#take({ kind: "started" });
+      this.#record(undefined);
     }
+    this.#discardCopy();
     this.keepSpare();
   }
 
   /** The supervisor's instance has crashed. Call it before the supervisor learns of that. */
-  onDied(instance: ServerInstance, reason: string): void {
+  onDied(instance: ServerInstance, reason: string, failedStarts: number): void {
     const isOthers = this.#state.swap?.job === "restart" && instance !== this.#running!.jobs.next;
-    if (!isOthers) this.#take({ kind: "died", reason });
+    if (!isOthers) this.#take({ kind: failedStarts < UNSTARTABLE_STARTS ? "died" : "unstartable", reason });
   }
 
   /** The supervisor's phase has changed. A command to stop, restart or kill ends a swap. */
@@ -213,26 +215,49 @@ export class Swapper {
     clearTimeout(this.#timer);
     this.dropSpare();
     await Promise.all([...this.#leaving, this.history.close()]);
+    await this.#queue;
+    await this.#wayBack.copy.discard();
+  }
+
+  /** Whether this is the new version of a swap that found nothing serving. */
+  #isRestarted(instance: ServerInstance): boolean {
+    return this.#state.swap?.job === "restart" && instance === this.#running!.jobs.next;
+  }
+
+  /** The copy of the state folder stays during a probation, and while a configuration may still be undone. */
+  #discardCopy(): void {
+    void this.#node.configuration.idle.then(() => {
+      if (!this.#running && !this.#state.probation && !this.#isClosed) return this.#wayBack.copy.discard();
+    });
   }
 
   /** Takes up the previous version and an unfinished probation of an earlier node, if they are about this code. */
   async #remember(): Promise<void> {
     const stored = await this.history.read();
     const { current } = this.#state;
-    if (stored?.current.id !== current.id || this.#isClosed) return;
-    const { previous, before, probationSeconds = PROBATION_SECONDS } = stored;
+    if (stored === undefined || this.#isClosed) return;
+    if (stored.current.id !== current.id) {
+      // The node was killed before lux9.yaml named the version that served.
+      if (stored.before?.current.id === current.id) this.#state = { current, abandoned: stored.current };
+      return;
+    }
+    const { abandoned, previous, before, probationSeconds = PROBATION_SECONDS } = stored;
     const endMs = performance.now() + probationSeconds * 1000;
-    this.#state = { current, previous, probation: before && { endMs, before } };
+    this.#state = { current, previous, abandoned, probation: before && { endMs, before } };
     this.#setTimer();
   }
 
-  async #swap(next: Version, { probationSeconds, isApplied = false }: SwapOptions): Promise<Swapped> {
-    const { name, entry, child } = this.#server;
+  async #swap(next: Version, options: SwapOptions): Promise<Swapped> {
+    const { name, entry: before, child } = this.#server;
+    const { isApplied = false, isUndo = false, entry = before } = options;
     if (this.#isClosed) throw new NineError("ENOENT", `The server ${name} was removed`);
-    probationSeconds ??= entry.probation ?? PROBATION_SECONDS;
+    const probationSeconds = options.probationSeconds ?? entry.probation ?? PROBATION_SECONDS;
     const wasStopped = child.state.phase.name === "stopped";
     const old = this.#state.current;
-    const jobs = new SwapJobs(this.#server, this.#stateFolder, next);
+    // A full disk must not keep a grant from being withdrawn, or a configuration from going back.
+    const needsCopy = !wasStopped && !isUndo && next.id !== old.id;
+    const jobs = new SwapJobs(this.#server, this.#wayBack, next, { before, isUndo, needsCopy });
+    if (options.entry) this.#server.entry = { ...entry, ...old.code };
     const { promise } = this.#running = { jobs, isApplied, ...Promise.withResolvers() };
     this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000, isApplied });
     try {
@@ -241,10 +266,13 @@ export class Swapper {
       return swapped;
     } catch (thrown) {
       if (wasStopped) child.send("stop");
+      await Promise.all(this.#leaving);
+      await this.#wayBack.copy.putBack().catch((failure) => this.#log(reasonOf(failure)));
       await this.#forget(next);
       throw thrown;
     } finally {
       this.#running = undefined;
+      this.#discardCopy();
       this.keepSpare();
     }
   }
@@ -256,17 +284,16 @@ export class Swapper {
       const [state, ...actions] = swapStep(before, this.#events[0], performance.now());
       this.#state = state;
       if (actions.some((action) => action.kind === "record" && action.isFallback)) {
-        this.#fallBack(before.current);
+        this.#fallBack();
       }
-      if (before.swap || before.probation) this.#useCode();
+      if (before.swap || before.probation || before.abandoned) this.#useCode();
       this.#setTimer();
       for (const action of actions) this.#do(action, before);
     }
   }
 
-  #fallBack(failed: Version): void {
-    this.#await(this.#forget(failed));
-    if (this.#kept) this.#kept.isDue = true;
+  #fallBack(): void {
+    this.#wayBack.onFallback(this.#state.current);
     this.#server.handover.renumber();
     this.dropSpare();
   }
@@ -302,6 +329,7 @@ export class Swapper {
         return this.#run(action.job, running);
       case "abandon":
         running.job?.abort();
+        if (running.isApplied) server.update({ ...running.jobs.terms.before, ...this.code });
         if (before.swap?.job === "restart") server.handover.renumber();
         return this.#await(running.jobs.abandon());
       case "promote":
@@ -318,9 +346,13 @@ export class Swapper {
         return this.#note(action.step, action.reason, before);
       case "record":
         if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
-        if (!this.#state.probation) this.#kept = undefined;
+        // Released requests go on only after this turn.
+        this.#wayBack.onServing(
+          running.jobs.hasCopied && !hasOwnClients(server.entry) ? before.current : undefined,
+        );
+        if (!this.#state.probation) this.#wayBack.keep(undefined);
         else if (!before.probation || before.current.id !== this.#state.current.id) {
-          this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
+          this.#wayBack.keep(running.jobs.saved);
         }
         this.#fallback = undefined;
         this.dropSpare();
@@ -373,13 +405,15 @@ export class Swapper {
       failed: () => `${jobs!.version}: ${reason}`,
       passed: () => `${current} has passed its probation`,
       fallback: () => `went back to ${current}, because ${before.current} died in probation: ${reason}`,
+      forward: () => `runs ${current} again, because ${before.current} does not start any more: ${reason}`,
     };
     const text = texts[step]();
     this.history.add(step, text);
-    if (step === "fallback") this.#fallback = text;
-    if (step === "swapped" || step === "failed" || step === "fallback") this.#log(`${step}: ${text}`);
+    if (step === "fallback" || step === "forward") this.#fallback = text;
+    if (["swapped", "failed", "fallback", "forward"].includes(step)) this.#log(`${step}: ${text}`);
     if (step !== "passed") return;
-    if (!this.#kept?.isDue) this.#kept = undefined;
+    this.#wayBack.onPassed();
+    this.#discardCopy();
     void this.#writeHistory().catch(() => {});
   }
 
@@ -391,10 +425,11 @@ export class Swapper {
   }
 
   #writeHistory(): Promise<void> {
-    const { current, previous, probation } = this.#state;
+    const { current, previous, probation, abandoned } = this.#state;
     return this.#isClosed ? Promise.resolve() : this.history.write({
       current,
       previous,
+      abandoned,
       before: probation?.before,
       probationSeconds: this.#probationSeconds,
     });
@@ -404,6 +439,11 @@ export class Swapper {
     this.#leaving.add(end);
     void end.then(() => this.#leaving.delete(end));
   }
+}
+
+/** Whether it may answer requests that the node does not see. */
+function hasOwnClients({ grants = {} }: WantedServer): boolean {
+  return Boolean(grants.listen?.length || grants.network || grants.unconfined);
 }
 
 function bytesOf({ pieces }: Saved): number {

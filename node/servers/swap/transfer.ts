@@ -1,12 +1,6 @@
 /** The node's side of the orders that move a server's state to its next instance. A program has none of them. */
 import { NineError } from "../../../9p/mod.ts";
-import {
-  DATA_BYTES_MAX,
-  type Order,
-  type Received,
-  type Report,
-  SAVED_BYTES_MAX,
-} from "../../../sdk/control/mod.ts";
+import { DATA_BYTES_MAX, SAVED_BYTES_MAX } from "../../../sdk/control/mod.ts";
 import type { FidPair } from "../../../servers/remote/handover/mod.ts";
 import type { ServerInstance } from "../instance.ts";
 
@@ -25,7 +19,7 @@ export async function prepare(instance: ServerInstance): Promise<void> {
   await instance.loaded;
   if (isProgram(instance)) return;
   if (!prepared.has(instance)) {
-    prepared.set(instance, ask(instance, { kind: "prepare" }, ({ message }) => message.kind === "prepared"));
+    prepared.set(instance, instance.ask({ kind: "prepare" }, ({ message }) => message.kind === "prepared"));
   }
   await prepared.get(instance);
 }
@@ -34,7 +28,7 @@ export async function save(instance: ServerInstance, signal: AbortSignal): Promi
   const saved = { pieces: [] as Uint8Array[], hasHandles: false, hasStop: true };
   if (isProgram(instance)) return saved;
   let bytes = 0;
-  await ask(instance, { kind: "save" }, ({ message, data }) => {
+  await instance.ask({ kind: "save" }, ({ message, data }) => {
     signal.throwIfAborted();
     if (message.kind === "unsaved") {
       throw new NineError("EIO", `the old version's save failed: ${message.reason}`);
@@ -52,13 +46,12 @@ export async function save(instance: ServerInstance, signal: AbortSignal): Promi
   return saved;
 }
 
-/** Has a prepared and started instance restore the state. */
-export async function restore(instance: ServerInstance, { pieces }: Saved): Promise<void> {
+/** Has a prepared and started instance restore the state. A module without `restore` fails, unless `mayDrop`. */
+export async function restore(instance: ServerInstance, { pieces }: Saved, mayDrop: boolean): Promise<void> {
   if (pieces.length === 0 || isProgram(instance)) return;
   for (const piece of pieces.slice(0, -1)) await instance.send({ kind: "restore", isLast: false }, piece);
-  await ask(
-    instance,
-    { kind: "restore", isLast: true },
+  await instance.ask(
+    { kind: "restore", isLast: true, mayDrop },
     ({ message }) => message.kind === "restored",
     pieces.at(-1),
   );
@@ -68,29 +61,9 @@ export async function restore(instance: ServerInstance, { pieces }: Saved): Prom
 export async function adopt(instance: ServerInstance, saved: Saved, fids: readonly FidPair[]): Promise<void> {
   if (!saved.hasHandles || isProgram(instance)) return;
   const pairs = new Uint8Array(Uint32Array.from(fids.flat()).buffer);
-  await ask(instance, { kind: "adopt" }, ({ message }) => message.kind === "adopted", pairs);
+  await instance.ask({ kind: "adopt" }, ({ message }) => message.kind === "adopted", pairs);
 }
 
 function isProgram(instance: ServerInstance): boolean {
   return instance.launch?.load === undefined;
-}
-
-/** Sends an order, and resolves when `isAnswer` is true for a report. Rejects with the reason if the instance ends. */
-function ask(
-  instance: ServerInstance,
-  order: Order,
-  isAnswer: (received: Received<Report>) => boolean,
-  data?: Uint8Array,
-): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  void instance.send(order, data);
-  const unsubscribe = instance.reports.subscribe((received) => {
-    try {
-      if (isAnswer(received)) resolve();
-    } catch (thrown) {
-      reject(thrown);
-    }
-  });
-  instance.exited.then((reason) => reject(new NineError("EIO", reason)));
-  return promise.finally(unsubscribe);
 }

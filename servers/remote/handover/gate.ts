@@ -6,6 +6,8 @@ import type { Place } from "../place.ts";
 
 /** Counts the requests under way, and holds new ones while it is shut. A recalled request comes back to it. */
 export class Gate {
+  /** How many requests have passed so far. */
+  passed = 0;
   #running = 0;
   #lastTicket = 0;
   /** Defined while the gate is shut. */
@@ -35,6 +37,7 @@ export class Gate {
         await orAborted(new Promise<void>((admit) => this.#held!.push({ ticket, admit })), signal);
       }
       this.#running++;
+      this.passed++;
       try {
         return await request();
       } catch (thrown) {

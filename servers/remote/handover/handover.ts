@@ -58,6 +58,11 @@ export class Handover {
     this.server = this.#qids.showIn(gated(remote.server, this.#gate));
   }
 
+  /** How many requests of clients have gone to a process so far. */
+  get requests(): number {
+    return this.#gate.passed;
+  }
+
   /**
    * Holds new requests, and resolves when none is under way. Requests that wait are flushed, and are sent again after
    * `release`, which must follow in any case. Throws EBUSY if a file stays open that no path leads to.

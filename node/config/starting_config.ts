@@ -1,0 +1,20 @@
+import { type Config, type ConfigKeys, parseConfig, readConfig } from "./config.ts";
+import { configFileOf } from "./config_file.ts";
+import { versionsKeptIn } from "./edits/servers.ts";
+import { Generations } from "./generations.ts";
+
+/** The configuration that a node starts with: `lux9.yaml`, unless that was on trial and nobody confirmed it. */
+export function startingConfig(home: string, keys: ConfigKeys): Config {
+  const generations = new Generations(home);
+  const parse = (contents: string | Uint8Array) => parseConfig(contents, configFileOf(home), keys);
+  const back = generations.contentsOf(generations.index.trial?.back);
+  if (back !== undefined) return parse(back);
+  const config = readConfig(home, keys);
+  if (Object.values(config.servers ?? {}).every(({ version, builtin }) => version || builtin)) return config;
+  try {
+    return parse(versionsKeptIn(config, parse(generations.contentsOf(generations.index.current) ?? "")));
+  } catch {
+    // The last generation may be of a newer release.
+    return config;
+  }
+}
