@@ -57,7 +57,7 @@ const REVOKE = createRoute({
 });
 
 /** Share links. `faces/share_link` serves them. */
-export function linkRoutes(api: Api, { folder }: FaceNode): void {
+export function linkRoutes(api: Api, { folder, hasUser }: FaceNode): void {
   const links = new ShareLinks(folder);
   api.openapi(CREATE, async (c) => {
     const { path, expires } = c.req.valid("json");
@@ -72,7 +72,11 @@ export function linkRoutes(api: Api, { folder }: FaceNode): void {
   api.openapi(LIST, (c) => {
     const { path } = c.req.valid("query");
     return c.json(
-      { links: links.list(c.env.caller.token).filter((link) => !path || link.path === path) },
+      {
+        links: links.list(c.env.caller.token).filter((link) =>
+          hasUser(link.user) && (!path || link.path === path)
+        ),
+      },
       200,
     );
   });

@@ -21,6 +21,7 @@ export class Callers {
     readonly tokens: Tokens,
     readonly owner: string,
     readonly connect: (grant: Grant) => Promise<Files>,
+    readonly hasUser: (name: string | undefined) => boolean,
   ) {}
 
   /** The caller with this token. Throws 401 unless it is valid now. */
@@ -37,9 +38,11 @@ export class Callers {
   /** Throws 401 unless the token is valid now. */
   async verify(text: string): Promise<Token> {
     const token = await this.tokens.find(text);
-    if (token && this.#isValid(token)) return token;
+    if (token && this.#isValid(token) && this.hasUser(token.user)) return token;
     const reason = token && !isLive(token, Date.now())
       ? `expired at ${token.expires}`
+      : token && !this.hasUser(token.user)
+      ? `is of the removed user ${token.user}`
       : "is unknown or was revoked";
     throw new HttpError(401, "EACCES", `The token ${reason}: "lux9 token create" makes a new one`);
   }

@@ -35,6 +35,8 @@ export interface FaceNode {
   /** Where faces keep their state, in the node's home. */
   readonly folder: string;
   readonly parts: PartNotes;
+  /** False for a removed user, whose tokens and links do not work. */
+  hasUser(name: string | undefined): boolean;
 }
 
 export interface Face {

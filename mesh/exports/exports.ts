@@ -13,6 +13,7 @@ export class Exports {
   #all: readonly ExportConfig[];
   #granted: Granted;
   #meets: Meets = () => false;
+  #relays: ReadonlySet<string> = new Set();
   readonly #byNode = new Map<string, readonly Export[]>();
 
   constructor(all: readonly ExportConfig[], granted: Granted = new Map()) {
@@ -37,10 +38,19 @@ export class Exports {
     this.#byNode.clear();
   }
 
+  /** A relay gets no files, also if they were exported to it under an earlier role. */
+  setRelays(names: readonly string[]): void {
+    if (names.length === this.#relays.size && names.every((name) => this.#relays.has(name))) return;
+    this.#relays = new Set(names);
+    this.#byNode.clear();
+  }
+
   /** The exports for the node of that name. */
   to(node: string): readonly Export[] {
     return this.#byNode.getOrInsertComputed(node, () => [
-      ...this.#all.filter(({ to, require }) => to.includes(node) && (!require || this.#meets(node, require))),
+      ...this.#all.filter(({ to, require }) =>
+        to.includes(node) && !this.#relays.has(node) && (!require || this.#meets(node, require))
+      ),
       ...this.#granted.get(node) ?? [],
     ]);
   }

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { newSecretKey, type Operation } from "../member/mod.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, Reserve } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 
@@ -81,7 +81,13 @@ export class MeshFolder {
   /** Replaces the stored operations by these, and blocks until they are on disk. */
   save(operations: Iterable<Operation>): void {
     this.#kept++;
-    this.#write(OPERATIONS, fileOf(operations));
+    const bytes = fileOf(operations);
+    const write = () => this.#write(OPERATIONS, bytes);
+    try {
+      write();
+    } catch (thrown) {
+      new Reserve(dirname(this.path)).retry(thrown, bytes.byteLength, write);
+    }
   }
 
   /** `save` without blocking, for operations that peers have too. It gives way to a `save` that came meanwhile. */

@@ -1,5 +1,5 @@
 import { Subscribers } from "../../os/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
   type Body,
   type Key,
@@ -16,6 +16,7 @@ import type { MeshFolder } from "./mesh_folder.ts";
 
 /** Operations from peers are saved after this delay, in one batch. */
 const SAVE_MS = 500;
+const RETRY_MS = 2000;
 
 /** The mesh's operations, stored in the home. This node's own operation is on disk before any peer hears of it. */
 export class StoredMembership {
@@ -28,7 +29,10 @@ export class StoredMembership {
   readonly trouble: string | undefined;
   #saving: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();
-  /** The operations could not be saved. The next operation tries again. */
+  /** This node's operations that are in force here, and are announced once they are saved. */
+  readonly #unsaved: Operation[] = [];
+  #isClosed = false;
+  /** The operations could not be saved. It is tried again. */
   readonly saveFailed = new Subscribers<[reason: string]>();
   /** Operations were added, by this node or from a peer. */
   readonly added = new Subscribers<[added: readonly Operation[], isOwn: boolean]>();
@@ -85,8 +89,21 @@ export class StoredMembership {
   write(body: Body, signer: Signer = this.#signer): void {
     const written = this.operations.write(body, signer, Math.floor(Date.now() / 1000));
     // A node that lost an operation in a crash and signed another in its place would look like a fork.
-    this.save();
-    this.added.emit(written, true);
+    this.#unsaved.push(...written);
+    try {
+      this.save();
+    } catch (thrown) {
+      if (!this.#folder.exists) throw thrown;
+      this.#saveSoon(RETRY_MS);
+      // A removed member loses its connections to this node all the same.
+      this.added.emit([], true);
+      throw new NineError(
+        errnoOf(thrown),
+        `It holds only on this node, and a restart would undo it: ${
+          reasonOf(thrown)
+        }. A running node keeps trying to save it`,
+      );
+    }
   }
 
   /** Takes a peer's message. Throws EPROTO for an invalid one. */
@@ -110,26 +127,34 @@ export class StoredMembership {
   /** Saves all operations durably. Does nothing before the node is admitted, as the home is in no mesh until then. */
   save(): void {
     if (this.self !== undefined) this.#folder.save(this.operations);
+    if (this.#unsaved.length > 0) this.added.emit(this.#unsaved.splice(0), true);
   }
 
   /** Saves the operations that are not on disk yet. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     clearTimeout(this.#saving);
     if (this.#saving !== undefined) await this.#saveLater();
     await this.#writing;
   }
 
   /** Received operations can wait: peers have them too, and they come in bursts. */
-  #saveSoon(): void {
+  #saveSoon(ms = SAVE_MS): void {
     if (this.self === undefined) return;
-    this.#saving ??= setTimeout(() => void this.#saveLater(), SAVE_MS);
+    this.#saving ??= setTimeout(() => void this.#saveLater(), ms);
   }
 
   #saveLater(): Promise<void> {
     this.#saving = undefined;
-    return this.#writing = this.#writing.then(() => this.#folder.saveLater(this.operations)).catch((
-      thrown,
-    ) => this.saveFailed.emit(reasonOf(thrown)));
+    // Only `save` uses the home's reserve, and announces this node's operations.
+    const save = () =>
+      this.#unsaved.length > 0
+        ? this.save()
+        : this.#folder.saveLater(this.operations).catch(() => this.save());
+    return this.#writing = this.#writing.then(save).catch((thrown) => {
+      this.saveFailed.emit(reasonOf(thrown));
+      if (!this.#isClosed) this.#saveSoon(RETRY_MS);
+    });
   }
 
   /** Packs these operations, by default all, into messages. */

@@ -33,6 +33,7 @@ export class MountedPeers implements MeshPart {
   /** Mounts the current members, each under its current name. */
   changed(): void {
     const { kept } = this.#mesh;
+    this.#exports.setRelays(kept.members.flatMap(({ name, role }) => role === "relay" ? [name] : []));
     const others = kept.self?.removed
       ? []
       : kept.members.filter(({ key, role }) => key !== kept.key && role !== "relay");

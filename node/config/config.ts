@@ -203,8 +203,7 @@ export function refusal(
  * Reads a home's `lux9.yaml`; all defaults if there is none. Without the `keys` of all services, other keys
  * than `KEYS` are passed over, so that a command need not load the services.
  */
-export function readConfig(home: string, keys?: ConfigKeys): Config {
-  const file = configFileOf(home);
+export function readConfig(home: string, keys?: ConfigKeys, file = configFileOf(home)): Config {
   const bytes = readConfigFile(file) ?? "";
   return keys ? parseConfig(bytes, file, keys) : parseBy(z.object(KEYS), bytes, file);
 }

@@ -33,7 +33,7 @@ export async function nearData(
   if (hasPrivateFiles && !exported().some((one) => isWithin(root, one.path))) {
     throw new NineError(
       "EACCES",
-      `${at} has files here that are not shared: lux9 mesh allow ${caller.name} ${at} lets jobs use them`,
+      `${at} has files here that are not shared: lux9 mesh allow ${caller.name} ${at} lets that node and its jobs read them`,
     );
   }
   const maySync = !hasPrivateFiles && host.node.policies.maySync(caller.name, name);

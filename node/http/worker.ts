@@ -4,7 +4,7 @@ import { type Grant, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
-import { delegatedUname, loadUsers } from "../users/mod.ts";
+import { delegatedUname, hasUser, loadUsers } from "../users/mod.ts";
 import { within } from "../../lib/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
@@ -36,7 +36,10 @@ addEventListener("unhandledrejection", (event) => survive(event, event.reason));
 addEventListener("error", (event) => survive(event, event.error));
 
 async function serve({ listens, home, socket, folder, version, users }: Start): Promise<void> {
-  const { owner, principals } = loadUsers(users);
+  const known = loadUsers(users);
+  const { owner, principals } = known;
+  // The machine may have got the user since this Worker started.
+  const isUser = (name: string | undefined) => hasUser(known, name) || hasUser(loadUsers(users), name);
   const parts = new PartNotes(folder);
   async function connect(grant: Grant): Promise<Files> {
     const options = { uname: delegatedUname(grant), principals, sendsBytes: false };
@@ -45,9 +48,9 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   }
   const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, PATIENCE_MS));
   sweep();
-  const callers = new Callers(new Tokens(folder), owner.name, connect);
-  const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect);
-  const gate = new Gate(FACES, { version, home, folder, parts }, callers, visitors);
+  const callers = new Callers(new Tokens(folder), owner.name, connect, isUser);
+  const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect, isUser);
+  const gate = new Gate(FACES, { version, home, folder, parts, hasUser: isUser }, callers, visitors);
   reportRests(gate);
   const listeners: Listener[] = [];
   const troubles: (string | undefined)[] = [];

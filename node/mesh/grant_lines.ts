@@ -37,7 +37,7 @@ export async function runGrantLine(line: ControlLine, configuration: Configurati
     (text) =>
       isGrant
         ? grantedIn(text, node, { net, listen, cpu, dev: devices })
-        : withdrawnIn(text, node, { net, listen, cpu, dev }),
+        : withdrawnIn(text, node, { net, listen, cpu, dev }, text === configuration.text),
   );
 }
 

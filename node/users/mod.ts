@@ -7,4 +7,11 @@ export { ChangingUsers } from "./changing_users.ts";
 export { delegatedUname, delegatedUser } from "./delegation.ts";
 export { processClaim, type ProcessUser, processUser } from "./process_user.ts";
 export { userFolder, withUserFolder } from "./user_folder.ts";
-export { type Believes, loadUsers, machinePrincipals, type Users, type UsersConfig } from "./users.ts";
+export {
+  type Believes,
+  hasUser,
+  loadUsers,
+  machinePrincipals,
+  type Users,
+  type UsersConfig,
+} from "./users.ts";

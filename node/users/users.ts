@@ -82,6 +82,11 @@ export function loadUsers(config: UsersConfig, files = machineFiles()): Users {
   };
 }
 
+/** Whether a token's user is one of the node's: a removed user's tokens do not work. Undefined stands for the owner. */
+export function hasUser({ principals }: Users, name: string | undefined): boolean {
+  return name === undefined || name === "none" || principals.user(principals.uid(name)) === name;
+}
+
 /** The names that this machine's tables give to numbers. */
 export function machinePrincipals(): Principals {
   return loadUsers({ users: {}, groups: {} }).principals;

@@ -124,4 +124,36 @@ Deno.test("zip archives and share links", async (t) => {
     await run("revoke", url);
     await expect(404, visit(new URL(url).pathname));
   });
+
+  await t.step("a link whose file is gone is revoked, also beside a mistyped id", async () => {
+    const { id, url } = await share({ path: "/data/outside.txt" });
+    await tree.remove("/data/outside.txt");
+    await assert.rejects(ok("share-link", "revoke", "typo", id, "--home", rig.node.home), /typo/);
+    await tree.writeFile("/data/outside.txt", "new");
+    await expect(404, visit(url));
+  });
+
+  await t.step(
+    "tokens and links end with their user, and lists leave them out, like expired ones",
+    async () => {
+      const { home } = rig.node;
+      const { id, url } = await share({ path: "/data/trip" }, alice);
+      const expired = await rig.newToken({ expires: new Date(0) });
+      Deno.writeTextFileSync(
+        `${home}/lux9.yaml`,
+        Deno.readTextFileSync(`${home}/lux9.yaml`).replace(ALICE, ""),
+      );
+      assert.match(await ok("token", "ls", "--home", home), /alice/);
+      await tree.writeFile("/configuration/ctl", "apply\n");
+      assert.match(await expect(401, rig.fetch("/api/v1/links", { token: alice })), /removed user alice/);
+      await expect(404, visit(url));
+      assert.ok(!(await listed(rig.token)).includes(id));
+      for (const command of ["token", "share-link"]) {
+        assert.doesNotMatch(
+          await ok(command, "ls", "--home", home),
+          new RegExp(`alice|${expired.slice(5, 17)}`),
+        );
+      }
+    },
+  );
 });

@@ -91,9 +91,11 @@ Deno.test("restore: a folder and everything by the command line, compared, told 
   await run("snapshot restore", "data", "monday");
   assert.deepEqual((await client.names(data)).sort(), ["docs", "other"]);
   assert.match(await run("snapshot diff", "data", "monday"), /No changes/);
-  const [, back] = /To undo this: lux9 snapshot restore data (\S+) \S*docs\n/.exec(said)!;
+  const [, back] = /To undo this: lux9 snapshot restore data (\S+) \S*docs --home \S+\n/.exec(said)!;
   await run("snapshot restore", "data", back);
   assert.deepEqual((await client.names(await client.walk(data, "docs"))).sort(), ["new", "plan.md"]);
+  await run("rm", "/data/docs/plan.md");
+  assert.doesNotMatch(await run("snapshot restore", "data", "monday", "docs/plan.md"), /lux9 /);
   assert.match(
     await refused("snapshot restore", "data", "never"),
     /has no snapshot "never"; the latest ones are monday/,

@@ -1,5 +1,6 @@
+import { dirname } from "node:path";
 import { z } from "zod";
-import { replaceFileSync } from "../../os/mod.ts";
+import { replaceFileSync, Reserve } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Capability } from "../manifest/mod.ts";
 
@@ -29,7 +30,13 @@ export class Grants {
     const next = new Map(this.#granted);
     if (capabilities.length === 0) next.delete(hash);
     else next.set(hash, capabilities);
-    replaceFileSync(this.#file, JSON.stringify(Object.fromEntries(next), null, 2) + "\n");
+    const text = JSON.stringify(Object.fromEntries(next), null, 2) + "\n";
+    const write = () => replaceFileSync(this.#file, text);
+    try {
+      write();
+    } catch (thrown) {
+      new Reserve(dirname(this.#file)).retry(thrown, text.length, write);
+    }
     this.#granted = next;
   }
 }

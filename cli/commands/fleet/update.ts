@@ -67,8 +67,9 @@ Examples:
   subcommand(
     "rollback",
     "take the nodes with the newest version back to their previous one",
-    `Each gets the lux9.yaml that it had then; lux9 rollback brings back the later
-one. It is refused after a storage migration.
+    `Each gets the lux9.yaml that it had then, without the rights that were taken
+back since; lux9 rollback brings back the later one. It is refused after
+a storage migration.
 
 Examples:
   lux9 update rollback --wait`,

@@ -8,6 +8,7 @@ import { secondsOf } from "../../mesh/duration.ts";
 import { note, print, printJson, printLines, table, visible } from "../../output.ts";
 import { reach } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
+import { ofPresentUsers } from "./present_users.ts";
 
 interface Options {
   readonly home?: string;
@@ -63,8 +64,8 @@ async function create(path: string, options: Options): Promise<void> {
   }
 }
 
-function list(options: Options): void {
-  const links = linksOf(options).list();
+async function list(options: Options): Promise<void> {
+  const links = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");
   const rows = links.map(({ id, user = "(owner)", expires, path }) =>
@@ -74,7 +75,9 @@ function list(options: Options): void {
 }
 
 async function revoke(ids: readonly string[], options: Options): Promise<void> {
-  for (const id of ids) await linksOf(options).revoke(id);
+  // A mistyped id must not leave the other links in force.
+  const ends = await Promise.allSettled(ids.map((id) => linksOf(options).revoke(id)));
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
   if (options.json) printJson({ revoked: ids.length });
 }
 

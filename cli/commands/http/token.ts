@@ -14,6 +14,7 @@ import { homeOf } from "../../home.ts";
 import { secondsOf } from "../../mesh/duration.ts";
 import { note, print, printJson, printLines, table, visible } from "../../output.ts";
 import { subcommand } from "../../command_line/subcommands.ts";
+import { ofPresentUsers } from "./present_users.ts";
 
 interface Options {
   readonly home?: string;
@@ -103,8 +104,11 @@ async function checkedUser(name: string, home: string): Promise<string | undefin
   );
 }
 
-function list(options: Options): void {
-  const tokens = tokensOf(options).list().filter(({ kind }) => kind !== "ticket");
+async function list(options: Options): Promise<void> {
+  const live = tokensOf(options).list().filter((token) =>
+    token.kind !== "ticket" && isLive(token, Date.now())
+  );
+  const tokens = await ofPresentUsers(homeOf(options.home), live);
   if (options.json) return printJson(tokens.map(withoutHash));
   if (tokens.length === 0) return note("There are no tokens: lux9 token create makes one");
   const rows = tokens.map((token) => {
@@ -115,7 +119,11 @@ function list(options: Options): void {
 }
 
 async function revoke(ids: readonly string[], options: Options): Promise<void> {
-  for (const id of ids) await tokensOf(options).revoke(TOKEN_TEXT.exec(id)?.[1] ?? id);
+  // A mistyped id must not leave the other tokens in force.
+  const ends = await Promise.allSettled(
+    ids.map((id) => tokensOf(options).revoke(TOKEN_TEXT.exec(id)?.[1] ?? id)),
+  );
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
 }
 
 /** Collects `--scope` for commander. */
@@ -135,7 +143,7 @@ function tokensOf({ home }: Options): Tokens {
 }
 
 function expiry(token: Token): string {
-  return isLive(token, Date.now()) ? token.expires?.replace(/:[^:]*$/, "Z") ?? "never" : "expired";
+  return token.expires?.replace(/:[^:]*$/, "Z") ?? "never";
 }
 
 function withoutHash({ hash: _, ...token }: Token): Omit<Token, "hash"> {

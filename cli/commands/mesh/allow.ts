@@ -1,8 +1,9 @@
 import type { Command } from "commander";
+import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import type { AllowedNode } from "../../../node/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { isWithin, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
@@ -77,7 +78,13 @@ async function allow(node: string, path: string | undefined, options: Options): 
     : [{ path, write: write === true, compute: compute === true, require }];
   printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
   if (unattested) note(unattestedText(unattested));
-  if (cpu) note(`Any program: lux9 mesh deny ${visible(node)} --cpu ends its jobs and takes this back`);
+  if (cpu) {
+    note(
+      `Any program: lux9 mesh deny ${visible(node)} --cpu${
+        whereWords(options)
+      } ends its jobs and takes this back`,
+    );
+  }
 }
 
 export function defineDeny(command: Command): void {
@@ -98,16 +105,39 @@ Examples:
   lux9 mesh deny beta --net 127.0.0.1:5432
   lux9 mesh deny beta --net --cpu`,
     )
-    .action(async (node: string, path: string | undefined, options: Options) => {
-      const grants = grantWords(path, options);
-      const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
-      await withMesh(options, async (tree) => {
-        if (path === undefined) await requireGrants(tree);
-        await orderMesh(tree, words);
-      });
-      const taken = path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" ");
-      print(`${visible(node)} is not allowed ${visible(taken)} any more`);
-    });
+    .action(deny);
+}
+
+async function deny(node: string, path: string | undefined, options: Options): Promise<void> {
+  const grants = grantWords(path, options);
+  const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
+  const all: AllowedNode[] = await withMesh(options, async (tree) => {
+    if (path === undefined) await requireGrants(tree);
+    await orderMesh(tree, words);
+    return JSON.parse(await unless(["ENOENT"], tree.readText("/mesh/allowed.json")) ?? "[]");
+  });
+  const left = all.find((one) => one.node === node);
+  const paths = path === undefined ? [] : left?.paths ?? [];
+  const wider = sentences({ node, paths: paths.filter((one) => isWithin(path!, one.path)) });
+  const taken = visible(path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" "));
+  if (wider.length > 0) {
+    throw new Exit(
+      "failed",
+      `The entry for ${taken} is removed, but a wider one includes it: ${wider.join("; ")}. Deny that too`,
+    );
+  }
+  print(`${visible(node)} is not allowed ${taken} any more`);
+  // Whether another range has these addresses can depend on name lookups, so all are named.
+  const ranges = { net: options.net && left?.net, listen: options.listen && left?.listen };
+  for (
+    const line of sentences({
+      node,
+      ...ranges,
+      paths: paths.filter((one) => isWithin(one.path, path!)),
+    })
+  ) {
+    note(`Another entry stays: ${line}`);
+  }
 }
 
 export function defineAllowed(command: Command): void {

@@ -25,7 +25,8 @@ export function define(command: Command): void {
       `
 Changes only what differs, all or nothing, while the node runs. Every volume
 gets a snapshot first. Volumes and subscriptions that the file does not name
-stay. lux9 plan shows the changes before, and lux9 rollback undoes them.
+stay; other settings that it lacks are removed. lux9 plan shows the changes
+before, and lux9 rollback undoes them.
 
 Examples:
   lux9 apply

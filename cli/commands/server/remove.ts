@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { whereWords } from "../../command_line/where_words.ts";
 import { askServers } from "../../../faces/client/control/mod.ts";
 import { print, printJson, visible } from "../../output.ts";
 import { reach, withWhere } from "../../reach.ts";
@@ -25,6 +26,8 @@ async function remove(name: string, { purge, json, ...where }: Options & { purge
   await using tree = await reach(where);
   const answer = await askServers<{ keptState?: string }>(tree, ["rm", name, ...purge ? ["purge"] : []]);
   if (json) return printJson(answer);
-  const kept = `. Its state stays in ${answer.keptState}: lux9 server rm --purge ${name} deletes it`;
+  const kept = `. Its state stays in ${answer.keptState}: lux9 server rm --purge ${name}${
+    whereWords(where)
+  } deletes it`;
   print(visible(`Removed ${name}${answer.keptState ? kept : ""}`));
 }

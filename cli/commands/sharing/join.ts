@@ -51,7 +51,7 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
 function explainName(wanted: string, given: string): void {
   if (!given.startsWith(`${wanted}-`)) return;
   note(
-    `The name ${wanted} belongs to another node, or a removed one. lux9 invite --replace ${wanted} passes it on`,
+    `The name ${wanted} belongs to another node, or a removed one. lux9 invite --replace ${wanted} passes it on, and removes that node from the mesh`,
   );
 }
 

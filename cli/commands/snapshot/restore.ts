@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { whereWords } from "../../command_line/where_words.ts";
 import { restoreSnapshot, volumeOf } from "../../../faces/client/control/mod.ts";
 import { Exit } from "../../exit.ts";
 import { momentText } from "../../text/field_text.ts";
@@ -43,9 +44,11 @@ async function restore(volume: string, name: string, path: string | undefined, w
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
+  if (!await tree.stat(`/snap/${volume}/${before}/${inside}`).then(() => true, () => false)) {
+    return print("It did not exist before: to undo this, remove it");
+  }
   // Without the path, it would also take back later work in the rest of the volume.
-  const wasThere = inside !== "" &&
-    await tree.stat(`/snap/${volume}/${before}/${inside}`).then(() => true, () => false);
-  const words = [before, ...wasThere ? [path!.replace(/^-/, "./-")] : []];
-  print(`To undo this: lux9 snapshot restore ${volume} ${visible(words.map(shellWord).join(" "))}`);
+  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(shellWord).join(" ");
+  print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
+  print(`That also takes back later changes of ${inside === "" ? "the whole volume" : what}`);
 }

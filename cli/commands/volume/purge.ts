@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { whereWords } from "../../command_line/where_words.ts";
 import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import type { PurgeReport } from "../../../state/volume/mod.ts";
 import { Exit } from "../../exit.ts";
@@ -55,7 +56,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
         "If an earlier purge left bytes of it, they are erased now",
     );
   }
-  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path);
+  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where));
   if (json) return printJson({ path, volume: volume.name, ...report, unreached });
   print(`Purged ${what}: ${bytesText(bytes)} erased`);
   print("Purge cannot reach:");
@@ -66,17 +67,20 @@ function unreachedBy(
   report: PurgeReport,
   { name, copies, waitingBytes }: VolumeStatus,
   path: string,
+  on: string,
 ): string[] {
   const { currentFiles, openFiles, snapshots, sharedBytes, mergeBytes } = report;
   const others = copies.filter(({ isThis }) => !isThis).map(({ name, key }) => name || key);
   return [
     currentFiles > 0 &&
     `${plural(currentFiles, "current file")}: only to destroy ${currentFiles > 1 ? "them" : "it"} too, ` +
-      `run lux9 rm -r ${shellWord(path)}, and purge again`,
+      `run lux9 rm -r ${shellWord(path)}${on}, and purge again`,
     openFiles > 0 &&
     `${plural(openFiles, "removed file")} that a program has open: purge again when it has ended`,
     ...snapshots.map((snapshot) =>
-      `the snapshot ${snapshot}: run lux9 snapshot rm ${name} ${shellWord(snapshot)}, and purge again`
+      `the snapshot ${snapshot}: only to give up all of it, run lux9 snapshot rm ${name} ${
+        shellWord(snapshot)
+      }${on}, and purge again`
     ),
     sharedBytes > 0 && `${bytesText(sharedBytes)} that current files, snapshots or other paths have too`,
     mergeBytes > 0 &&

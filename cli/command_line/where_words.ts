@@ -1,0 +1,9 @@
+import { shellWord } from "../../lib/shell_word.ts";
+
+/** The options that send a printed command to the same node, each after a blank. Without them it would change another node. */
+export function whereWords(
+  where: { readonly home?: string; readonly addr?: string; readonly aname?: string },
+): string {
+  return (["home", "addr", "aname"] as const)
+    .map((name) => where[name] === undefined ? "" : ` --${name} ${shellWord(where[name])}`).join("");
+}
