@@ -251,12 +251,13 @@ export class MeshVolumes implements MeshPart {
   status(): Promise<VolumeStatus[]> {
     const { members, volumes } = this.#mesh.kept.membership;
     const nameOf = (key: Key) => members.get(key)?.name ?? key;
+    const getsFiles = (key: Key) => !members.get(key)?.removed && members.get(key)?.role !== "relay";
     return Promise.all(
       [...volumes.values()].map(async (
         { id, volume, name, sharer, with: others, isReadOnly, require, holders },
       ) => ({
         ...{ name, volume, sharer: nameOf(sharer), isReadOnly, holders: [...holders].map(nameOf) },
-        ...others !== undefined && { with: [...others].map(nameOf) },
+        ...others !== undefined && { with: [...others].filter(getsFiles).map(nameOf) },
         ...require && { require },
         ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
         ...await this.#here(id),

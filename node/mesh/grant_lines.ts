@@ -1,5 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
 import type { ControlLine } from "../../mesh/control/mod.ts";
+import type { Member } from "../../mesh/member/mod.ts";
 import {
   ADDRESS_RANGE_PROBLEM,
   type Allowance,
@@ -41,11 +42,16 @@ export async function runGrantLine(line: ControlLine, configuration: Configurati
   );
 }
 
-export function allowedNodes({ export: exports = [], allow = {} }: Config): AllowedNode[] {
-  const nodes = new Set([...exports.flatMap(({ to }) => to), ...Object.keys(allow)]);
-  return [...nodes].filter((node) => !node.includes(":")).sort().map((node) => ({
-    node,
-    paths: exports.filter(({ to }) => to.includes(node)).map(({ to: _, ...rights }) => rights),
-    ...Object.hasOwn(allow, node) && allow[node],
-  }));
+/** The rights in force: entries for a name that no member has give none, and a relay gets no files. */
+export function allowedNodes(
+  { export: exports = [], allow = {} }: Config,
+  members: readonly Member[],
+): AllowedNode[] {
+  return members.flatMap(({ name: node, role }) => {
+    const paths = exports.filter(({ to }) => role !== "relay" && to.includes(node)).map((
+      { to: _, ...rights },
+    ) => rights);
+    const allowance = Object.hasOwn(allow, node) ? allow[node] : undefined;
+    return paths.length > 0 || allowance ? [{ node, paths, ...allowance }] : [];
+  }).sort((a, b) => a.node < b.node ? -1 : 1);
 }

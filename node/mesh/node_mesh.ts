@@ -228,7 +228,7 @@ export class NodeMesh {
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
         voters: async () => (await agreed.load()).voters,
-        allowed: () => allowedNodes(this.#node.config),
+        allowed: () => allowedNodes(this.#node.config, mesh.kept.members),
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
         checkWays: () => mesh.checkWays(),
@@ -302,7 +302,9 @@ export class NodeMesh {
 
   async #export(mesh: RunningMesh, line: ControlLine): Promise<void> {
     const [node, path] = [line.at(0), line.at(1)];
-    if (line.verb === "allow") mesh.kept.named(node);
+    if (line.verb === "allow" && mesh.kept.named(node).role === "relay") {
+      throw new NineError("EINVAL", `${node} is a relay or a vault, which gets no files: see lux9 mesh role`);
+    }
     if (!path.startsWith("/")) {
       throw new NineError(
         "EINVAL",

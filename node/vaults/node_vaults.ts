@@ -298,7 +298,10 @@ export class NodeVaults {
     const id = String((await this.host.volumes.store(volume)).index.meta("volume"));
     const share = shareOf(this.host.mesh(), volume);
     if ("node" in place && share === undefined) {
-      throw new NineError("EINVAL", `A node stores only shared volumes: run lux9 share ${volume} first`);
+      throw new NineError(
+        "EINVAL",
+        `A node stores only shared volumes: run lux9 share ${volume} first. Without --with, that offers it to all nodes`,
+      );
     }
     // A vault node finds a member's rights by the share.
     const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
@@ -339,7 +342,7 @@ export class NodeVaults {
     }
     throw new NineError(
       "EINVAL",
-      `${name} is no vault: lux9 mesh role ${name} vault makes it one, and ./${name} is a folder`,
+      `${name} is no vault: lux9 mesh role ${name} vault makes it one and ends its access to files, and ./${name} is a folder`,
     );
   }
 

@@ -140,7 +140,7 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   const due = terms ?? (await isShared(tree, placement.name) ? undefined : placement.terms);
   if (due) await shareVolume(tree, placement.name, due);
   else if (!await isShared(tree, placement.name)) {
-    print(`It was unshared: lux9 share ${placement.name} shares it again`);
+    print(`It was unshared: lux9 share ${placement.name} shares it again, with all nodes`);
   }
   markShared(home, placement);
 }
