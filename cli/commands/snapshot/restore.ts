@@ -44,7 +44,9 @@ async function restore(volume: string, name: string, path: string | undefined, w
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
-  if (!await tree.stat(`/snap/${volume}/${before}/${inside}`).then(() => true, () => false)) {
+  if (
+    !await tree.stat(`/snap/${volume}/${before}/${inside}`, { follow: false }).then(() => true, () => false)
+  ) {
     return print("It did not exist before: to undo this, remove it");
   }
   // Without the path, it would also take back later work in the rest of the volume.
