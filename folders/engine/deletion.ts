@@ -3,7 +3,7 @@ import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { isLockFile } from "./deletion_guard.ts";
-import { isGitCleanup } from "./git.ts";
+import { isGitCleanup, isNeededByCommits } from "./git.ts";
 import { holdsRules } from "./ignore_rules.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
@@ -25,6 +25,10 @@ export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<b
 /** The other side has deleted a name that `side` still has. */
 export async function deleted(pass: Pass, name: Name, side: Side): Promise<void> {
   if (!await mayDelete(pass, name, side)) return;
+  if (side === "folder" && await isNeededByCommits(pass, name.path)) {
+    pass.is.index.forget(name.path);
+    return pass.is.mark(name.path, Look.ALL);
+  }
   await remove(pass, name, side);
   // Something of another kind may be waiting for the name.
   if (name.folder && name.tree) pass.is.mark(name.path, Look.ALL);

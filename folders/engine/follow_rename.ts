@@ -68,7 +68,7 @@ function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
   return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
 }
 
-async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
+export async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
   const [dir, name] = split(path);
   try {
     return (await tree.stat(dir, [name]))[0];

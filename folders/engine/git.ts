@@ -1,6 +1,7 @@
 /** The parts of a git repository that need care, as gitrepository-layout(5) describes them. */
 import { childOf, parseTime } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
+import { findInTree } from "./follow_rename.ts";
 import type { Pass } from "./pass.ts";
 
 /** A path in a repository's own directory. */
@@ -62,6 +63,26 @@ export async function isGitCleanup(pass: Pass, path: string, side: Side): Promis
     const base = index.get(one)!;
     return base.kind === "directory" || parseTime(base[side].mtime).sec <= packedSec;
   });
+}
+
+export function noteSentObject({ is: { index } }: Pass, { dir, rest }: GitPath): void {
+  index.setMeta(`sent object ${dir}`, rest);
+}
+
+/**
+ * Whether the tree's deletion may take files that this folder's commits need. A gc or a removal that knew of those
+ * commits has also deleted the last object that was sent from here.
+ *
+ *     A: deletes a branch, and prunes its commits
+ *     B: commits to that branch
+ *     Both show: the branch, with all its commits
+ */
+export async function isNeededByCommits(pass: Pass, path: string): Promise<boolean> {
+  const git = gitPathOf(pass, path);
+  const sent = git && pass.is.direction === "both" && pass.is.index.meta(`sent object ${git.dir}`);
+  if (!git || !sent) return false;
+  const isAtStake = PACKABLE.test(git.rest) || !await findInTree(pass, childOf(git.dir, "HEAD"));
+  return isAtStake && await findInTree(pass, childOf(git.dir, sent)) !== undefined;
 }
 
 /** The time of the newest pack. Undefined if git would not take the directory for a repository. */

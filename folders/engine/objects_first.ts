@@ -1,5 +1,5 @@
 import { childOf } from "../entry.ts";
-import { gitPathOf } from "./git.ts";
+import { gitPathOf, noteSentObject } from "./git.ts";
 import { keepLostRefs } from "./lost_refs.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
@@ -33,6 +33,7 @@ export class ObjectsFirst {
     if (git === undefined) return false;
     const isFirst = OBJECT.test(git.rest) || folder?.kind === "directory" || tree?.kind === "directory";
     const isDeletion = name.base !== undefined && !(folder && tree);
+    if (isFirst && folder?.kind === "file" && !tree && !name.base) noteSentObject(this.#pass, git);
     if (isFirst && !isDeletion) return false;
     const ahead = tree && tree.size <= KEPT_BYTES_MAX ? name.ahead : undefined;
     this.#deferred.getOrInsert(childOf(git.dir, "objects"), []).push({ ...name, ahead });

@@ -45,8 +45,13 @@ export async function reconcileDatabase(pass: Pass, path: string, ignores: Ignor
     for (const name of names) if (name.base) index.forget(name.path);
     return true;
   }
-  if (!names[0].folder && !names[0].tree) return false;
   backlog.databases.add(path);
+  if (!names[0].folder && !names[0].tree) {
+    // In the tree, a journal without its database would bring that database back from other nodes.
+    const staysHere = names.every(({ tree, base }) => !tree && !base);
+    if (staysHere) backlog.note(path, "unsynced", "The database is gone, so its journal is not sent");
+    return staysHere;
+  }
   try {
     await reconcileFiles(
       pass,
@@ -72,8 +77,8 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   const isOpen = isInUse(pass, names);
   if (await waitsForProgram(pass, names, isOpen)) return;
   if (folder && tree) markOtherNames(pass, names[0]);
-  const files = await readDatabase(pass, names);
-  if (await partStaleJournal(pass, files, ignores)) return;
+  let files = await readDatabase(pass, names);
+  if (await partStaleJournal(pass, files, ignores) || keepsForJournal(pass, files)) return;
   const source = sourceOf(files);
   const hasSameData = files.every(({ data }) => data.folder === data.tree);
   const isKeptBack = direction === (source === "folder" ? "receive-only" : "send-only");
@@ -83,6 +88,13 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   // A program that only reads makes a `-shm` and an empty log. Its close has an event.
   if (!hasSameData || !isOpen && !isKeptBack && files.some(differs)) {
     if (!names[0][source] && !await mayDelete(pass, names[0], OTHER[source])) return;
+    if (source === "folder" && !folder) {
+      files = files.map((file) => ({
+        ...file,
+        folder: undefined,
+        seen: { ...file.seen, folder: undefined },
+      }));
+    }
     if (!await (source === "folder" ? send : receive)(pass, files)) return;
   }
   for (const file of files) {
@@ -167,6 +179,19 @@ async function partStaleJournal(pass: Pass, files: Files, ignores: Ignores): Pro
     return true;
   }
   return false;
+}
+
+/** One node has deleted or renamed a database while another committed to its log. As with any edit, the file stays. */
+function keepsForJournal(pass: Pass, [{ path, tree, base }, ...journals]: Files): boolean {
+  const { backlog, index, mark } = pass.is;
+  if (tree || !base || !journals.some(({ data }) => data.tree)) return false;
+  const leftMs = JOURNAL_MS - backlog.waitedMs(path);
+  if (leftMs > 0) backlog.postpone(path, leftMs);
+  else {
+    index.forget(path);
+    mark(path, Look.ALL);
+  }
+  return true;
 }
 
 /** Moves the files of the side that gives way to one conflict name. The next pass copies both databases. */

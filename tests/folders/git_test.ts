@@ -88,6 +88,22 @@ interopTest(
       await agree(f, g);
     });
 
+    await t.step("a gc that prunes the parent of another node's commit is undone", async () => {
+      const [f, g] = await pair();
+      await g.whilePaused(async () => {
+        await sh(
+          f,
+          "git commit -q --amend -m other; git reflog expire --expire=now --all; git gc -q --prune=now",
+        );
+        await sh(g, "commit b");
+        await f.order("wait");
+      });
+      await agree(f, g);
+      await sh(f, "git gc -q --prune=now");
+      await agree(f, g);
+      assert.match(await sh(g, "git count-objects"), /^0 objects/);
+    });
+
     await t.step("commits that were made apart all stay on a branch", async () => {
       for (
         const [here, there] of [["commit a", "commit b"], [

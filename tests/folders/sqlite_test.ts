@@ -129,6 +129,21 @@ interopTest("a database and its journals are one in plain folders", missing, asy
     }
   });
 
+  await t.step(
+    "a log that outlasts its database in the volume brings it back, and one in a folder does not",
+    async () => {
+      const [f, g] = await pair();
+      await crash(f.at("db"), add(5));
+      await settle(f, g);
+      await lab.node.client.remove(`${f.path}/db`);
+      await have([f, g], [55]);
+      Deno.removeSync(f.at("db"));
+      await settle(f, g);
+      await f.order("scan");
+      await g.has({});
+    },
+  );
+
   await t.step("a revert undoes commits in a log against the direction", async () => {
     const [f, g] = await pair();
     await g.add("receive-only");
