@@ -31,6 +31,8 @@ export interface NemesisOptions {
   readonly seed: number;
   /** No round but the first begins after so long. */
   readonly minutes: number;
+  /** Of each round; at least 2. */
+  readonly bursts?: number;
   /** A folder that gets the log and the homes after a failure. */
   readonly keep?: string;
 }
@@ -56,7 +58,9 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   try {
     await cleanUp.use(nemesis.projects).begin();
     do {
-      if (!await within(ROUND_MS, nemesis.playRound().then(() => true))) throw new Error("A round hangs");
+      if (!await within(ROUND_MS, nemesis.playRound(options.bursts ?? BURSTS).then(() => true))) {
+        throw new Error("A round hangs");
+      }
     } while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
     return nemesis.counts();
@@ -107,14 +111,14 @@ class Nemesis {
     });
   }
 
-  async playRound(): Promise<void> {
+  async playRound(bursts: number): Promise<void> {
     const round = { folder: `round-${this.#count("rounds")}`, ledger: new Ledger() };
     this.#rounds.push(round);
     await this.projects.beginRound();
-    for (let burst = 1; burst <= BURSTS; burst++) {
-      if (burst === BURSTS) this.projects.deletePhotos();
+    for (let burst = 1; burst <= bursts; burst++) {
+      if (burst === bursts) this.projects.deletePhotos();
       await this.#burst(round);
-      if (burst < BURSTS) await this.projects.probe();
+      if (burst < bursts) await this.projects.probe();
       const machine = this.#random.pick(this.machines);
       const others = this.machines.filter((other) => other !== machine);
       const isShown = await probeEqual(machine, others, this.lab.network, round.ledger);

@@ -6,6 +6,6 @@ interopTest(
   await nemesisMissing(),
   async () => {
     const seed = Number(Deno.env.get("LUX9_SEED") || 1);
-    console.log(await runNemesis({ seed, minutes: 0 }));
+    console.log(await runNemesis({ seed, minutes: 0, bursts: 2 }));
   },
 );

@@ -1,5 +1,6 @@
 /** A vault on a small disk that the machines with whole copies share, as they might a NAS. */
 import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { Tree } from "../../9p/mod.ts";
 import type { Random } from "../fuzz/random.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
@@ -87,8 +88,8 @@ export class Vault implements AsyncDisposable {
     await this.rescuer.run("vault", "restore", volume, this.#folder, "--key", this.#key, "--as", "restored");
     await this.rescuer.run("get", "-r", "/vol/restored", files);
     await check(files);
-    await this.rescuer.run("unmount", "/vol/restored");
-    await this.rescuer.run("volume", "rm", "restored", "--yes");
+    await using tree = await Tree.dial(this.rescuer.node.socket);
+    for (const line of ["unmount /vol/restored", "volume rm restored"]) await tree.writeFile("/ctl", line);
     await Deno.remove(files, { recursive: true });
   }
 
