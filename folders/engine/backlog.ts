@@ -40,6 +40,8 @@ const RACES: readonly number[] = [
   Errno.EAGAIN,
 ];
 const QUIET_TRIES = 6;
+/** A change that is put off for longer has failed. A file that is only being written is sent before that. */
+const PUT_OFF_MS_MAX = 40_000;
 const SHOWN_MAX = 100;
 
 /** The folder's file system cannot hold a name. It is skipped, which is no failure. */
@@ -85,7 +87,18 @@ export class Backlog {
   /** Looks at the path again after a time. */
   postpone(path: string, ms: number, reason?: string): void {
     const dueMs = performance.now() + ms;
-    this.#items.set(path, { kind: "retry", dueMs, ...this.#retried(path), reason, isHarmless: true });
+    const { tries, sinceMs } = this.#retried(path);
+    const isFailure = tries > QUIET_TRIES && this.waitedMs(path) > PUT_OFF_MS_MAX;
+    if (isFailure) reason ??= "It keeps changing";
+    this.#items.set(path, {
+      kind: "retry",
+      dueMs,
+      tries,
+      sinceMs,
+      reason,
+      isHarmless: !isFailure,
+      isFailure,
+    });
   }
 
   /** For how long the path has been put off. */
@@ -149,11 +162,19 @@ export class Backlog {
 
   /** The number of failed paths, and since when the oldest change waits that is not listed as a problem. */
   tally(): { failures: number; sinceMs: number } {
-    let [failures, sinceMs] = [0, Infinity];
+    const failures = this.#all().values().reduce(
+      (sum, item) => sum + Number("isFailure" in item && item.isFailure === true),
+      0,
+    );
+    let sinceMs = Infinity;
     for (const item of this.#all().values()) {
-      if (item.kind === "deletion" || item.kind === "retry" && (item.isHarmless || !item.reason)) {
+      // Beside a failure, a change that was put off may be waiting for the failed one.
+      if (
+        item.kind === "deletion" ||
+        item.kind === "retry" && (item.isHarmless && failures === 0 || !item.reason)
+      ) {
         sinceMs = Math.min(sinceMs, item.sinceMs);
-      } else if (item.isFailure) failures++;
+      }
     }
     return { failures, sinceMs };
   }

@@ -1,6 +1,7 @@
 /** A user who runs git and SQLite in a directory of their own in a synced folder. */
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
+import { statIfThere } from "../../os/mod.ts";
 import type { Random } from "../fuzz/random.ts";
 import { type CommandResult, run } from "../interop/command.ts";
 import { within } from "../slowness.ts";
@@ -76,6 +77,8 @@ export class Developer {
     const local = ["*.o", "cache", "*-shm", "*.lock", "tmp_*", ".tmp-*", "gc.pid"].flatMap((
       glob,
     ) => ["-x", glob]);
+    // An empty WAL has no commits, and need not travel.
+    if (statIfThere(`${this.#own}/app.db-wal`)?.size === 0) local.push("-x", "*-wal");
     const git = (...words: string[]) =>
       run("git", ["--git-dir", `${copy}/repo/.git`, ...words], { env: GIT });
     const log = await git("log", "--format=%s", "main");
