@@ -15,6 +15,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { Children } from "./children.ts";
 import {
@@ -95,6 +96,8 @@ interface Node {
   looked: Look;
   /** The handles that are open for writing, each with its user's name and connection. */
   edits?: Map<Edited, { user: string; session: object | undefined }>;
+  /** The save that a close has begun. */
+  closing?: { readonly session: object | undefined; readonly ended: Promise<unknown> };
 }
 
 type Handle = Opened | Edited | OpenDirectory | undefined;
@@ -264,8 +267,9 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
 
   async function closeEdit(at: Node, edited: Edited, call: Call): Promise<void> {
     at.edits!.delete(edited);
-    await edited.close(call);
-    await follow(at, call);
+    const saving = edited.close(call).then(() => follow(at, call));
+    const closing = at.closing = { session: call.session, ended: saving.catch(() => {}) };
+    await saving.finally(() => at.closing === closing && (at.closing = undefined));
   }
 
   /** Editors set the old mode and owner again, and kernels send times with a new size. The times are the source's. */
@@ -358,7 +362,11 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     open(at, flags, call) {
       if (isStdin(at)) return options.pipe(at.pipeline, call);
       if (canWrite(flags) || flags & O.TRUNC) return edit(at, flags, call);
-      return at.computed && then(follow(at, call), () => open(at, at.computed!, call));
+      // With 9pfuse, close(2) returns before the save.
+      const saved = at.closing && at.closing.session === call.session
+        ? orAborted(at.closing.ended, call.signal)
+        : undefined;
+      return at.computed && then(then(saved, () => follow(at, call)), () => open(at, at.computed!, call));
     },
     create(_dir, name) {
       throw new NineError(

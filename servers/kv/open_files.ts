@@ -29,7 +29,7 @@ export interface OpenFile {
   readonly key: KeyAddress | undefined;
   readonly flags: number;
   contents: Contents;
-  /** Of a file that is open for writing, until its first change: who opened it, and when. */
+  /** Of a file that is open for writing, until its first write: who opened it, and when. */
   opening?: { readonly user: string; readonly atMs: number };
 }
 
@@ -96,6 +96,7 @@ export class OpenFiles {
 
   write(file: OpenFile, offset: number, data: Uint8Array, user: string): void {
     const { contents, flags } = file;
+    file.opening = undefined;
     const at = flags & O.APPEND ? contents.bytes.length : offset;
     this.#resize(file, Math.max(contents.bytes.length, at + data.length), user);
     contents.bytes.set(data, at);
@@ -168,9 +169,7 @@ export class OpenFiles {
     return file;
   }
 
-  #resize(file: OpenFile, size: number, user: string): void {
-    const { key: address, contents } = file;
-    file.opening = undefined;
+  #resize({ key: address, contents }: OpenFile, size: number, user: string): void {
     if (contents.state === "failed") throw failed();
     contents.state = "failed";
     if (address && address.view !== PRESENT && !contents.isCounted) {

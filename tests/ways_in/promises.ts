@@ -165,7 +165,7 @@ export const PROMISES: readonly ServerPromise[] = [
   ...readPromises(
     "recipe",
     async (tree, id) => {
-      await made(tree, `/mem/${id}.in`, id.repeat(1_000_000));
+      await made(tree, `/mem/${id}.in`, id);
       await made(tree, `/mem/${id}.fn`, `from: ${id}.in\npipe: [sha256]\n`);
       await until(
         () => tree.walk(`/mem/${id}`).then((file) => (file.letGo(), true), () => false),
@@ -212,11 +212,26 @@ export const PROMISES: readonly ServerPromise[] = [
   },
   {
     name: "view: a refused save is an error",
-    except: { clients: ["9pfuse"], page: "views", words: "9pfuse passes on no error of `close`" },
+    except: {
+      clients: ["9pfuse", "v9fs"],
+      page: "views",
+      words: "9pfuse and v9fs pass on no error of `close`",
+    },
     async check(way, tree, id) {
       const source = await made(tree, `/data/${id}.yaml`, "port: 80\n");
       await assert.rejects(way.write(`/x/yaml2json${source}`, "{,,"));
       assert.equal(await tree.readText(source), "port: 80\n");
+    },
+  },
+  {
+    name: "view: a writer reads its own save",
+    needs: "shell",
+    async check(way, tree, id) {
+      const path = `.${await STORES.view(tree, id)}`;
+      assert.equal(
+        await way.shell(`for n in 1 2 3; do echo $n >${path}; read -r got <${path}; printf $got; done`),
+        "123",
+      );
     },
   },
   {

@@ -45,6 +45,20 @@ interopTest("ways in", WASMTIME.isThere() ? undefined : WASMTIME.reason, async (
   await t.step("the HTTP API", (t) => scene.tryPromises(t, httpWay(rig, "/api/v1/files")));
   await t.step("WebDAV", (t) => scene.tryPromises(t, httpWay(rig, "/dav")));
 
+  await t.step("two writers that truncate by name store no empty value and no tail", async () => {
+    const path = "/kv/keys/both";
+    await tree.writeFile(path, "1000");
+    const files = [await tree.open(path, O.WRONLY), await tree.open(path, O.WRONLY)];
+    for (const file of files) {
+      await tree.setattr(path, { size: 0 });
+      await file.write(0, new TextEncoder().encode("70"));
+    }
+    assert.equal(await tree.readText(path), "1000");
+    for (const file of files) {
+      await file.close();
+      assert.equal(await tree.readText(path), "70");
+    }
+  });
   await t.step("a value that was written before a borrow is stored after it", async () => {
     await tree.writeFile("/kv/keys/held", "old");
     const draft = await tree.open("/kv/keys/held", O.WRONLY | O.TRUNC);
