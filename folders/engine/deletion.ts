@@ -41,10 +41,13 @@ export async function mayDelete(pass: Pass, { path, base }: Name, side: Side): P
   const due = deleting.get(path);
   if (due && !due.isRoutine) return true;
   const isDirectory = base!.kind === "directory";
-  const isRoutine = !isDirectory && isLockFile(split(path)[1], base!.size) ||
+  const files = isDirectory ? index.filesBelow(path) : 1;
+  // Some programs lock by making an empty directory.
+  const isRoutine =
+    (!isDirectory || files === 0) && isLockFile(split(path)[1], isDirectory ? 0 : base!.size) ||
     await isGitCleanup(pass, path, side === "tree" ? "folder" : "tree");
   if (due && isRoutine) return true;
-  backlog.deleted(path, side, isDirectory ? index.filesBelow(path) : 1, isRoutine);
+  backlog.deleted(path, side, files, isRoutine);
   return false;
 }
 

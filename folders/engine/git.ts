@@ -1,7 +1,8 @@
 /** The parts of a git repository that need care, as gitrepository-layout(5) describes them. */
-import { childOf, parseTime } from "../entry.ts";
+import { childOf, parseTime, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { findInTree } from "./follow_rename.ts";
+import type { IgnoreRules } from "./ignore_rules.ts";
 import type { Pass } from "./pass.ts";
 
 /** A path in a repository's own directory. */
@@ -63,6 +64,19 @@ export async function isGitCleanup(pass: Pass, path: string, side: Side): Promis
     const base = index.get(one)!;
     return base.kind === "directory" || parseTime(base[side].mtime).sec <= packedSec;
   });
+}
+
+/** Whether an object or ref of a synced repository is ignored for its name alone, as a pack's index is by LaTeX's `*.idx`. */
+export function isIgnoredByChance(
+  pass: Pass,
+  rules: IgnoreRules,
+  path: string,
+  isDirectory: boolean,
+): boolean {
+  const git = gitPathOf(pass, path);
+  return git !== undefined && /^(objects|refs)\//.test(git.rest) &&
+    !rules.ignores(childOf(git.dir, "HEAD"), false) &&
+    rules.ignores(childOf(git.dir, split(path)[1]), isDirectory);
 }
 
 export function noteSentObject({ is: { index } }: Pass, { dir, rest }: GitPath): void {

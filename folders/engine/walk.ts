@@ -6,7 +6,7 @@ import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "./base_index.ts";
-import { isGitScratch } from "./git.ts";
+import { isGitScratch, isIgnoredByChance } from "./git.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { Look, type Marks } from "./marks.ts";
 import { ObjectsFirst } from "./objects_first.ts";
@@ -201,7 +201,9 @@ class Visit {
         if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) pass.is.unwatch(path);
         // A lock that an earlier release has copied is followed until it is deleted.
         if (!stamps && isGitScratch(pass, path)) continue;
-        const isJudged = (folder || this.#listed) && (isDirectory || !isCompanion(name));
+        // A rule for a journal holds only if it turns out to be no database's, or if the database is ignored too.
+        const isJudged = (folder || this.#listed) &&
+          (isDirectory || !isCompanion(name) || this.#ignores(splitCompanion(path).database, false));
         if (excluded.includes(path) || isJudged && this.#ignores(path, isDirectory)) {
           pass.is.unwatch(path);
           // Without a base, the name is not taken for deleted when the rule goes.
@@ -310,7 +312,9 @@ class Visit {
   }
 
   #ignores(path: string, isDirectory: boolean): boolean {
-    return this.#rules?.ignores(path, isDirectory) ?? false;
+    const rules = this.#rules;
+    return rules !== undefined && rules.ignores(path, isDirectory) &&
+      !isIgnoredByChance(this.#pass, rules, path, isDirectory);
   }
 
   #descend(name: string, descent: Descent): void {

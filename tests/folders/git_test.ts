@@ -60,6 +60,13 @@ interopTest(
       assert.equal((await f.status()).state, "held");
     });
 
+    await t.step("rules for names leave out no pack and no branch, and rules for paths do", async () => {
+      const [f, g] = await pair({ ".lux9ignore": "*.idx\nbuild\nrepo/.git/refs/heads/private\n" });
+      await sh(f, "git gc -q; git checkout -qb build; git branch private");
+      await settle(f, g);
+      assert.equal(await sh(g, "git fsck; git branch | xargs"), "* build main");
+    });
+
     await t.step("locks stay on their node", async () => {
       const [f, g] = await pair();
       await sh(

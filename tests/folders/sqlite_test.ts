@@ -29,6 +29,8 @@ interopTest("a database and its journals are one in plain folders", missing, asy
       ...Object.fromEntries([...locks, ...others].map((name) => [name, "x"])),
     });
     Deno.removeSync(f.at("old"), { recursive: true });
+    Deno.mkdirSync(f.at("job.lock"));
+    locks.push("job.lock");
     await crash(f.at("db"), add(5));
     await have([f, g], [55]);
     await sql(f.at("db"), add(200));
