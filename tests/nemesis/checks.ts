@@ -87,6 +87,8 @@ function comparedPaths(tree: Tree): string[] {
 /** Looks until no problem is left. A look may fail, as files change under it. */
 export async function mustBecomeNone(title: string, look: () => Promise<string[]>): Promise<void> {
   let problems: string[] = [];
+  // On a busy machine the limit is many minutes away.
+  using _ = setInterval(() => console.error(`Still waiting. ${title}: ${problems[0]}`), CONVERGE_MS);
   await until(title, async () => {
     if (problems.length > 0) await sleep(10 * POLL_MS);
     problems = await look().catch((thrown) => [String(thrown)]);

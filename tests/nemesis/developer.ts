@@ -81,7 +81,8 @@ export class Developer {
     if (statIfThere(`${this.#own}/app.db-wal`)?.size === 0) local.push("-x", "*-wal");
     const git = (...words: string[]) =>
       run("git", ["--git-dir", `${copy}/repo/.git`, ...words], { env: GIT });
-    const log = await git("log", "--format=%s", "main");
+    // After a crash, a branch may have become a conflict file, which is a branch too.
+    const log = await git("log", "--format=%s", "--branches");
     const results = [
       log,
       await git("fsck", "--full", "--no-dangling"),
@@ -91,7 +92,7 @@ export class Developer {
     return [
       ...results.flatMap(({ code, stdout, stderr }) => code === 0 ? [] : [stdout + stderr]),
       ...this.#commits.filter((subject) => !subjects.has(subject)).map((subject) =>
-        `main lacks the commit ${subject}`
+        `No branch has the commit ${subject}`
       ),
       ...this.#rows.damage(tree),
       ...this.#rows.lost(tree).values(),

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Tree } from "../../9p/mod.ts";
-import { foldersOf, orderFolder } from "../../cli/folder/folder_files.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../../cli/folder/folder_files.ts";
 import { Random } from "../fuzz/random.ts";
 import { until } from "../slowness.ts";
 import { mustBecomeNone, mustBeNone } from "./checks.ts";
@@ -158,7 +158,8 @@ export class Projects implements AsyncDisposable {
     const holder = this.#holder!;
     const others = this.machines.filter((machine) => machine !== holder);
     await mustBecomeNone(`While ${holder.name} holds a deletion`, async () => {
-      const state = await stateOf(holder);
+      await this.#closeBlocking();
+      const { state } = await rowOf(holder);
       if (state !== "held") return [`its folder is ${state}`];
       return (await Promise.all(
         others.map(({ projects }) => this.#problemsIn(projects, { withDiff: false })),
@@ -178,10 +179,11 @@ export class Projects implements AsyncDisposable {
 
   async #converge(): Promise<void> {
     await mustBecomeNone(`The folders of ${VOLUME} do not become equal`, async () => {
+      await this.#closeBlocking();
       const problems: string[] = [];
       for (const machine of this.machines) {
         // Small deletions add up too.
-        if (await stateOf(machine) === "held") {
+        if ((await rowOf(machine)).state === "held") {
           await using tree = await Tree.dial(machine.node.node.socket);
           this.diary.tell(`${machine.name} confirms a deletion`);
           await orderFolder(tree, ["confirm", machine.projects]);
@@ -192,6 +194,17 @@ export class Projects implements AsyncDisposable {
       }
       return problems;
     });
+  }
+
+  /** After a crash the folder's index may lag, and an open database then has a conflict that waits for its close. */
+  async #closeBlocking(): Promise<void> {
+    for (const developer of this.#developers) {
+      const { problems } = await rowOf(developer.machine);
+      const problem = problems.first.find(({ path }) => path === `${developer.machine.name}/app.db`);
+      if (problem === undefined) continue;
+      this.diary.tell(`${problem.path} is closed: ${problem.reason}`);
+      await developer.close();
+    }
   }
 
   async #problemsIn(root: string, options?: { withDiff: boolean }): Promise<string[]> {
@@ -223,7 +236,7 @@ async function equalPeers({ node }: Machine): Promise<string[]> {
   return copies.flatMap(({ node, state }) => state === "equal" ? [node] : []);
 }
 
-async function stateOf({ node, projects }: Machine): Promise<string> {
+async function rowOf({ node, projects }: Machine): Promise<FolderRow> {
   await using tree = await Tree.dial(node.node.socket);
-  return (await foldersOf(tree)).find(({ folder }) => folder === projects)!.state;
+  return (await foldersOf(tree)).find(({ folder }) => folder === projects)!;
 }
