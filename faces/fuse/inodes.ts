@@ -43,8 +43,6 @@ export class Inode {
   invalidatedAtMs = -Infinity;
   /** From this offset on, cached pages may have the kernel's padding. */
   paddedFrom = Infinity;
-  /** Counts the padded READs. */
-  paddings = 0;
   /** When a reader last opened it, and until when readers bypass the page cache, ms by `performance.now()`. */
   readAtMs = -Infinity;
   volatileUntilMs = 0;

@@ -33,6 +33,8 @@ interface Quiet {
 
 export class Lengths {
   readonly #quiet = new Map<Inode, Quiet>();
+  /** Invalidations under way, with the padding that was read since each began. */
+  readonly #drops = new Set<{ readonly inode: Inode; paddedFrom: number }>();
   readonly #cuts = new Map<Inode, Promise<void>>();
 
   /** `mayDropPages`: false while a write that waits may hold the lock of a page. */
@@ -68,10 +70,13 @@ export class Lengths {
   }
 
   async #dropPadding(inode: Inode): Promise<void> {
-    const { paddedFrom, paddings } = inode;
+    const { paddedFrom } = inode;
     if (paddedFrom === Infinity) return;
+    const drop = { inode, paddedFrom: Infinity };
+    this.#drops.add(drop);
     await this.device.invalidatePages(inode.id, paddedFrom - paddedFrom % PAGE_BYTES);
-    if (paddings === inode.paddings) inode.paddedFrom = Infinity;
+    this.#drops.delete(drop);
+    inode.paddedFrom = drop.paddedFrom;
   }
 
   /** For requests that change the attributes, before they begin. */
@@ -106,7 +111,9 @@ export class Lengths {
       inode.lengthMax = Math.min(inode.lengthMax, end);
     }
     inode.paddedFrom = Math.min(inode.paddedFrom, end);
-    inode.paddings++;
+    for (const drop of this.#drops) {
+      if (drop.inode === inode) drop.paddedFrom = Math.min(drop.paddedFrom, end);
+    }
   }
 
   /** Call it for each request: it shows that the thread's last reply has taken effect. */
