@@ -4,7 +4,7 @@ import { canHarm, WORDINGS } from "./harm/wordings.ts";
 import { INTENTS } from "./intents/catalogue.ts";
 import { nameOf } from "./intents/intent.ts";
 import { timeText } from "./language/times.ts";
-import type { Surroundings } from "./names/surroundings.ts";
+import type { Share, Surroundings } from "./names/surroundings.ts";
 import { type Model, type PlanOptions, planRequest } from "./planner.ts";
 
 const NOW = new Date(2026, 2, 4, 15, 20, 10);
@@ -18,6 +18,7 @@ const AROUND: Surroundings = {
     { name: "photos", at: ["/vol/photos"], snapshots: [] },
   ],
   offered: ["music"],
+  shares: [],
   nodes: ["beta", "gamma"],
   servers: ["kv"],
   mounts: ["/", "/data", "/vol/photos", "/host", "/data/old/inner"],
@@ -196,6 +197,35 @@ Deno.test("planRequest offers no removal of a guessed or ambiguous name, or of t
     for (const models of [[], [eager]]) {
       assert.match((await ask(request, { models })).question ?? "", question);
     }
+  }
+});
+
+Deno.test("planRequest keeps the nodes and limits of a volume that is shared already", async () => {
+  const plan = async (request: string, terms: Partial<Share>) => {
+    const shares = [{ names: ["photos", "~/pics"], with: ["beta"], isReadOnly: false, ...terms }];
+    const [{ argv, notes }] = (await ask(request, { around: { ...AROUND, shares } })).plans;
+    return [argv.join(" "), ...notes];
+  };
+  assert.deepEqual(await plan("share photos with gamma", { isReadOnly: true, require: "tpm" }), [
+    "share photos --with beta,gamma --read-only --require tpm",
+  ]);
+  assert.deepEqual((await plan("share ~/pics with gamma", {}))[0], "share ~/pics --sync --with beta,gamma");
+  assert.deepEqual(await plan("share photos with everyone", {}), ["share photos"]);
+  assert.deepEqual(await plan("share photos read-only", {}), [
+    "share photos --with beta --read-only",
+    "It becomes read-only for the nodes that have it already.",
+  ]);
+  assert.deepEqual(await plan("share photos with gamma", { with: undefined }), [
+    "share photos --with gamma",
+    "It is shared with all nodes now: the others stop getting it.",
+  ]);
+});
+
+Deno.test("planRequest does not overwrite a file to restore a copy of it", async () => {
+  for (
+    const request of ["restore a copy of budget.ods from friday", "restore budget.ods from friday as a copy"]
+  ) {
+    assert.deepEqual((await ask(request)).plans.filter(({ argv }) => argv[1] === "restore"), []);
   }
 });
 

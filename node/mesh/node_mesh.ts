@@ -323,7 +323,10 @@ export class NodeMesh {
     // So that the export is in force when the command returns, or `/mesh/status` says why not.
     if (line.level) await this.#attested?.pending(mesh.kept.named(node).key);
     if (outcome === undefined && line.verb === "deny") {
-      throw new NineError("ENOENT", `${node} is not allowed anything at ${path}: see "export" in lux9.yaml`);
+      throw new NineError(
+        "ENOENT",
+        `${node} has no entry for ${path}, so nothing changed: lux9 mesh allowed lists the entries`,
+      );
     }
   }
 

@@ -26,7 +26,7 @@ function commandIn(argv: readonly string[]): { command: Command; rest: string[] 
 /** With all of its optional parts, and with none. */
 function formsOf(template: string): string[][] {
   return [template.replace(/ \?[^\]]*|[[\]]/g, ""), template.replace(/ \[.*?\]/g, "")].map((form) =>
-    form.split(" ")
+    form.replace("TERMS", "--read-only --require tpm").split(" ")
   );
 }
 

@@ -49,6 +49,19 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
     await there.writeFile("/configuration/ctl", `apply bytes=${text.length}\n${text}`);
   });
 
+  await t.step("deny names the access that stays, also for a path without an entry", async () => {
+    const { code, err } = await alpha.try("mesh", "deny", "beta", "/data/d");
+    assert.equal(code, 1);
+    assert.match(err, /a wider one includes it: beta may read \/data\./);
+    assert.match(err, /The volume data at \/data stays shared with beta/);
+  });
+
+  await t.step("sharing again names the nodes and limits that it drops", async () => {
+    const { err } = await alpha.try("share", "data", "--with", "alpha");
+    await order("share data with=beta read-only");
+    assert.match(err, /no longer shared with beta.*no longer read-only/s);
+  });
+
   await t.step("a path, also of an open file; a wider entry is named", async () => {
     await using file = await there.open("/n/alpha/data/a");
     fill();

@@ -3,7 +3,7 @@ import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import type { AllowedNode } from "../../../node/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
@@ -111,9 +111,14 @@ Examples:
 async function deny(node: string, path: string | undefined, options: Options): Promise<void> {
   const grants = grantWords(path, options);
   const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
+  let noEntry: unknown;
   const all: AllowedNode[] = await withMesh(options, async (tree) => {
     if (path === undefined) await requireGrants(tree);
-    await orderMesh(tree, words);
+    await orderMesh(tree, words).catch((thrown) => {
+      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      noEntry = thrown;
+    });
+    if (path !== undefined) await noteShares(tree, node, path);
     return JSON.parse(await unless(["ENOENT"], tree.readText("/mesh/allowed.json")) ?? "[]");
   });
   const left = all.find((one) => one.node === node);
@@ -121,11 +126,13 @@ async function deny(node: string, path: string | undefined, options: Options): P
   const wider = sentences({ node, paths: paths.filter((one) => isWithin(path!, one.path)) });
   const taken = visible(path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" "));
   if (wider.length > 0) {
+    const entry = noEntry ? `There is no entry for ${taken}` : `The entry for ${taken} is removed`;
     throw new Exit(
       "failed",
-      `The entry for ${taken} is removed, but a wider one includes it: ${wider.join("; ")}. Deny that too`,
+      `${entry}, but a wider one includes it: ${wider.join("; ")}. Deny that too`,
     );
   }
+  if (noEntry) throw noEntry;
   print(`${visible(node)} is not allowed ${taken} any more`);
   // Whether another range has these addresses can depend on name lookups, so all are named.
   const ranges = { net: options.net && left?.net, listen: options.listen && left?.listen };
@@ -137,6 +144,24 @@ async function deny(node: string, path: string | undefined, options: Options): P
     })
   ) {
     note(`Another entry stays: ${line}`);
+  }
+}
+
+/** A node gets the files of a shared volume without any entry. */
+async function noteShares(tree: Tree, node: string, path: string): Promise<void> {
+  const { members, volumes } = await meshStatusOf(tree);
+  const role = members.find(({ name }) => name === node)?.role;
+  if (role === undefined || role === "relay" || role === "vault") return;
+  for (const { here, sharer, with: nodes } of volumes) {
+    const at = here?.at.find((at) => isWithin(path, at) || isWithin(at, path));
+    if (at === undefined || node === sharer || nodes?.includes(node) === false) continue;
+    note(
+      visible(
+        `The volume ${
+          here!.name
+        } at ${at} stays shared with ${node}: lux9 share --with on ${sharer} changes that`,
+      ),
+    );
   }
 }
 

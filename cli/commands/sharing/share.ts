@@ -2,6 +2,7 @@ import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
+import type { MeshStatus } from "../../../node/mod.ts";
 import { statIfThere } from "../../../os/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
@@ -20,7 +21,7 @@ import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mount/mounts.ts";
 import { onPath } from "../../on_path.ts";
-import { print, shellWord, visible, warn } from "../../output.ts";
+import { note, print, shellWord, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { transfer } from "../../transfer.ts";
 import { keepLocal, localOption } from "../../local_globs.ts";
@@ -183,6 +184,7 @@ async function shareVolume(
   { with: nodes, readOnly, require, sync }: Options,
 ): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
+  const before = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name);
   await orderMesh(tree, ["share", name, ...terms, ...require ? [`require=${require}`] : []]);
   const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
     (require ? `, while they attest as ${require}` : "");
@@ -190,12 +192,28 @@ async function shareVolume(
   const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
   const how = `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
   print(`The volume ${visible(name)} is shared with ${visible(whom)}: ${how} copies it there`);
+  if (before) noteDroppedTerms(before, { with: nodes, readOnly, require });
   const other = volumes.find((one) => one.name === name && one.name !== known);
   if (other === undefined) return;
   warn(
     `${other.sharer} shares another volume ${name}, so this one is ${known} in the mesh, and the two never exchange. ` +
       `To make them one: lux9 subscribe ${name} --merge`,
   );
+}
+
+function noteDroppedTerms(before: MeshStatus["volumes"][number], options: Options): void {
+  const nodes = options.with?.split(",");
+  const dropped = (before.with ?? before.holders).filter((node) =>
+    node !== before.sharer && nodes && !nodes.includes(node)
+  );
+  if (dropped.length > 0) {
+    note(`It is no longer shared with ${visible(dropped.join(", "))}: --with replaces the list`);
+  }
+  if (before.with && !nodes) note("It is no longer limited to some nodes: --with keeps that");
+  if (before.isReadOnly && !options.readOnly) note("It is no longer read-only: --read-only keeps that");
+  if (before.require && !options.require) {
+    note(`It no longer requires attestation: --require ${before.require} keeps that`);
+  }
 }
 
 function volumeNameOf(folder: string): string {

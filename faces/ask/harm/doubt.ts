@@ -101,6 +101,8 @@ function leftOver(
     ...valuePlaces(situation, draft),
   ]);
   const left = words.filter(({ spelling }, at) => {
+    // "Monday's copy" is a version, but "a copy" is a second file, which a restore does not make.
+    if (draft.fillings.has("RESTORED") && spelling === "copy" && words[at - 1]?.spelling === "a") return true;
     if (accounted.has(at) || operands.some(({ start, end }) => start <= at && at < end)) return false;
     if (PRONOUNS.has(spelling)) return !operands.some(({ end }) => end <= at);
     // "Share it with me" goes the other way.

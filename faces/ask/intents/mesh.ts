@@ -140,7 +140,7 @@ export const MESH: readonly Intent[] = [{
   cues: "make|allow voter|vote @node ++",
   examples: "make NODE a voter | add NODE to the voters",
 }, {
-  run: "share SHARED [--sync ?@local] [--with NODES] [--read-only ?readonly]",
+  run: "share SHARED [--sync ?@local] [--with NODES] [TERMS]",
   says: "Share SHARED with other nodes [(only NODES)]",
   undo: { never: "other nodes may copy it at once; lux9 unshare stops sharing" },
   cues: `share +, share @volume|@local|@path|volume|folder +, share @node|others +,

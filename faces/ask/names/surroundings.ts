@@ -9,6 +9,7 @@ export interface Surroundings {
   readonly volumes: readonly Pick<VolumeStatus, "name" | "at" | "snapshots">[];
   /** The volumes that the mesh shares. */
   readonly offered: readonly string[];
+  readonly shares: readonly Share[];
   /** The other nodes of the mesh. */
   readonly nodes: readonly string[];
   readonly servers: readonly string[];
@@ -17,6 +18,19 @@ export interface Surroundings {
   readonly entries: readonly Entry[];
   /** False if the tree has more names than `entries`. */
   readonly isComplete: boolean;
+}
+
+interface Terms {
+  /** Absent for all nodes. */
+  readonly with?: readonly string[];
+  readonly isReadOnly: boolean;
+  readonly require?: string;
+}
+
+/** A volume of this node that is shared. */
+export interface Share extends Terms {
+  /** Its name here, and the folders that are synced with it. */
+  readonly names: readonly string[];
 }
 
 interface Mount {
@@ -28,16 +42,18 @@ interface Mount {
 interface Mesh {
   readonly node: string;
   readonly members: readonly { readonly name: string }[];
-  readonly volumes: readonly { readonly name: string }[];
+  readonly volumes:
+    readonly (Terms & { readonly name: string; readonly here?: Pick<VolumeStatus, "name" | "at"> })[];
 }
 
 /** A part that is absent, or closed to the asker, has no names. Without a tree there are none at all. */
 export async function survey(tree: Tree | undefined): Promise<Surroundings> {
   const read = <T>(path: string) => tree?.readText(path).then((text): T => JSON.parse(text)).catch(() => {});
-  const [volumes, mounts, mesh, servers] = await Promise.all([
+  const [volumes, mounts, mesh, folders, servers] = await Promise.all([
     tree && volumesOf(tree).catch(() => {}),
     read<Mount[]>("/ns.json"),
     read<Mesh>("/mesh/status.json"),
+    read<{ folder: string; path: string }[]>("/folders.json"),
     tree && askServers<ServerRow[]>(tree, ["ls"]).catch(() => {}),
   ]);
   const places = (mounts || []).map(({ path }) => path);
@@ -46,6 +62,11 @@ export async function survey(tree: Tree | undefined): Promise<Surroundings> {
   return {
     volumes: volumes || [],
     offered: names(mesh && mesh.volumes),
+    shares: (mesh ? mesh.volumes : []).flatMap(({ here, ...terms }) => {
+      if (!here) return [];
+      const synced = (folders || []).filter(({ path }) => here.at.includes(path));
+      return { ...terms, names: [here.name, ...synced.map(({ folder }) => folder)] };
+    }),
     nodes: mesh ? names(mesh.members).filter((name) => name !== mesh.node) : [],
     servers: names(servers),
     mounts: places,

@@ -1,7 +1,7 @@
 /** Slots for volumes, their past, nodes and servers. */
 import { timeText } from "../language/times.ts";
 import type { Mention } from "../names/mentions.ts";
-import { placeOf } from "../names/surroundings.ts";
+import { placeOf, type Share } from "../names/surroundings.ts";
 import { objects, PATH_SLOTS, pathsOf } from "./paths.ts";
 import { type Filling, mentioning, type Situation, type Slot } from "./slot.ts";
 import { newName, VALUE_SLOTS } from "./values.ts";
@@ -18,12 +18,8 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
     fill: (situation) => named(situation, "volume", 1) ?? PATH_SLOTS.LOCAL.fill(situation),
   },
   NODE: { placeholder: "NODE", fill: (situation) => named(situation, "node", 1) },
-  NODES: {
-    fill(situation: Situation): Filling | undefined {
-      const nodes = named(situation, "node");
-      return nodes && { ...nodes, words: [nodes.words.join(",")] };
-    },
-  },
+  NODES: { fill: recipients },
+  TERMS: { fill: terms },
   SERVER: { placeholder: "SERVER", fill: (situation) => named(situation, "server", 1) },
   SNAPSHOTS: { placeholder: "SNAPSHOT", fill: (situation) => named(situation, "snapshot") },
   NEWSNAPSHOT: {
@@ -85,6 +81,34 @@ function named(
 ): Filling | undefined {
   const uses = mentioning(situation, (mention) => mention[kind]).slice(0, count);
   return uses.length === 0 ? undefined : { words: uses.map((mention) => mention[kind]!), uses };
+}
+
+/** `lux9 share` replaces all terms, so a plan repeats those that the request does not change. */
+function presentShare(situation: Situation): Share | undefined {
+  const [name] = VOLUME_SLOTS.SHARED.fill(situation)?.words ?? [];
+  return situation.around.shares.find(({ names }) => names.includes(name));
+}
+
+function recipients(situation: Situation): Filling | undefined {
+  const [nodes, share] = [named(situation, "node"), presentShare(situation)];
+  const isForAll = ["others", "mesh"].some((concept) => situation.features.has(concept));
+  if (!nodes && (isForAll || !share?.with?.length)) return undefined;
+  return {
+    ...nodes,
+    words: [[...new Set([...share?.with ?? [], ...nodes?.words ?? []])].join(",")],
+    notes: share && !share.with ? ["It is shared with all nodes now: the others stop getting it."] : [],
+  };
+}
+
+function terms(situation: Situation): Filling {
+  const share = presentShare(situation);
+  const isReadOnly = share?.isReadOnly || situation.features.has("readonly");
+  return {
+    words: [...isReadOnly ? ["--read-only"] : [], ...share?.require ? ["--require", share.require] : []],
+    notes: isReadOnly && share?.isReadOnly === false
+      ? ["It becomes read-only for the nodes that have it already."]
+      : [],
+  };
 }
 
 /** The volume of the file that is named, or the one that is named, or that of the named snapshot, or `data`. */
