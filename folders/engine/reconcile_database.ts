@@ -194,11 +194,20 @@ function keepsForJournal(pass: Pass, [{ path, tree, base }, ...journals]: Files)
   return true;
 }
 
-/** Moves the files of the side that gives way to one conflict name. The next pass copies both databases. */
+/** Moves the files of the side that gives way to one conflict name. Both databases are then copied. */
 async function conflict(pass: Pass, files: Files, repairs: readonly TreeChange[] = []): Promise<void> {
   const { direction, replacer, disk, index, mark } = pass.is;
   const [{ path, tree }] = files;
   const aside = replacer.conflictPath(path);
+  if (direction !== "send-only" && tree && repairs.length === 0) {
+    // The replacement is written first: a program that finds no database makes an empty one.
+    if (!await receive(pass, files, aside)) return;
+    for (const file of files) {
+      if (!file.tree) index.forget(file.path);
+      for (const one of [file.path, aside + file.suffix]) mark(one, Look.ALL);
+    }
+    return;
+  }
   if (direction === "send-only") {
     const moved = files.filter((file) => file.tree);
     await applyTogether(
@@ -256,7 +265,8 @@ async function send(pass: Pass, files: Files): Promise<boolean> {
   }
 }
 
-async function receive(pass: Pass, files: Files): Promise<boolean> {
+/** With `aside`, the folder's files are kept under that name. */
+async function receive(pass: Pass, files: Files, aside?: string): Promise<boolean> {
   const { disk, index, replacer } = pass.is;
   if (pass.is.direction === "send-only") return await pass.mayReceive(files[0].path, "write");
   let isAdmitted = true;
@@ -265,7 +275,9 @@ async function receive(pass: Pass, files: Files): Promise<boolean> {
   }
   if (!isAdmitted) return false;
   checkIdle(pass, files);
-  const { removed, written } = stepsOf(files, "tree");
+  const { removed, written } = aside === undefined
+    ? stepsOf(files, "tree")
+    : { removed: files.filter(({ folder }) => folder), written: files.filter(({ tree }) => tree) };
   const all: Staged[] = [];
   try {
     for (const file of written) {
@@ -280,8 +292,9 @@ async function receive(pass: Pass, files: Files): Promise<boolean> {
     disk.release();
     checkIdle(pass, files);
     pass.touched.add(split(files[0].path)[0]);
-    for (const { path, folder } of removed) {
-      replacer.remove(disk, path, folder!);
+    for (const { path, folder, suffix } of removed) {
+      if (aside === undefined) replacer.remove(disk, path, folder!);
+      else move(disk, path, aside + suffix);
       index.forget(path);
     }
     for (const { place } of all) place();

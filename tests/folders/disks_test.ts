@@ -6,6 +6,7 @@ import { assertBytes } from "../assert_bytes.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { until } from "../slowness.ts";
+import { add, CREATE, rowsIn, sql } from "./sqlite_user.ts";
 import { FolderNode } from "./synced_folder.ts";
 
 const MIB = 1 << 20;
@@ -46,6 +47,30 @@ Deno.test({
       Deno.removeSync(f.at("ballast"));
       await until("the change has come", () => Deno.readTextFileSync(f.at("a")) === "new", 20_000);
       await f.has({ a: "new", ".lux9ignore": "ballast\n" });
+    });
+
+    await t.step({
+      name: "a database in conflict keeps its name until its replacement has room (needs sqlite3)",
+      ignore: !which("sqlite3"),
+      async fn() {
+        const f = lab.folder();
+        await using _disk = await mounted(f.folder, "-t", "tmpfs", "-o", "size=2m", "tmpfs");
+        f.write(".lux9ignore", "ballast");
+        await sql(f.at("db"), `${CREATE} ${add(5)}`);
+        await f.add();
+        const g = await lab.folder({}, f.path).add();
+        await f.whilePaused(async () => {
+          await sql(f.at("db"), add(1));
+          await sql(g.at("db"), add(2));
+          await g.order("wait");
+          await run("sh", ["-c", 'cat /dev/zero >"$0/ballast"', f.folder]);
+        });
+        assert.match((await f.order("wait")).reason!, /disk is full/);
+        assert.ok(Deno.statSync(f.at("db")).size > 0);
+        Deno.removeSync(f.at("ballast"));
+        await f.order("scan");
+        assert.deepEqual(await rowsIn(f.folder), [6, 7]);
+      },
     });
 
     await t.step("a file system that is mounted over a directory hides no file from the others", async () => {
