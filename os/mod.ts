@@ -12,7 +12,6 @@ export { exists, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { removeQuietly } from "./remove_quietly.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
-export { Reserve } from "./reserve.ts";
 export { leaveRemovedDirectory, startWorker, type WorkerScope } from "./start_worker.ts";
 export { Subscribers } from "./subscribers.ts";
 

@@ -3,7 +3,8 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { newSecretKey, type Operation } from "../member/mod.ts";
-import { errnoOf, NineError, reasonOf, Reserve } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 
@@ -86,7 +87,7 @@ export class MeshFolder {
     try {
       write();
     } catch (thrown) {
-      new Reserve(dirname(this.path)).retry(thrown, bytes.byteLength, write);
+      new RightsReserve(dirname(this.path)).retry(thrown, bytes.byteLength, write);
     }
   }
 

@@ -1,7 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument, stringify, type YAMLMap } from "yaml";
-import { errnoOf, exists, NineError, reasonOf, Reserve } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts";
 import { configFileOf, readConfigText } from "./config_file.ts";
 import { withSection } from "./edits/list.ts";
 
@@ -40,7 +41,7 @@ export class Withdrawals {
   /** `running` is the text in force. `saveTrial` saves the way back of a trial. Never rejects. */
   async save(running: string, saveTrial: () => Promise<void>): Promise<void> {
     this.stop();
-    const reserve = new Reserve(this.home);
+    const reserve = new RightsReserve(this.home);
     async function rewrite(file: string, edit: (text: string) => string): Promise<void> {
       const text = readConfigText(file);
       const edited = edit(text);

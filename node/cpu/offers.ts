@@ -2,7 +2,8 @@ import { z } from "zod";
 import { type Duplex, Errno, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { Serial } from "../../lib/serial.ts";
-import { joinPath, removeQuietly, Reserve } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { joinPath, removeQuietly } from "../../os/mod.ts";
 import { type FilesAnswer, JsonLines, type Refusal } from "../../sandbox/cpu/mod.ts";
 import { procJobs } from "../proc/mod.ts";
 import { type CpuHost, type Served, servedFromTree } from "./cpu_host.ts";
@@ -155,7 +156,7 @@ export class Offers {
       const file = this.#host.offersFile;
       const kept = this.#open.values().filter(({ isKept }) => isKept).toArray();
       if (kept.length === 0) return removeQuietly(file);
-      await new Reserve(this.#host.node.home).replace(
+      await new RightsReserve(this.#host.node.home).replace(
         file,
         JSON.stringify(kept.map(({ offer, key }) => ({ ...offer, key }))),
       );

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { Reserve, syncFile } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { syncFile } from "../../os/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { isPolicyName, parsePolicy } from "../../policies/text/mod.ts";
 import type { Adviser } from "./adviser.ts";
@@ -33,7 +34,7 @@ export class StoredPolicies {
     const files = new Map(this.policies.local);
     if (from !== undefined) files.delete(from);
     this.#check(files.set(name, file));
-    await new Reserve(dirname(this.folder)).replace(join(this.folder, name), text);
+    await new RightsReserve(dirname(this.folder)).replace(join(this.folder, name), text);
     this.texts.set(name, text);
     if (from !== undefined) await this.#delete(from);
     this.policies.setLocal(files);

@@ -1,4 +1,5 @@
-import { reasonOf, Reserve } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { log } from "./log.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
@@ -15,7 +16,7 @@ export const configuration = declareService({
   paths: { configuration: { kind: "control" } },
   async start(node, { log, volumes: { volumes } }) {
     const user = node.owned.uid;
-    new Reserve(node.home).fill();
+    new RightsReserve(node.home).fill();
     await mountOnDemand(
       node,
       "configuration",

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { z } from "zod";
-import { replaceFileSync, Reserve } from "../../os/mod.ts";
+import { RightsReserve } from "../../lib/rights_reserve.ts";
+import { replaceFileSync } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Capability } from "../manifest/mod.ts";
 
@@ -35,7 +36,7 @@ export class Grants {
     try {
       write();
     } catch (thrown) {
-      new Reserve(dirname(this.#file)).retry(thrown, text.length, write);
+      new RightsReserve(dirname(this.#file)).retry(thrown, text.length, write);
     }
     this.#granted = next;
   }

@@ -1,6 +1,4 @@
-import { Errno } from "./errno.ts";
-import { errnoOf } from "./error.ts";
-import { replaceFile, replaceFileSync } from "./replace_file.ts";
+import { Errno, errnoOf, replaceFile, replaceFileSync } from "../os/mod.ts";
 
 const RESERVE_BYTES = 256 * 1024;
 /** For the last block of a file, and for its folder. */
@@ -8,7 +6,7 @@ const SLACK_BYTES = 16 * 1024;
 const PIECE_BYTES = 4096;
 
 /** Room in a home, held by the file `rights.reserve`, so that a withdrawn right can be saved on a full disk. */
-export class Reserve {
+export class RightsReserve {
   readonly #file: string;
 
   constructor(home: string) {
