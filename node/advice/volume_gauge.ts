@@ -20,6 +20,8 @@ const PAUSE_FACTOR = 100;
 const HISTORY_MS = 2000;
 /** A bound for a damaged index. */
 const DEPTH_MAX = 1000;
+/** `lux9 sync` names a copy by its home or address. A mesh uses the member's name, which has none of these characters. */
+const HOME_OR_ADDRESS = /[:!/]/;
 
 /** Measures one volume by its index. */
 export class VolumeGauge {
@@ -78,10 +80,15 @@ export class VolumeGauge {
       Date.now() / 1000,
       (this.store.state.options.copyDays ?? COPY_DAYS) * DAY_MS / 1000,
     );
-    const others = copies.filter(({ key, isLeftOut }) => key !== own?.key && !isLeftOut);
+    const signers = [...mesh?.membership.volumeKeys ?? []];
+    const memberOf = (key: string) => signers.find(([signer]) => signer.startsWith(key))?.[1];
     const behindMs = (news: typeof copies) =>
       Math.min(...news.map(({ behind, seen }) => behind === 0 ? 0 : Date.now() - Date.parse(seen)));
     if (!mesh || !shared) {
+      // A copy from a share that has ended gets no changes, and may be on demand or deleted.
+      const others = copies.filter(({ key, name, isLeftOut }) =>
+        key !== own?.key && !isLeftOut && (name ? HOME_OR_ADDRESS.test(name) : memberOf(key) === undefined)
+      );
       return this.#judge([...Map.groupBy(others, ({ key }) => key)].map(([key, news]) => (
         {
           name: news[0].name || key,
@@ -90,8 +97,7 @@ export class VolumeGauge {
         }
       )));
     }
-    const signers = [...mesh.membership.volumeKeys];
-    const newsOf = Map.groupBy(copies, ({ key }) => signers.find(([signer]) => signer.startsWith(key))?.[1]);
+    const newsOf = Map.groupBy(copies, ({ key }) => memberOf(key));
     const members = mesh.members.filter(({ key }) => key !== mesh.key);
     const candidates = members.filter(({ key, role }) =>
       role !== "relay" && !shared.holders.has(key) && shared.with?.has(key) !== false

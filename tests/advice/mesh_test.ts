@@ -8,7 +8,7 @@ import { follow, found, gone, idsOf } from "./remedies.ts";
 
 const ON_LOOPBACK = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';
 
-Deno.test("advice leads a mesh to a second copy and three voters", () =>
+Deno.test("advice leads a mesh to a second copy and three voters", (t) =>
   inFolder(async (folder) => {
     await using stack = new AsyncDisposableStack();
     const homeOf = (name: string) => `${folder}/${name}`;
@@ -42,4 +42,12 @@ Deno.test("advice leads a mesh to a second copy and three voters", () =>
     );
     await gone(beta, "lone-voter");
     assert.deepEqual([await idsOf(alpha), await idsOf(beta)], [[], []]);
+
+    await t.step("after unshare, a member's copy counts only once lux9 sync has met it", async () => {
+      await on("alpha", "unshare", "data");
+      assert.deepEqual(await idsOf(alpha), ["only-copy:data"]);
+      await found(beta, "only-copy:data");
+      await on("alpha", "sync", homeOf("beta"));
+      await gone(alpha, "only-copy:data");
+    });
   }));
