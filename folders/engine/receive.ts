@@ -89,7 +89,10 @@ export function named(pass: Pass, path: string, id: string | undefined, give: ()
       throw refusal("it takes it for another one in the folder");
     }
     if (errno === Errno.ENAMETOOLONG) throw refusal("it is too long");
-    throw errno === Errno.EINVAL || errno === Errno.EILSEQ ? refusal("it has a forbidden character") : thrown;
+    // exfat-fuse refuses these characters with ENOENT.
+    const isForbidden = errno === Errno.EINVAL || errno === Errno.EILSEQ ||
+      errno === Errno.ENOENT && !disk.keepsNames && /[\p{Cc}\\:*?"<>|]/u.test(name);
+    throw isForbidden ? refusal("it has a forbidden character") : thrown;
   }
   // FAT drops dots at the end. The shorter name would look like a rename by the user.
   if (disk.keepsNames || disk.list(dir).has(name)) return;

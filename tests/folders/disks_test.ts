@@ -126,7 +126,9 @@ Deno.test({
         });
         f.write("script", "6");
         const { problems } = await f.order("scan");
-        assert.match(problems.first.find(({ path }) => path === "README")!.reason, /cannot hold the name/);
+        for (const name of Object.keys(refused)) {
+          assert.match(problems.first.find(({ path }) => path === name)!.reason, /cannot hold the name/);
+        }
         assert.deepEqual(f.onDisk(), { Readme: "5", script: "6" });
         assert.deepEqual(await f.inTree(), { ...refused, Readme: "5", script: "6" });
         assert.equal((await lab.node.client.stat(`${f.path}/script`)).mode & 0o777, 0o700);
