@@ -270,6 +270,11 @@ export class Namespace {
     this.#guard.check(node, action, call);
   }
 
+  /** Whether an export or a grant can open the node to other nodes. */
+  isExportable(node: Node): boolean {
+    return this.#tree.members(node).some((member) => this.#tree.exportable(member));
+  }
+
   /** The rule by which the user may borrow the node, or EACCES. */
   checkBorrow(node: Node, isExclusive: boolean, call: Call): Later<string> {
     return this.#guard.borrow(node, isExclusive, call);

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { Errno, errnoOf, NineError, O, phraseOf, pieces } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, O, phraseOf, pieces, type Tree } from "../../9p/mod.ts";
 import type { Draft } from "../../node/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { yamlText } from "../../yaml/mod.ts";
@@ -14,6 +14,10 @@ const DRAFT_BYTES_MAX = 1024 * 1024;
 /** Asks the node a question about its policies. */
 export async function ask<Answer>(question: object, where: Where): Promise<Answer> {
   await using tree = await reach(where);
+  return await askIn(tree, question);
+}
+
+export async function askIn<Answer>(tree: Tree, question: object): Promise<Answer> {
   await using file = await onPath(QUERY, () => tree.open(QUERY, O.RDWR));
   const bytes = new TextEncoder().encode(JSON.stringify(question));
   for (let done = 0; done < bytes.byteLength;) done += await file.write(done, bytes.subarray(done));

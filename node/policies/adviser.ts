@@ -72,6 +72,10 @@ interface JudgedNode {
 
 /** How long a server is given to say whether the paths of rules exist, ms. */
 const LOOK_MS = 1000;
+const CLOSED: Decision = {
+  effect: "deny",
+  rule: 'no export includes control files, imports, or a server without "openTo: [peers]" in lux9.yaml',
+};
 
 /** Judges policies against this node's users, exports and tree. It changes nothing. */
 export class Adviser {
@@ -90,7 +94,10 @@ export class Adviser {
     const subject = this.#subject(request.who);
     const volume = subject.exports && this.#sharedVolumeAt(names);
     const path = volume && request.may === "sync" ? volume.path : request.path;
-    const { effect, rule, isWritten } = decide(policy, { ...request, path }, this.#surroundings);
+    const decision = decide(policy, { ...request, path }, this.#surroundings);
+    const isClosed = subject.exports && request.may !== "sync" && decision.effect === "allow" &&
+      await this.#isClosed(names);
+    const { effect, rule, isWritten } = isClosed ? CLOSED : decision;
     const notes = [this.#unknown(request.who) ?? []].flat();
     if (request.path !== asked.path) {
       notes.push(`a symbolic link is on the way, so the rules of ${request.path} decide`);
@@ -171,6 +178,18 @@ export class Adviser {
 
   #tree(signal: AbortSignal): CopySide {
     return serverSide(this.node.namespace.server as FileServer<object>, { ...this.node.call, signal });
+  }
+
+  /** Whether the path, or else its nearest directory, is in a mount that other nodes never get. */
+  async #isClosed(names: readonly string[]): Promise<boolean> {
+    const { namespace, call } = this.node;
+    const signal = AbortSignal.timeout(LOOK_MS);
+    for (let count = names.length; count > 0; count--) {
+      const walking = namespace.walkPath(pathOf(names.slice(0, count)), { ...call, signal });
+      const node = await orAborted(walking, signal).catch(() => undefined);
+      if (node) return !namespace.isExportable(node);
+    }
+    return false;
   }
 
   /** The request that decides: at the path that links lead to, or for a link that the user may not read. */

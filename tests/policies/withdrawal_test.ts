@@ -56,6 +56,24 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
     assert.match(err, /The volume data at \/data stays shared with beta/);
   });
 
+  await t.step("allow and explain say that a server is closed to other nodes", async () => {
+    await alpha.run("server", "add", "kv", "--at", "/kv");
+    const { err } = await alpha.try("mesh", "allow", "beta", "/kv");
+    const explained = await alpha.run("policy", "explain", "node:beta", "read", "/kv/keys/new");
+    await assert.rejects(there.stat("/n/alpha/kv"));
+    await order("deny beta /kv");
+    await alpha.run("server", "rm", "kv");
+    assert.match(err, /no effect.*openTo/);
+    assert.match(explained, /^deny: .*openTo/);
+  });
+
+  await t.step("deny takes a path that ends with a slash", async () => {
+    await here.mkdir("/data/folder");
+    const { code, err } = await alpha.try("mesh", "allow", "beta", "/data/folder");
+    assert.deepEqual([code, err], [0, ""]);
+    assert.match((await alpha.try("mesh", "deny", "beta", "/data/folder/")).err, /folder is removed/);
+  });
+
   await t.step("sharing again names the nodes and limits that it drops", async () => {
     const { err } = await alpha.try("share", "data", "--with", "alpha");
     await order("share data with=beta read-only");

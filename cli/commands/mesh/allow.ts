@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import type { AllowedNode } from "../../../node/mod.ts";
+import type { AllowedNode, Explanation } from "../../../node/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
@@ -9,6 +9,7 @@ import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
+import { askIn } from "../../policy/ask.ts";
 import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 
 interface Options extends Where {
@@ -66,9 +67,15 @@ async function allow(node: string, path: string | undefined, options: Options): 
     ...require ? [`require=${require}`] : [],
   ];
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
+  let reading: Explanation | undefined;
   const unattested = await withMesh(options, async (tree) => {
     if (path === undefined) await requireGrants(tree);
     await orderMesh(tree, [...words, ...rights]);
+    if (path !== undefined) {
+      // The entry is saved, so a node that cannot answer must not fail the command.
+      const explain = { who: `node:${node}`, may: "read", path };
+      reading = await askIn<Explanation>(tree, { explain }).catch(() => undefined);
+    }
     return require &&
       (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
   });
@@ -78,6 +85,9 @@ async function allow(node: string, path: string | undefined, options: Options): 
     : [{ path, write: write === true, compute: compute === true, require }];
   printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
   if (unattested) note(unattestedText(unattested));
+  else if (!require && reading?.effect === "deny") {
+    note(visible(`The entry has no effect on reading ${path} yet: ${reading.rule}`));
+  }
   if (cpu) {
     note(
       `Any program: lux9 mesh deny ${visible(node)} --cpu${
@@ -108,7 +118,8 @@ Examples:
     .action(deny);
 }
 
-async function deny(node: string, path: string | undefined, options: Options): Promise<void> {
+async function deny(node: string, typed: string | undefined, options: Options): Promise<void> {
+  const path = typed?.replace(/(?<=[^/])\/+$/, "");
   const grants = grantWords(path, options);
   const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
   let noEntry: unknown;
