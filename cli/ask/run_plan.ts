@@ -36,7 +36,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
       run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
     }
     // A home may be locked, or not made yet, until the plan has run.
-    if (exists(home)) await record(journal, run);
+    if (exists(home)) await record(journal, run, plan);
   } catch (thrown) {
     // On a full disk, a snapshot may exist although making it failed.
     await journal.remove(run, tree).catch(() => {});
@@ -59,16 +59,21 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     : run.generation !== before;
   if (!hasChanged || !exists(home)) await journal.remove(run, tree);
   else {
-    await record(journal, run);
+    const isRecorded = await record(journal, run, plan);
     await journal.trim(tree);
-    if (safeguard) note("lux9 undo takes this back.");
+    if (safeguard) {
+      note(
+        isRecorded ? "lux9 undo takes this back." : "The disk is full, so lux9 undo does not know this plan.",
+      );
+    }
   }
   return code;
 }
 
-/** A plan without a way back also runs on a full disk: `volume gc` and `volume purge` are such plans. */
-async function record(journal: Journal, run: Run): Promise<void> {
-  await unless(run.steps.length === 0 ? ["ENOSPC", "EDQUOT"] : [], journal.write(run));
+/** False on a full disk, which stops neither a plan without a way back, such as `volume gc`, nor one that withdraws a right. */
+async function record(journal: Journal, run: Run, { intent }: Plan): Promise<boolean> {
+  const goesOn = run.steps.length === 0 || intent.startsWith("mesh deny");
+  return await unless(goesOn ? ["ENOSPC", "EDQUOT"] : [], journal.write(run).then(() => true)) ?? false;
 }
 
 /** The paths at or below a run's places that differ between two states of their volumes. */

@@ -87,7 +87,7 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
     assert.equal(code, 1);
     assert.match(err, /a wider one includes it: beta may read \/data\./);
     fill();
-    await order("deny beta /data");
+    await alpha.run("ask", "stop beta from reading /data", "--pick", "1", "--yes");
     await assert.rejects(file.readBytes(0, 1));
     assert.doesNotMatch(Deno.readTextFileSync(`${home}/lux9.yaml`), /\/data(?!\/[bc])/);
   });

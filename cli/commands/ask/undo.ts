@@ -118,7 +118,11 @@ async function refuseIfChanged(run: Run, tree: Tree | undefined): Promise<void> 
   }
   if (tree === undefined) return;
   if (run.generation !== undefined && await differsFrom(tree, run.generation)) {
-    refuse("the configuration has changed since");
+    throw new Exit(
+      "failed",
+      "Nothing was undone: the configuration has changed since, as lux9 rollback --list shows. " +
+        "lux9 undo --force takes all of those changes back too, and grants every right again that they withdrew",
+    );
   }
   const changed = await changesIn(tree, run, afterOf(run), "@now");
   if (changed.length > 0) {
