@@ -578,7 +578,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "faces/restore",
-    mayImport: ["9p", "faces/client/history", "faces/files"],
+    mayImport: ["9p", "faces/client/history", "faces/files", "state/store"],
     reason: "a restore is ordinary reads and writes as the user who asks",
   },
   {

@@ -2,6 +2,7 @@ import type { Tree } from "../../9p/mod.ts";
 import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { exists, joinPath, unless } from "../../os/mod.ts";
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { LAUNCHER } from "../launcher.ts";
 import { note } from "../output.ts";
@@ -90,7 +91,9 @@ export async function changesIn(tree: Tree, run: Run, from: string, to: string):
       const below = inside === "/" ? "" : inside;
       for (const difference of differences) {
         for (const name of [difference.path, difference.from ?? []].flat()) {
-          if (`${name}/`.startsWith(`${below}/`)) changed.add(path + name.slice(below.length));
+          // A restore of a database reaches its journals too.
+          const isReached = `${name}/`.startsWith(`${below}/`) || splitCompanion(name).database === below;
+          if (isReached) changed.add(path + name.slice(below.length));
           else if (difference.kind === "moved" && below.startsWith(`${name}/`)) changed.add(path);
         }
       }

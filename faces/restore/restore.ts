@@ -1,3 +1,5 @@
+import { O } from "../../9p/mod.ts";
+import { COMPANIONS, HEAD_BYTES, isHot } from "../../state/store/sqlite_files.ts";
 import { historyOf } from "../client/history/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
@@ -24,6 +26,7 @@ export async function restore(files: Files, { path, source, base: given }: Resto
   if (present?.type === "symlink") {
     throw new NineError("EINVAL", `${path} is a symbolic link: restore its target`);
   }
+  if (present?.type !== "directory") await checkNoJournal(files, path);
   if (!present && given === undefined) {
     await files.copy(source, path);
     return { skipped: [] };
@@ -35,6 +38,22 @@ export async function restore(files: Files, { path, source, base: given }: Resto
   if (present?.type === "directory") skipped = await restoreFolder(files, path, source, base);
   else await replace(files, path, await files.stat(source), await files.stat(base));
   return { skipped, undo: { path, source: before ?? base, base: await latest() } };
+}
+
+/** SQLite would apply the present journal or WAL to the restored database. */
+async function checkNoJournal(files: Files, path: string): Promise<void> {
+  for (const journal of COMPANIONS.map((suffix) => path + suffix)) {
+    // The name may be too long, or out of the caller's reach.
+    if ((await files.find(journal).catch(() => undefined))?.type !== "file") continue;
+    await using file = await files.tree.open(journal, O.RDONLY);
+    const head = new Uint8Array(HEAD_BYTES);
+    await file.read(0, head);
+    if (!isHot(head)) continue;
+    throw new NineError(
+      "EBUSY",
+      `${journal} holds changes of this SQLite database: close its programs, and restore both by lux9 snapshot restore`,
+    );
+  }
 }
 
 async function restoreFolder(

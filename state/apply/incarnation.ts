@@ -59,13 +59,14 @@ export class Incarnation {
     this.conflicts = new ConflictFiles(index, documents.tree, () => nodeNames(db, options.rights()));
     const past = new PastReader(db);
     const changes = new ChangeReader(db);
+    const headOf = (file: NodeRow) => contents.head(file, HEAD_BYTES);
     const applier: Applier = this.applier = new Applier({
       ...{ index, unsettled, documents, onDamage },
       contents: (base, spans) => contents.settle(base, spans),
       mayStayInLog: (thrown) => options.mayStayInLog(thrown),
       restore: (operation, place) =>
         restore(
-          { past, changes, index, applier, nextIno: () => documents.nextIno(), onDamage },
+          { past, changes, index, applier, headOf, nextIno: () => documents.nextIno(), onDamage },
           operation,
           place,
         ),

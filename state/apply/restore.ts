@@ -3,8 +3,11 @@ import { S } from "../../9p/qid.ts";
 import type { Fields, Logged, Operation, Restore } from "../operation/mod.ts";
 import {
   type ChangeReader,
+  COMPANIONS,
   type IndexWriter,
   isDirectory,
+  isHot,
+  journalModeOf,
   type NodeRow,
   type PastReader,
   ROOT_INO,
@@ -19,6 +22,8 @@ export interface RestoreOptions {
   readonly changes: ChangeReader;
   readonly index: IndexWriter;
   readonly applier: Applier;
+  /** The first bytes of a file. Undefined if they are not fetched. */
+  readonly headOf: (file: NodeRow) => Uint8Array | undefined;
   /** Allocates inode numbers for recreated files. */
   readonly nextIno: () => number;
   /** Called if the snapshot does not exist. Nothing is restored then. */
@@ -43,7 +48,7 @@ const DEPTH_MAX = 10_000;
  *
  * A file keeps its identity if it has a name below the path now, or still has a name outside the path that it
  * had in the snapshot. Nothing outside the path changes: a file that was moved out stays there, and a copy
- * takes its old place.
+ * takes its old place. The exception is an SQLite database, whose companion files are restored with it.
  */
 export function restore(options: RestoreOptions, operation: Restore, place: Logged): void {
   const seq = options.past.recordNamed(operation.snapshot);
@@ -63,6 +68,8 @@ class Restorer {
   /** The inode that the path led to in the snapshot, and a cache of which inodes were at or below it. */
   #target = ROOT_INO;
   readonly #wasBelowCache = new Map<number, boolean>();
+  /** The folder that held the target in the snapshot. */
+  #targetParent = ROOT_INO;
   /** A file is in reach if it is one of these or below one of them. */
   readonly #reach = new Set<number>();
   readonly #isKept = new Map<number, boolean>();
@@ -111,6 +118,7 @@ class Restorer {
     for (const { parent, name, ino } of gone) {
       if (index.edge(parent, name)?.ino !== ino) this.#put(parent, name, ino);
     }
+    if (at !== "everything") this.#restoreCompanions(at.parent, at.name);
     this.#removeParkingFolder();
     for (const ino of kept) this.#toRestore.set(ino, ino);
     for (const [now, then] of this.#toRestore) this.#restoreFile(now, then);
@@ -133,6 +141,7 @@ class Restorer {
     this.#wasBelowCache.set(this.#target, true);
     const name = names.pop();
     if (name === undefined) return "everything";
+    this.#targetParent = then[then.length - 2];
     let parent = ROOT_INO;
     for (const [i, folder] of names.entries()) {
       let ino = index.edge(parent, folder)?.ino;
@@ -144,6 +153,33 @@ class Restorer {
       parent = ino;
     }
     return { parent, name };
+  }
+
+  /** SQLite would apply a later journal or WAL to the restored database, and the snapshot's WAL holds commits. */
+  #restoreCompanions(parent: number, database: string): void {
+    const { past, index, headOf, seq } = this.#options;
+    const target = regular(past.node(this.#target, seq));
+    if (target === undefined) return;
+    const companions = COMPANIONS.map((suffix) => {
+      const name = database + suffix;
+      const [now, then] = [index.edge(parent, name), past.edge(this.#targetParent, name, seq)];
+      return { name, now: now && index.node(now.ino), then: regular(then && past.node(then.ino, seq)) };
+    }).filter(({ now, then }) => now ? regular(now) : then);
+    if (companions.length === 0) return;
+    // The journals tell for a database that is encrypted, or not fetched.
+    const isDatabase = journalModeOf(headOf(target) ?? new Uint8Array()) ||
+      companions.some(({ name, now, then }) =>
+        [now, then].filter((file) => file !== undefined).map(headOf)
+          .some((head) => head ? isHot(head) : name.endsWith("-wal"))
+      );
+    if (!isDatabase) return;
+    for (const { name, now, then } of companions) {
+      const isSame = now?.ino === then?.ino;
+      if (now && !isSame) {
+        this.#apply("unlink", { ino: now.ino, parent, name, held: this.#held.has(now.ino) });
+      }
+      if (then) this.#toRestore.set(isSame ? then.ino : this.#create(parent, name, then), then.ino);
+    }
   }
 
   /** Removes a name and everything below it. Files that will get a name again are parked instead. */
@@ -298,6 +334,10 @@ class Restorer {
     const { by, time } = this.#operation;
     this.#options.applier.apply({ kind, by, time, ...fields } as unknown as Operation, this.#place);
   }
+}
+
+function regular(row: NodeRow | undefined): NodeRow | undefined {
+  return row && (row.mode & S.IFMT) === S.IFREG ? row : undefined;
 }
 
 function ascending(a: number, b: number): number {

@@ -168,3 +168,26 @@ Deno.test(
       assert.equal(code, 0);
     }),
 );
+
+Deno.test("the commits in a database's log count", async (t) => {
+  await using rig = await HttpRig.start({ yaml: ALICE });
+  await using tree = await Tree.dial(rig.node.socket);
+  const home = ["--home", rig.node.home];
+  const log = "\x37\x7f\x06 commits";
+  await tree.writeFile("/data/app.db", "SQLite format 3\0");
+  await ok("snapshot", "create", "data", "first", ...home);
+  await tree.writeFile("/data/app.db-wal", log);
+
+  await t.step("the API puts no version beside a later log", async () => {
+    const json = { path: "/data/app.db", source: "/snap/data/first/app.db" };
+    const answer = await rig.fetch("/api/v1/restore", { json });
+    assert.match(await answer.text(), /app.db-wal.*lux9 snapshot restore/);
+  });
+
+  await t.step("undo knows a restore that changed only the log", async () => {
+    await ok("ask", "restore /data/app.db from the snapshot first", "--pick", "1", "--yes", ...home);
+    await assert.rejects(tree.stat("/data/app.db-wal"));
+    await ok("undo", ...home);
+    assert.equal(await tree.readText("/data/app.db-wal"), log);
+  });
+});

@@ -1,5 +1,6 @@
 /** SQLite databases in plain folders. Two folders on one path stand for two nodes. */
 import assert from "node:assert/strict";
+import { order, restoreSnapshot } from "../../faces/client/control/mod.ts";
 import { folders } from "../../node/services/os/folders.ts";
 import { exists } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
@@ -174,4 +175,31 @@ interopTest("a database and its journals are one in plain folders", missing, asy
     for (const link of links) await link.settled();
     assert.deepEqual(await rowsIn(g.folder), [5]);
   });
+});
+
+interopTest("a restore of a database takes its journals along", missing, async () => {
+  await using lab = await FolderNode.start();
+  const { client } = lab.node;
+  const f = lab.folder({ trip: "old", "trip-journal": "old" });
+  await sql(f.at("db"), `pragma journal_mode=wal; ${CREATE} ${add(50)}`);
+  await f.add();
+  await order(client, ["snapshot", "create", "data", "monday"], "/ctl");
+  async function restore(snapshot: string, rows: number): Promise<string> {
+    const { before } = await restoreSnapshot(client, "data", snapshot, `${f.path}/db`);
+    await settle(f);
+    assert.deepEqual(await rowsIn(f.folder), [rows]);
+    return before;
+  }
+
+  await f.whilePaused(() => crash(f.at("db"), add(5)));
+  const withLog = await restore("monday", 50);
+  await restore(withLog, 55);
+  await f.whilePaused(() => crash(f.at("db"), add(5)));
+  const withLongerLog = await restore(withLog, 55);
+  await f.whilePaused(() => sql(f.at("db"), add(200)));
+  await restore(withLongerLog, 60);
+
+  await f.put("trip-journal", "new");
+  await restoreSnapshot(client, "data", "monday", `${f.path}/trip`);
+  assert.equal(await client.readText(`${f.path}/trip-journal`), "new");
 });
