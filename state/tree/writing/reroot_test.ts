@@ -1,4 +1,6 @@
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
+import { Random } from "../../../tests/fuzz/random.ts";
+import { seeds } from "../../../tests/seeds.ts";
 import { Copy, linesOf } from "../_fixture.ts";
 import { indexTree } from "../index_tree.ts";
 import { workApart } from "../simulation.ts";
@@ -76,6 +78,19 @@ Deno.test("a trim replicates, and conflicts stay", () => {
   b.pull(a);
   assertEquals(a.tree().length, 1, "the conflict file is still there");
   assertEquals(lines(a), lines(b));
+
+  const removed = lines(a);
+  a.pull(b);
+  a.trim([b]);
+  b.pull(a);
+  assertEquals(
+    [lines(a), lines(b)],
+    [removed, removed],
+    "the conflict file outlasts the trim of its removed file",
+  );
+  a.rm(a.tree()[0].split(" = ")[0]);
+  a.trim([]);
+  assertEquals([...a.index.nodes()].length, 1, "only the root is left");
 });
 
 Deno.test("a removed file is not trimmed while a replica has not seen the removal", () => {
@@ -91,6 +106,28 @@ Deno.test("a removed file is not trimmed while a replica has not seen the remova
   b.pull(a);
   assertEquals(a.tree(), ["f = written meanwhile"]);
   assertEquals(lines(a), lines(b));
+});
+
+Deno.test("trimming never changes the shown tree after work on merged conflicts", () => {
+  for (const seed of seeds(40, 400)) {
+    const [copy, ...others] = workApart(seed);
+    for (const other of others) copy.pull(other);
+    const random = new Random(seed);
+    for (let step = 0; step < 6; step++) {
+      const files = copy.tree().filter((line) => line.includes(" = ")).map((line) => line.split(" = ")[0]);
+      if (files.length === 0) break;
+      const file = random.pick(files);
+      const [move, write, remove] = [
+        () => copy.mv(file, `moved-${step}`),
+        () => copy.write(file, "new"),
+        () => copy.rm(file),
+      ];
+      random.pick([move, write, remove, remove])();
+      const before = lines(copy);
+      copy.trim([]);
+      assertEquals(lines(copy), before, `seed ${seed}, step ${step}`);
+    }
+  }
 });
 
 Deno.test("trimming never changes the shown tree", () => {

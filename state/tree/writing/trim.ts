@@ -202,7 +202,9 @@ class LiveEntries {
       case "edge": {
         // A revived file's contents depend on all of its tombstones, in every document.
         const isRevived = rows.some((row) => row.removed && row.alive && !row.version && !row.directory);
-        if (this.#keepsStale || isRevived) return values;
+        // The conflict files of a removed file are shown beside its tombstone, and would go with it.
+        const hasOnlyConflicts = rows.every((row) => !row.alive || row.version);
+        if (this.#keepsStale || isRevived || hasOnlyConflicts) return values;
         const held = this.#winningEdge(parts.slot, facts, rows);
         // Never rewrite a live edge. A concurrent removal keeps the counter, and would lose to the rewritten
         // edge.
