@@ -109,7 +109,7 @@ export class Adviser {
       const sync = decide(policy, { ...request, may: "sync", path: volume.path }, this.#surroundings);
       notes.push(`${beyondRules(volume)}; for ${request.who} that is ${sync.effect}`);
     }
-    return { effect, rule, aliases: this.#surroundings.aliases(names).slice(1).map(pathOf), notes };
+    return { effect, rule, aliases: this.#surroundings.aliases(names).slice(1).map(pathOf).sort(), notes };
   }
 
   /** Runs all expectations and looks at all rules, as they would be with the drafts. */

@@ -21,7 +21,8 @@ engineTest({
       }
       console.log("collected");`;
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["eval", "--no-config", "--ext=ts", program],
+      args: ["eval", "--ext=ts", program],
+      cwd: import.meta.dirname,
       env: { LUX9_GC: "1" },
     }).output();
     assert.equal(new TextDecoder().decode(stdout), "collected\n", new TextDecoder().decode(stderr));
