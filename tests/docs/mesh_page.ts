@@ -8,7 +8,7 @@ import { matches, sessionsOf } from "./session.ts";
 /** Nobody outside this machine is asked, and each node has a port of its own. */
 const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
-const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|link ls|link diff)\b/;
+const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|mesh voters|link ls|link diff)\b/;
 const NEWS_MS = 15_000;
 const INVITATION = /lux9a[a-z2-7]{100,}/;
 
@@ -46,7 +46,8 @@ export async function checkMeshPage(
           LOOKS.test(command) && !matches(expected, printed) &&
           performance.now() - started < NEWS_MS * slowness()
         ) {
-          printed = await run(typed, host!);
+          // A change of voters ends with their list, and only the list is asked for again.
+          printed = await run(typed.replace(/(?<=mesh voters) .*/, ""), host!);
         }
         assert.ok(
           matches(expected, printed),

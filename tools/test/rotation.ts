@@ -5,8 +5,8 @@ import { cpuSecOf, watchedBy } from "./suites.ts";
 
 /** A large change touches every suite's folders. The rest of the time is for the rotation, so that it goes on even then. */
 const CHANGED_PART = 0.75;
-/** On a slow machine a longer suite would reach the limit of one job, so only `--all` runs it. */
-export const ROTATED_CPU_SEC_MAX = 180;
+/** A longer suite would take most of the time for the rotation, so only `--all` runs it. */
+export const ROTATED_CPU_SEC_MAX = 90;
 
 /**
  * The files that fit into so much processor time, the most urgent first: tests that were changed, then those whose folders were,
@@ -17,8 +17,9 @@ export function chooseHeavy(
   { commit, changed }: History,
   cpuSec: number,
 ): string[] {
+  const lots = new Map(files.map((file) => [file, lot(commit, file)]));
   const shuffled = files.filter((file) => cpuSecOf(file) <= ROTATED_CPU_SEC_MAX).toSorted((a, b) =>
-    lot(commit, a) - lot(commit, b)
+    lots.get(a)! - lots.get(b)!
   );
   const hasChanged = (place: string) => changed.some((path) => path.startsWith(place));
   const chosen = new Set<string>();

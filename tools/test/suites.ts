@@ -475,9 +475,10 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "signing/", "state/"];
 
 export function cpuSecOf(file: string): number {
-  const places = Object.keys(CPU_SEC).filter((place) => file.startsWith(place));
-  const longest = places.sort((a, b) => a.length - b.length).at(-1);
-  return longest === undefined ? UNIT_CPU_SEC : CPU_SEC[longest];
+  for (let place = file; place !== ""; place = place.replace(/[^/]+\/?$/, "")) {
+    if (Object.hasOwn(CPU_SEC, place)) return CPU_SEC[place];
+  }
+  return UNIT_CPU_SEC;
 }
 
 export function isHeavy(file: string): boolean {

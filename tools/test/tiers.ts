@@ -33,7 +33,7 @@ export const SHORT: Tier = {
 };
 
 /** The processor time that the short tier plans for, in the seconds of suites.ts. */
-export const SHORT_CPU_SEC = 1700;
+export const SHORT_CPU_SEC = 1800;
 
 /** `./lux9 test --all`. */
 export const ALL: Tier = {
