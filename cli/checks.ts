@@ -1,7 +1,6 @@
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
 import { formatAddress } from "../9p/client_only.ts";
-import { exists, reasonOf } from "../os/mod.ts";
+import { exists, PROGRAM_ROOT, reasonOf } from "../os/mod.ts";
 import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
@@ -72,8 +71,7 @@ export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
 
 function program(): Check {
   const caches = Deno.env.get("DENO_DIR");
-  const folder = fileURLToPath(new URL("..", import.meta.url));
-  return ok("program", `${VERSION} in ${folder}${caches ? `, caches in ${caches}` : ""}`);
+  return ok("program", `${VERSION} in ${PROGRAM_ROOT}/${caches ? `, caches in ${caches}` : ""}`);
 }
 
 function deno(): Check {

@@ -1,12 +1,11 @@
 /** The versions and hashes at the top of the launcher. */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-
-export const ROOT = fileURLToPath(new URL("..", import.meta.url));
+import { PROGRAM_ROOT } from "../os/mod.ts";
 
 export function pinned(name: string): string {
-  const value = new RegExp(`^${name}=(.+)$`, "m").exec(Deno.readTextFileSync(join(ROOT, "lux9")))?.[1];
+  const value = new RegExp(`^${name}=(.+)$`, "m").exec(Deno.readTextFileSync(join(PROGRAM_ROOT, "lux9")))
+    ?.[1];
   if (value === undefined) throw new Error(`The launcher has no ${name}`);
   return value;
 }

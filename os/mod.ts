@@ -17,3 +17,9 @@ export { Subscribers } from "./subscribers.ts";
 
 /** Flags for `deno run`, so that SIGUSR1 does not open the inspector. The launcher has the same. */
 export const NO_INSPECTOR: readonly string[] = ["--preload", import.meta.resolve("./no_inspector.ts")];
+
+/** The folder with the launcher and the source, without a slash at its end. It is guarded, measured and uninstalled. */
+export const PROGRAM_ROOT: string = decodeURIComponent(new URL("..", import.meta.url).pathname).slice(0, -1);
+
+/** The script that starts this program. */
+export const LAUNCHER: string = `${PROGRAM_ROOT}/lux9`;

@@ -1,10 +1,9 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { exists, joinPath, unless } from "../../os/mod.ts";
+import { exists, joinPath, LAUNCHER, unless } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { runAttached } from "../command_line/attached.ts";
-import { LAUNCHER } from "../launcher.ts";
 import { note } from "../output.ts";
 import { reach } from "../reach.ts";
 import { afterOf, Journal, type Run, volumesIn } from "./journal.ts";

@@ -1,7 +1,7 @@
-import { LAUNCHER } from "../launcher.ts";
 import { findProgram } from "../programs.ts";
 import { commandNamed } from "./arguments.ts";
 import { runAttached } from "./attached.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /**
  * Runs `lux9-NAME` from PATH for a command that is not built in, and returns its exit code; undefined if there is none.

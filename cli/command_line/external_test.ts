@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LAUNCHER } from "../launcher.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("an unknown command runs lux9-NAME from PATH, and a built-in one never does", async () => {
   const folder = await Deno.makeTempDir();

@@ -1,10 +1,10 @@
 /** Puts Lux9 into a folder as a bundle has it, with Deno, wasmtime and the npm packages. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
-import { exists, NineError } from "../../os/mod.ts";
+import { exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
 import { programOf } from "../../releases/versions/program.ts";
 import { unpackBundle } from "../archive/unpack_bundle.ts";
-import { pinned, ROOT } from "../pins.ts";
+import { pinned } from "../pins.ts";
 import type { Architecture } from "./architectures.ts";
 import { runtimeFor } from "./runtime.ts";
 import { filesBelow } from "./tools.ts";
@@ -18,16 +18,18 @@ const LOADED = /^(?!\.|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
 /** Copies the running program. For another architecture, Deno and wasmtime are downloaded to `downloads`. */
 export async function copyOwnProgram(folder: string, arch: Architecture, downloads: string): Promise<void> {
   const { deno, wasmtime } = await runtimeFor(arch, downloads);
-  const { files }: { files: string[] } = JSON.parse(Deno.readTextFileSync(join(ROOT, "package.json")));
+  const { files }: { files: string[] } = JSON.parse(
+    Deno.readTextFileSync(join(PROGRAM_ROOT, "package.json")),
+  );
   const isPacked = packedBy(files);
   const copy = (source: string, path: string) => {
     Deno.mkdirSync(dirname(join(folder, path)), { recursive: true });
     Deno.copyFileSync(source, join(folder, path));
   };
-  for (const path of filesBelow(ROOT, (path) => path.includes("/") || files.includes(`${path}/`))) {
-    if (isPacked(path) || path === "lux9" || path === "package.json") copy(join(ROOT, path), path);
+  for (const path of filesBelow(PROGRAM_ROOT, (path) => path.includes("/") || files.includes(`${path}/`))) {
+    if (isPacked(path) || path === "lux9" || path === "package.json") copy(join(PROGRAM_ROOT, path), path);
   }
-  const packages = join(Deno.env.get("DENO_DIR") ?? join(ROOT, ".lux9/deno-dir"), "npm");
+  const packages = join(Deno.env.get("DENO_DIR") ?? join(PROGRAM_ROOT, ".lux9/deno-dir"), "npm");
   for (const path of filesBelow(packages)) {
     if (isPacked(`${PACKAGES}/${path}`)) copy(join(packages, path), `${PACKAGES}/${path}`);
   }

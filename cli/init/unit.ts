@@ -2,11 +2,10 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
-import { exists, replaceFile } from "../../os/mod.ts";
+import { exists, LAUNCHER, replaceFile } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../folders.ts";
 import { homeOf } from "../home.ts";
-import { LAUNCHER } from "../launcher.ts";
 import { findProgram, type Outcome, run } from "../programs.ts";
 
 /** The user's systemd unit for a home. */

@@ -1,8 +1,8 @@
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { closeInheritedOnExec } from "../../os/libc/mod.ts";
 import { Exit } from "../exit.ts";
-import { LAUNCHER } from "../launcher.ts";
 import type { MountOptions } from "./options.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** The command that makes this mount, whatever the defaults are. */
 export function fuseCommand(address: Address, folder: string, options: MountOptions): string[] {

@@ -1,9 +1,8 @@
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
 import { dataFolder } from "../folders.ts";
 import { homePath, isHome } from "../home.ts";
-import { isWithin } from "../../os/mod.ts";
+import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mountedAt, realFolder } from "./mounts.ts";
 
 /** A path that a mount must not hide, and its description. */
@@ -17,7 +16,7 @@ export function neededWith(option: string | undefined): Needed[] {
   const packages = Deno.env.get("DENO_DIR");
   const home = option === undefined && dataFolder() === undefined ? undefined : homePath(option);
   return [
-    { path: dirname(fileURLToPath(new URL("..", import.meta.url))), what: "the program itself" },
+    { path: PROGRAM_ROOT, what: "the program itself" },
     { path: Deno.execPath(), what: "Deno, which runs the program" },
     // Of an installed package it may be in the user's cache.
     ...(packages?.startsWith("/") ? [{ path: packages, what: "the program's packages" }] : []),

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { parseManifest } from "../../translators/manifest/mod.ts";
+import { PROGRAM_ROOT } from "../../os/mod.ts";
 
 export interface OfflineFile {
   readonly type: string;
@@ -12,7 +12,6 @@ export interface OfflineFile {
   read(): string | Uint8Array<ArrayBuffer>;
 }
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const ENTRY = "faces/page/worker/main.ts";
 /** These folders also have code for Deno. A browser gets a mod.ts that exports only the files named here. */
 const SLIM_DOORS: Readonly<Record<string, readonly string[]>> = {
@@ -53,7 +52,7 @@ function workerModules(): Map<string, string> {
       `export * from "./${relative(dirname(path), file)}";\n`
     ).join("") ??
       // This mode also rewrites parameter properties, and drops imports of types alone.
-      stripTypeScriptTypes(readFileSync(ROOT + path, "utf8"), { mode: "transform" as "strip" });
+      stripTypeScriptTypes(readFileSync(join(PROGRAM_ROOT, path), "utf8"), { mode: "transform" as "strip" });
     modules.set(path, code);
     for (const [, specifier] of code.matchAll(/(?:^|\*\/ )(?:import|export)\b[^;=(]*?"([^"]+)";$/gm)) {
       if (!specifier.startsWith(".")) {
@@ -62,7 +61,9 @@ function workerModules(): Map<string, string> {
         );
       }
       const imported = join(dirname(path), specifier);
-      if (!modules.has(imported)) modules.set(imported, "");
+      if (!modules.has(imported)) {
+        modules.set(imported, "");
+      }
     }
   }
   return modules;

@@ -1,8 +1,7 @@
 import { readdir } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
 import type { Measurements } from "../../mesh/attest/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { statIfThere } from "../../os/mod.ts";
+import { PROGRAM_ROOT, statIfThere } from "../../os/mod.ts";
 import { hashFile, sha256 } from "../../releases/manifest/mod.ts";
 import type { Config, Configuration } from "../config/mod.ts";
 import { modulesFolder } from "../home/mod.ts";
@@ -24,7 +23,7 @@ export interface MeasuredParts {
 
 /** The attester of a running node. */
 export function attesterOf(node: MeasuredNode, mesh: RunningMesh, parts: MeasuredParts): Attester {
-  const program = new ProgramFiles(fileURLToPath(new URL("../..", import.meta.url)));
+  const program = new ProgramFiles(PROGRAM_ROOT);
   const releases = new SignedReleases(node);
   let runtime: string | undefined;
   return new Attester({

@@ -1,9 +1,9 @@
-import { fileURLToPath } from "node:url";
 import IMPORT_MAP from "./import_map.json" with { type: "json" };
+import { PROGRAM_ROOT } from "../../os/mod.ts";
 
 /** A file of this installation of Lux9, by its path from the top. */
 export function installed(path: string): string {
-  return fileURLToPath(new URL(`../../${path}`, import.meta.url));
+  return `${PROGRAM_ROOT}/${path}`;
 }
 
 /** The modules of Lux9 that a server may import, with their URLs in this installation. */

@@ -1,4 +1,4 @@
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 
 const REASON_CHARS_MAX = 1000;
 /** The grants that give each of Deno's permissions. */
@@ -8,7 +8,7 @@ const GRANTS: Readonly<Record<string, string>> = {
   net: "grants.connect or grants.listen",
 };
 /** Frames below this URL are Lux9's own. */
-const LUX9 = new URL("../../", import.meta.url).href;
+const LUX9 = new URL(`file://${PROGRAM_ROOT}/`).href;
 
 /** One line for something that a server threw: its message, and its place in the server's source. */
 export function describeFault(thrown: unknown, censor = (message: string) => message): string {

@@ -1,8 +1,7 @@
 /** Decides which paths a server may be given. */
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { isWithin, NineError, reasonOf } from "../../os/mod.ts";
+import { isWithin, NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { parseAddress } from "./address.ts";
 import type { PathRule } from "./landlock.ts";
 import { existingRules, pathRule } from "./paths.ts";
@@ -17,7 +16,6 @@ const SYSTEM = [
 /** The folders of a home that are the node's. Others, such as `data`, are the user's. */
 const OF_NODE =
   /^(ask|cache|folders|generations|http|images|in-place|mcp|mesh|packages|refused|registry|release|run|search|secrets|servers|translators|vaults|versions|volumes|workspaces|.*\.d)$/;
-const PROGRAM = fileURLToPath(new URL("../..", import.meta.url));
 /** The kernel follows no more. */
 const SYMLINKS_MAX = 40;
 
@@ -98,7 +96,7 @@ async function writeDanger(path: string, home: string): Promise<string | undefin
   const user = Deno.env.get("HOME");
   const [own, users] = await Promise.all([
     existingRules(
-      [PROGRAM, Deno.execPath(), Deno.env.get("DENO_DIR") ?? PROGRAM, `${home}/lux9.yaml`],
+      [PROGRAM_ROOT, Deno.execPath(), Deno.env.get("DENO_DIR") ?? PROGRAM_ROOT, `${home}/lux9.yaml`],
       "read",
     ),
     existingRules(

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram } from "../../cli/programs.ts";
 import { runtimeFor } from "../../cli/image/runtime.ts";
-import { ROOT } from "../../cli/pins.ts";
+import { PROGRAM_ROOT } from "../../os/mod.ts";
 
 /** Tests of code that calls libc or wasmtime. Those with deadlines or other users cannot pass in this emulation. */
 const TESTS = [
@@ -16,7 +16,7 @@ const TESTS = [
   "tests/install/native_test.ts",
 ];
 const LIBRARIES = "/usr/aarch64-linux-gnu";
-const FOLDER = join(ROOT, ".lux9/aarch64");
+const FOLDER = join(PROGRAM_ROOT, ".lux9/aarch64");
 
 /**
  * Deno starts other Denos, so the kernel has to know the emulator. Since Linux 6.7 a user namespace has a binfmt_misc of its

@@ -6,7 +6,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { VERSION } from "../../cli/version.ts";
-import { checkPinned, pinned, ROOT } from "../../cli/pins.ts";
+import { checkPinned, pinned } from "../../cli/pins.ts";
+import { PROGRAM_ROOT } from "../../os/mod.ts";
 
 const { arch } = Deno.build;
 const archive = resolve(
@@ -14,12 +15,12 @@ const archive = resolve(
   Deno.args[0] ?? ".",
   `lux9-${VERSION}-linux-${arch}.tar.gz`,
 );
-const wasmtime = join(ROOT, `.lux9/wasmtime-${pinned("WASMTIME_VERSION")}/libwasmtime.so`);
+const wasmtime = join(PROGRAM_ROOT, `.lux9/wasmtime-${pinned("WASMTIME_VERSION")}/libwasmtime.so`);
 if (!existsSync(wasmtime)) throw new Error("A bundle needs wasmtime: run ./lux9 wasmtime");
 checkPinned(wasmtime, `WASMTIME_SHA256_${arch}`);
 
 const listing = execFileSync("npm", ["pack", "--dry-run", "--json"], {
-  cwd: ROOT,
+  cwd: PROGRAM_ROOT,
   encoding: "utf8",
   maxBuffer: 64 << 20,
 });
@@ -27,7 +28,7 @@ const files: { path: string }[] = JSON.parse(listing)[0].files;
 Deno.mkdirSync(dirname(archive), { recursive: true });
 const stage = Deno.makeTempDirSync({ prefix: "lux9-bundle-" });
 try {
-  for (const { path } of files) add(join(ROOT, path), path);
+  for (const { path } of files) add(join(PROGRAM_ROOT, path), path);
   add(Deno.execPath(), `.lux9/deno-${pinned("DENO_VERSION")}/deno`);
   const forEverybody = ["--owner=0", "--group=0", "--mode=u+w,go-w,a+rX"];
   execFileSync("tar", ["-czf", archive, "--sort=name", ...forEverybody, "-C", stage, "lux9"]);

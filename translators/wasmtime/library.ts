@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { NineError, statIfThere } from "../../os/mod.ts";
+import { NineError, PROGRAM_ROOT, statIfThere } from "../../os/mod.ts";
 import { type Library, SYMBOLS } from "./symbols.ts";
 
 export const WASMTIME_VERSION = "50.0.1";
@@ -13,13 +13,13 @@ export const WASMTIME_HOW =
   `run \`lux9 wasmtime\`, which installs it with pip, or set LUX9_WASMTIME to the path of libwasmtime.so ${WASMTIME_VERSION}`;
 
 /** Where the launcher puts it in a checkout. */
-const BESIDE = new URL(`../../.lux9/wasmtime-${WASMTIME_VERSION}/libwasmtime.so`, import.meta.url);
+const BESIDE = `${PROGRAM_ROOT}/.lux9/wasmtime-${WASMTIME_VERSION}/libwasmtime.so`;
 
 /** The path of the library, or ENOSYS with what to run. Costs one look at the file system. */
 export function findLibrary(): string {
   const named = Deno.env.get("LUX9_WASMTIME");
   // The launcher says where it is, as an installed program may not be written to.
-  const path = named || Deno.env.get("LUX9_WASMTIME_INSTALLED") || decodeURIComponent(BESIDE.pathname);
+  const path = named || Deno.env.get("LUX9_WASMTIME_INSTALLED") || BESIDE;
   if (statIfThere(path)?.isFile) return path;
   throw new NineError(
     "ENOSYS",

@@ -2,9 +2,8 @@
 import { copyFileSync, readFileSync, statSync, truncateSync, watch, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { closeInheritedOnExec } from "../../../os/libc/mod.ts";
-import { reasonOf } from "../../../os/mod.ts";
+import { LAUNCHER, reasonOf } from "../../../os/mod.ts";
 import { EXITS } from "../../exit.ts";
-import { LAUNCHER } from "../../launcher.ts";
 import { warn, writeOutput } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
 

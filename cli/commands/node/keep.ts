@@ -7,10 +7,9 @@ import {
   prepareSocketFolder,
   versionsFolder,
 } from "../../../node/home/mod.ts";
-import { NineError } from "../../../os/mod.ts";
+import { LAUNCHER, NineError } from "../../../os/mod.ts";
 import { Keeper, VersionsFolder } from "../../../releases/versions/mod.ts";
 import { homeOf } from "../../home.ts";
-import { LAUNCHER } from "../../launcher.ts";
 import { VERSION } from "../../version.ts";
 import { detach, DETACHED } from "./detach.ts";
 import type { UpOptions } from "./up.ts";

@@ -1,6 +1,5 @@
 import { accessSync, constants, existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { dirname, join } from "node:path";
 import type { Command } from "commander";
 import { isInMesh, volumesIn } from "../../../node/home/mod.ts";
 import { userFolder } from "../../../node/users/mod.ts";
@@ -13,14 +12,13 @@ import { realFolder } from "../../mount/mounts.ts";
 import { print, shellWord, table, visible } from "../../output.ts";
 import { findProgram, run } from "../../programs.ts";
 import { reach } from "../../reach.ts";
-import { isWithin } from "../../../os/mod.ts";
+import { isWithin, PROGRAM_ROOT } from "../../../os/mod.ts";
 
 /** A path and its description. */
 type Item = readonly [path: string, what: string];
 
-const ROOT = resolve(fileURLToPath(new URL("../../..", import.meta.url)));
 /** Where `npm install -g` has put the program, if it has. */
-const NPM_PREFIX = /^(.+)\/lib\/node_modules\/lux9$/.exec(ROOT)?.[1];
+const NPM_PREFIX = /^(.+)\/lib\/node_modules\/lux9$/.exec(PROGRAM_ROOT)?.[1];
 
 /** Files that the manual tells users to create in their home folder. */
 const BY_HAND: readonly Item[] = [
@@ -66,11 +64,11 @@ async function uninstall({ home: option, yes }: { home?: string; yes?: boolean }
 /** A checkout or an unpacked bundle may hold files of the user, so only its `.lux9` goes. */
 function installed(): Item[] {
   const items: Item[] = [
-    NPM_PREFIX ? [ROOT, "the program"] : [join(ROOT, ".lux9"), "Deno, packages and caches"],
+    NPM_PREFIX ? [PROGRAM_ROOT, "the program"] : [join(PROGRAM_ROOT, ".lux9"), "Deno, packages and caches"],
   ];
   // The launcher's folder for a user who does not own the program.
   const caches = Deno.env.get("DENO_DIR");
-  if (caches?.endsWith(`/lux9/deno-dir${ROOT}`)) items.push([caches, "your caches"]);
+  if (caches?.endsWith(`/lux9/deno-dir${PROGRAM_ROOT}`)) items.push([caches, "your caches"]);
   return items.filter(([path]) => existsSync(path));
 }
 
@@ -84,7 +82,7 @@ function leftBehind(home: string): Item[] {
   if (isInMesh(home)) {
     items.push([join(home, "mesh"), "the node stays in its mesh, unless lux9 mesh leave ends that"]);
   }
-  if (!NPM_PREFIX) items.push([ROOT, "the program's folder: delete it, and your links to it"]);
+  if (!NPM_PREFIX) items.push([PROGRAM_ROOT, "the program's folder: delete it, and your links to it"]);
   const user = userFolder();
   if (user) {
     items.push([
@@ -122,7 +120,7 @@ async function obstaclesTo(home: string, removed: readonly Item[]): Promise<stri
 }
 
 async function remove(path: string): Promise<void> {
-  if (path !== ROOT) return await Deno.remove(path, { recursive: true });
+  if (path !== PROGRAM_ROOT) return await Deno.remove(path, { recursive: true });
   const { code, text } = await run("npm", [
     "uninstall",
     "--global",
@@ -131,7 +129,7 @@ async function remove(path: string): Promise<void> {
     NPM_PREFIX!,
     "lux9",
   ]);
-  if (code !== 0) throw new Exit("failed", `npm could not remove ${ROOT}: ${text}`);
+  if (code !== 0) throw new Exit("failed", `npm could not remove ${PROGRAM_ROOT}: ${text}`);
 }
 
 function show(title: string, items: readonly Item[]): void {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { Duplex } from "../../../9p/mod.ts";
 import { DescriptorStream } from "../../../lib/descriptor_stream.ts";
 import { c } from "../../../os/libc/mod.ts";
-import { leaveRemovedDirectory, NO_INSPECTOR, statIfThere } from "../../../os/mod.ts";
+import { leaveRemovedDirectory, NO_INSPECTOR, PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
 import { type Fences, socketPair, startConfined, whyUnconfinable } from "../../../supervisor/confine/mod.ts";
 import { STACK_KIB } from "./stack.ts";
 
@@ -33,9 +33,7 @@ export interface EngineProcess {
   memory?(): Promise<{ rssBytes: number } | undefined>;
 }
 
-const CODE = ["9p", "lib", "os", "translators"].map((name) =>
-  fileURLToPath(new URL(`../../../${name}`, import.meta.url))
-);
+const CODE = ["9p", "lib", "os", "translators"].map((name) => `${PROGRAM_ROOT}/${name}`);
 const FLAGS = [
   ...["run", "--quiet", "-A", "--no-prompt", "--no-config", "--no-lock", "--cached-only"],
   // Else Deno runs no TypeScript in an installed package, which is below node_modules/.
