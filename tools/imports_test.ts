@@ -18,7 +18,7 @@ Deno.test("check allows what points the right way", () => {
       at("servers/mem/mem.ts", "9p/mod.ts"),
       at("servers/mem/mem.ts", "servers/mem/inode.ts"),
       at("namespace/guard.ts", "policies/mod.ts"),
-      at("node/tree.ts", "servers/host/mod.ts"),
+      at("services/tree.ts", "servers/host/mod.ts"),
       at("tests/conformance/wire.ts", "9p/wire/codec.ts"),
       at("9p/client/tree_test.ts", "servers/mem/mod.ts"),
       at("node/config/config.ts", undefined, "yaml"),
@@ -34,12 +34,12 @@ Deno.test("checkCycles finds a cycle between sibling folders, also through a fil
   const there = at("node/a/deep/x.ts", "node/b/y.ts");
   assert.deepEqual(filesOf(there, at("node/b/z.ts", "node/a/mod.ts")), [["node/a/deep/x.ts", "node/b/z.ts"]]);
   assert.deepEqual(
-    filesOf(there, at("node/b/z.ts", "node/tree.ts"), at("node/tree.ts", "node/a/mod.ts")),
-    [["node/a/deep/x.ts", "node/b/z.ts", "node/tree.ts"]],
+    filesOf(there, at("node/b/z.ts", "services/tree.ts"), at("services/tree.ts", "node/a/mod.ts")),
+    [["node/a/deep/x.ts", "node/b/z.ts", "services/tree.ts"]],
   );
   assert.deepEqual(filesOf(at("mesh/net/a.ts", "node/b/y.ts"), at("node/c.ts", "mesh/dag/d.ts")).length, 1);
   assert.deepEqual(filesOf(there, at("node/b/z_test.ts", "node/a/mod.ts")), []);
-  assert.deepEqual(filesOf(at("node/a/x.ts", "node/tree.ts"), at("node/tree.ts", "node/a/x.ts")), []);
+  assert.deepEqual(filesOf(at("node/a/x.ts", "services/tree.ts"), at("services/tree.ts", "node/a/x.ts")), []);
 });
 
 Deno.test("check names what points the wrong way, with the reason", () => {

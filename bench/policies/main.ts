@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { type Call, type FileServer, NONUNAME, O, S } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/exports/exports.ts";
-import { buildTree } from "../../node/mod.ts";
+import { buildTree } from "../../services/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 
 const { before, volume } =
@@ -85,7 +85,7 @@ for (const [setup, { config = "", files = {} }] of Object.entries(SETUPS)) {
     Deno.writeTextFileSync(`${home}/${name}`, JSON.stringify(value));
   }
   const build: typeof buildTree = setup === "before"
-    ? (await import(resolve(before!, "node/mod.ts"))).buildTree
+    ? (await import(resolve(before!, "services/mod.ts"))).buildTree
     : buildTree;
   // Older checkouts need `status`.
   const options = { home, users, config: parseConfig(MOUNTS + config), status: () => ({}) };

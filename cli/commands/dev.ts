@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { askServers } from "../../faces/client/control/mod.ts";
-import type { DeviceRow } from "../../node/mod.ts";
+import type { DeviceRow } from "../../services/mod.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";

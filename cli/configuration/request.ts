@@ -20,8 +20,8 @@ export async function request(where: Where, line: readonly string[], file?: stri
     throw new Exit("usage", "A path must not contain a line break");
   }
   async function withoutNode(home: string): Promise<Answer> {
-    const { SERVICE_KEYS }: typeof import("../../node/mod.ts") = await import(
-      import.meta.resolve("../../node/mod.ts")
+    const { SERVICE_KEYS }: typeof import("../../services/mod.ts") = await import(
+      import.meta.resolve("../../services/mod.ts")
     );
     return await answerWithoutNode(home, SERVICE_KEYS, parseRequest(words), contents);
   }

@@ -1,7 +1,7 @@
 /** The messages of `lux9 cpu` for a refusal. Only an errno crosses `/n`, so they are made from the mesh's status. */
 import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
-import type { MeshStatus } from "../../node/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { visible } from "../output.ts";
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
-import type { MeshStatus } from "../../node/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { visible } from "../output.ts";
 import { meshStatusOf } from "./explain.ts";

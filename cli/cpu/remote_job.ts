@@ -1,5 +1,5 @@
 import { O, type RemoteFile, type Tree } from "../../9p/client_only.ts";
-import type { OfferLine } from "../../node/mod.ts";
+import type { OfferLine } from "../../services/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending, JobBind, JobRequest } from "../../sandbox/cpu/mod.ts";
 import { Exit } from "../exit.ts";

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import type { VolumeStatus } from "../../node/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
 import { unmount } from "../mount/unmount.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { isPermitted } from "../../faces/certificates/mod.ts";
 import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { SERVICE_KEYS } from "../../node/mod.ts";
+import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import { exists, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";

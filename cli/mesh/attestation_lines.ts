@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import type { Attestation, MeshStatus } from "../../node/mod.ts";
+import type { Attestation, MeshStatus } from "../../services/mod.ts";
 import { plural, table, visible } from "../output.ts";
 
 /** As many as a server's version has. `--json` has all. */

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
-import type { VolumeStatus } from "../../node/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 import { meshStatusOf, orderMesh } from "./order_mesh.ts";

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, type Tree } from "../../9p/mod.ts";
-import type { MeshStatus } from "../../node/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
 import { order, reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 

@@ -1,4 +1,4 @@
-import type { MemberStatus } from "../../node/mod.ts";
+import type { MemberStatus } from "../../services/mod.ts";
 import { visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
 

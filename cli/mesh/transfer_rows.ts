@@ -1,4 +1,4 @@
-import type { VolumeStatus } from "../../node/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
 import { visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { VolumeStatus } from "../../node/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
 import { volumeRow } from "./volume_row.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;

@@ -40,7 +40,7 @@ export async function withNode<T>(
 
 /** The tree of a node that ends with `stack`. */
 async function startTemporary(home: string, stack: AsyncDisposableStack): Promise<Tree> {
-  const { startNode } = await import("../../node/mod.ts");
+  const { startNode } = await import("../../services/mod.ts");
   // Clients of the home's own socket must not come to rely on this node.
   const path = join(home, "run", "t");
   const node = await startNode({ home, listen: [], version: VERSION, onlySocket: path });

@@ -1,6 +1,6 @@
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Owners, Poller } from "../../faces/fuse/mod.ts";
-import type { RunningNode } from "../../node/mod.ts";
+import type { RunningNode } from "../../services/mod.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { prepareMount } from "./prepare_mount.ts";

@@ -1,5 +1,5 @@
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
-import type { RunningNode } from "../../node/mod.ts";
+import type { RunningNode } from "../../services/mod.ts";
 import { prepareMount } from "./prepare_mount.ts";
 import { unmount } from "./unmount.ts";
 import { mountedAt, realFolder } from "./mounts.ts";

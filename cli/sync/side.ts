@@ -154,8 +154,8 @@ async function checkedConfig(home: string): Promise<Config> {
   try {
     return readConfig(home, KEYS);
   } catch {
-    const { SERVICE_KEYS }: typeof import("../../node/mod.ts") = await import(
-      import.meta.resolve("../../node/mod.ts")
+    const { SERVICE_KEYS }: typeof import("../../services/mod.ts") = await import(
+      import.meta.resolve("../../services/mod.ts")
     );
     return readConfig(home, SERVICE_KEYS);
   }

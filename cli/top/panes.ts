@@ -1,4 +1,4 @@
-import type { MemberStatus, VolumeStatus } from "../../node/mod.ts";
+import type { MemberStatus, VolumeStatus } from "../../services/mod.ts";
 import { findingLines } from "../advice/finding_lines.ts";
 import { peerRow } from "../mesh/peer_row.ts";
 import { transferRows } from "../mesh/transfer_rows.ts";

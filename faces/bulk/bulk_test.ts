@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Errno, O, S, Tree } from "../../9p/mod.ts";
-import { liveNode } from "../../node/services/_live_node.ts";
+import { liveNode } from "../../services/_live_node.ts";
 import { listeners } from "../../node/services/listeners.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { until } from "../../tests/slowness.ts";

@@ -3,7 +3,7 @@ import { served } from "../../9p/client/_served.ts";
 import { Errno, errnoOf, type ErrorReport, O, S, Tree } from "../../9p/mod.ts";
 import { skipUnless, WASMTIME } from "../../tests/scenarios/skip.ts";
 import { type ExportConfig, parseConfig } from "../../node/config/mod.ts";
-import { buildTree } from "../../node/tree.ts";
+import { buildTree } from "../../services/tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { Exports } from "./exports.ts";
 

@@ -5,7 +5,7 @@ import { Namespace } from "../../namespace/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../exports/exports.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
-import { buildTree } from "../../node/tree.ts";
+import { buildTree } from "../../services/tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { type PeerTree, type PeerTrees, peerTrees } from "./peer_trees.ts";
 

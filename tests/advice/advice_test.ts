@@ -10,7 +10,7 @@ import { asObserver } from "../../node/advice/observer_session.ts";
 import { keep } from "../../node/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { type LiveNode, liveNode } from "../../node/services/_live_node.ts";
+import { type LiveNode, liveNode } from "../../services/_live_node.ts";
 import { advice } from "../../node/services/observe/advice.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
 import { inFolder, LAUNCHER, lux9, ok, run } from "../scenarios/lux9_command.ts";

@@ -1,7 +1,7 @@
 import { Tree } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { type RunningNode, startNode } from "../../node/mod.ts";
+import { type RunningNode, startNode } from "../../services/mod.ts";
 
 /** A node in this process, with a client of its owner. */
 export class LocalNode implements AsyncDisposable {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { O, type RemoteFile, type Tree } from "../../9p/mod.ts";
 import { request } from "../../cli/configuration/request.ts";
 import { volumesIn } from "../../node/home/mod.ts";
-import { startNode } from "../../node/mod.ts";
+import { startNode } from "../../services/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { TestNode } from "../scenarios/node.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import type { FolderRow } from "../../node/folders/settings.ts";
-import { type LiveNode, liveNode } from "../../node/services/_live_node.ts";
+import { type LiveNode, liveNode } from "../../services/_live_node.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { O, S } from "../../9p/mod.ts";

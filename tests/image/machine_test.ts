@@ -102,7 +102,7 @@ async function crashingRelease(folder: string, version: string): Promise<string>
   for (const path of ["deno.json", "package.json", "cli/version.ts"]) {
     edit(path, `"${VERSION}"`, `"${version}"`);
   }
-  edit("node/node.ts", "const { lock } = taken;", "const { lock } = taken;\n  Deno.exit(7);");
+  edit("services/node.ts", "const { lock } = taken;", "const { lock } = taken;\n  Deno.exit(7);");
   return folder;
 }
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
 import { reach } from "../../cli/reach.ts";
 import { VERSION } from "../../cli/version.ts";
-import { startNode } from "../../node/mod.ts";
+import { startNode } from "../../services/mod.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 

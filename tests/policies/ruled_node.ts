@@ -2,7 +2,7 @@ import { served } from "../../9p/client/_served.ts";
 import { type Address, errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/exports/exports.ts";
-import { buildTree } from "../../node/mod.ts";
+import { buildTree } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 

@@ -6,7 +6,7 @@ import { writeAll } from "../../mesh/tls/tls_stream.ts";
 import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
-import type { MeshStatus } from "../../node/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
 import { newSecret, pemOf } from "../../signing/mod.ts";
 import { assertTook, until } from "../slowness.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";

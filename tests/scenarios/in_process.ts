@@ -1,6 +1,6 @@
 import { Engine, type EngineOptions, type FileServer, Service } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
-import { buildTree } from "../../node/mod.ts";
+import { buildTree } from "../../services/mod.ts";
 import { type Believes, loadUsers } from "../../node/users/mod.ts";
 import { makeDataFolder, makeHome } from "./node.ts";
 import { freePort } from "../../tools/test/free_port.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import type { MeshStatus } from "../../node/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
 import { withKilledMeshHome, withMeshHome } from "../../state/simulated/released_homes.ts";
 import { ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, statSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
 import { holderOf } from "../../node/home/mod.ts";
-import type { ProcStatus } from "../../node/mod.ts";
+import type { ProcStatus } from "../../services/mod.ts";
 import { amount } from "../amount.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
 import { until } from "../slowness.ts";

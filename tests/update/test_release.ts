@@ -8,11 +8,11 @@ const CHECKOUT = new URL("../../", import.meta.url);
 export type Patches = Readonly<Record<string, (source: string) => string>>;
 
 const afterStart = (code: string): Patches => ({
-  "node/node.ts": (source) => replaced(source, "    return {\n      addresses:", `${code}\n$&`),
+  "services/node.ts": (source) => replaced(source, "    return {\n      addresses:", `${code}\n$&`),
 });
 
 export const FAULTS = {
-  "does not load": { "node/node.ts": (source) => `${source}\nthrow new Error("broken at load");` },
+  "does not load": { "services/node.ts": (source) => `${source}\nthrow new Error("broken at load");` },
   "crashes": afterStart(`setTimeout(() => { throw new Error("broken at work"); }, 100);`),
   "hangs": afterStart("setTimeout(() => { for (;;); }, 100);"),
   "loses the network": {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { lockHome } from "../../node/home/lock.ts";
-import { liveNode } from "../../node/services/_live_node.ts";
+import { liveNode } from "../../services/_live_node.ts";
 import { newPaperKey } from "../../vault/format/mod.ts";
 import { lux9, ok } from "../scenarios/lux9_command.ts";
 

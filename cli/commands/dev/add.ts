@@ -1,7 +1,7 @@
 import { Argument, type Command, InvalidArgumentError } from "commander";
 import { askServers } from "../../../faces/client/control/mod.ts";
 import { DRIVERS, REGISTER_MAP } from "../../../node/config/mod.ts";
-import type { DeviceRow } from "../../../node/mod.ts";
+import type { DeviceRow } from "../../../services/mod.ts";
 import { errnoOf, NineError, reasonOf, resolvePath } from "../../../os/mod.ts";
 import { checkedYaml } from "../../../yaml/mod.ts";
 import { Exit } from "../../exit.ts";

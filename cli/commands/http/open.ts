@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { Tokens } from "../../../faces/access/mod.ts";
 import { httpFolder } from "../../../node/home/mod.ts";
-import type { ProcStatus } from "../../../node/mod.ts";
+import type { ProcStatus } from "../../../services/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { homeOf } from "../../home.ts";
 import { note, print } from "../../output.ts";

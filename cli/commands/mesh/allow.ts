@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import type { AllowedNode, Explanation } from "../../../node/mod.ts";
+import type { AllowedNode, Explanation } from "../../../services/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";

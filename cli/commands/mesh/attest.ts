@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { ask } from "../../../faces/client/control/mod.ts";
-import type { Attestation } from "../../../node/mod.ts";
+import type { Attestation } from "../../../services/mod.ts";
 import { Exit } from "../../exit.ts";
 import { attestationLines, requireOption } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";

@@ -40,7 +40,7 @@ async function init(mesh: string, { name = usualNodeName(), json, ...where }: Op
     where,
     () => control(["mesh", "init", mesh, name, key], where),
     async (home) => {
-      const { loadMesh } = await import("../../../node/mod.ts");
+      const { loadMesh } = await import("../../../services/mod.ts");
       const { readConfig } = await import("../../../node/config/mod.ts");
       const { foundMesh, pinOf } = await loadMesh();
       foundMesh(home, { mesh, node: name, recovery: key, tpm: await pinOf(readConfig(home).mesh) });

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { MemberStatus } from "../../../node/mod.ts";
+import type { MemberStatus } from "../../../services/mod.ts";
 import { readMesh } from "../../mesh/order_mesh.ts";
 import { peerRow } from "../../mesh/peer_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { MeshStatus } from "../../../node/mod.ts";
+import type { MeshStatus } from "../../../services/mod.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
 import { transferRows } from "../../mesh/transfer_rows.ts";
 import { volumeRow } from "../../mesh/volume_row.ts";

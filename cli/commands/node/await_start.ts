@@ -1,5 +1,5 @@
 import { isInMesh, versionsFolder } from "../../../node/home/mod.ts";
-import { loadMesh } from "../../../node/mod.ts";
+import { loadMesh } from "../../../services/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import { KeeperLink } from "../../../releases/versions/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../../state/store/mod.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { ProcStatus } from "../../../node/mod.ts";
+import type { ProcStatus } from "../../../services/mod.ts";
 import { printBytes, printTable, visible } from "../../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { momentText } from "../../text/field_text.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { Tree } from "../../../9p/mod.ts";
 import { isInMesh, prepareHome, socketOf } from "../../../node/home/mod.ts";
-import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../../node/mod.ts";
+import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../../services/mod.ts";
 import { processClaim } from "../../../node/users/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { Difference, Explanation, Report } from "../../../node/mod.ts";
+import type { Difference, Explanation, Report } from "../../../services/mod.ts";
 import { escapeText } from "../../../lib/escape.ts";
 import { Exit } from "../../exit.ts";
 import { plural, print, printJson, printTable } from "../../output.ts";

@@ -39,7 +39,7 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
     print(`Joined the mesh ${mesh} as ${node}: lux9 mesh status shows it`);
     explainName(name, node);
   }, async (home) => {
-    const { loadMesh } = await import("../../../node/mod.ts");
+    const { loadMesh } = await import("../../../services/mod.ts");
     const { readConfig } = await import("../../../node/config/mod.ts");
     const { joinWithoutNode } = await loadMesh();
     const { mesh, node } = await joinWithoutNode(home, line, name, VERSION, readConfig(home).mesh);

@@ -2,7 +2,7 @@ import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
-import type { MeshStatus } from "../../../node/mod.ts";
+import type { MeshStatus } from "../../../services/mod.ts";
 import { statIfThere } from "../../../os/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
-import type { VolumeStatus } from "../../../node/mod.ts";
+import type { VolumeStatus } from "../../../services/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import { placementToRestore, restoreFolder } from "../../in_place/mod.ts";

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { VaultPlan } from "../../../node/mod.ts";
+import type { VaultPlan } from "../../../services/mod.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { ask } from "../../../faces/client/control/mod.ts";
-import type { VaultRow } from "../../../node/mod.ts";
+import type { VaultRow } from "../../../services/mod.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { asUsage, Exit } from "../../exit.ts";
 import { progress } from "../../terminal/mod.ts";

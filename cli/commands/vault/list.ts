@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { VaultRow } from "../../../node/mod.ts";
+import type { VaultRow } from "../../../services/mod.ts";
 import { gapText } from "../../../stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { RestoreRow } from "../../../node/mod.ts";
+import type { RestoreRow } from "../../../services/mod.ts";
 import { gapText, vaultGap } from "../../../stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";

@@ -121,7 +121,7 @@ async function diskOf(
   }
   const text = config === undefined ? USUAL_CONFIG : Deno.readTextFileSync(config);
   const { parseConfig } = await import("../../../../node/config/mod.ts");
-  const { SERVICE_KEYS } = await import("../../../../node/mod.ts");
+  const { SERVICE_KEYS } = await import("../../../../services/mod.ts");
   parseConfig(text, config, SERVICE_KEYS);
   return {
     invitation,

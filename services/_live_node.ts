@@ -1,8 +1,8 @@
-import { Tree as Client } from "../../9p/mod.ts";
-import { type Change, type Config, parseConfig } from "../config/mod.ts";
-import { prepareHome, socketOf } from "../home/mod.ts";
-import { buildTree, type Tree } from "../tree.ts";
-import { loadUsers } from "../users/mod.ts";
+import { Tree as Client } from "../9p/mod.ts";
+import { type Change, type Config, parseConfig } from "../node/config/mod.ts";
+import { prepareHome, socketOf } from "../node/home/mod.ts";
+import { buildTree, type Tree } from "./tree.ts";
+import { loadUsers } from "../node/users/mod.ts";
 import { SERVICE_KEYS } from "./list.ts";
 
 export interface LiveNode extends AsyncDisposable {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type Call, Qt } from "../9p/mod.ts";
 import { VolumeStore } from "../state/volume/mod.ts";
-import { parseConfig } from "./config/mod.ts";
+import { parseConfig } from "../node/config/mod.ts";
 import { buildTree } from "./tree.ts";
-import { loadUsers } from "./users/mod.ts";
+import { loadUsers } from "../node/users/mod.ts";
 
 Deno.test("a volume that does not open is told of, and all else is served", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-tree-" });

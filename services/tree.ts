@@ -1,17 +1,17 @@
 import { type Call, type ErrorReport, type FileServer, type Later, NineError, then } from "../9p/mod.ts";
 import { Namespace } from "../namespace/mod.ts";
 import { ctl, type CtlFile, splitWords } from "../servers/ctl/mod.ts";
-import { AuditLog } from "./audit/mod.ts";
-import { Configuration } from "./config/mod.ts";
-import { auditFolder } from "./home/mod.ts";
-import { FileServers, TopPaths } from "./mounts/mod.ts";
-import { NodePolicies } from "./policies/node_policies.ts";
-import { configuration as configurationService } from "./services/configuration.ts";
-import { SERVICES } from "./services/list.ts";
-import { listeners } from "./services/listeners.ts";
-import { pathsOf, RunningServices } from "./services/running_services.ts";
-import type { Server, ServiceContext } from "./services/service.ts";
-import { ChangingUsers, type Users } from "./users/mod.ts";
+import { AuditLog } from "../node/audit/mod.ts";
+import { Configuration } from "../node/config/mod.ts";
+import { auditFolder } from "../node/home/mod.ts";
+import { FileServers, TopPaths } from "../node/mounts/mod.ts";
+import { NodePolicies } from "../node/policies/node_policies.ts";
+import { configuration as configurationService } from "../node/services/configuration.ts";
+import { SERVICES } from "./list.ts";
+import { listeners } from "../node/services/listeners.ts";
+import { pathsOf, RunningServices } from "../node/services/running_services.ts";
+import type { Server, ServiceContext } from "../node/services/service.ts";
+import { ChangingUsers, type Users } from "../node/users/mod.ts";
 
 export interface Tree {
   /** What clients see. */

@@ -1,15 +1,15 @@
 import { type DirectSession, directSession, type Principals } from "../9p/mod.ts";
 import { pause } from "../lib/pause.ts";
-import { startingConfig } from "./config/mod.ts";
-import { prepareHome, takeHome } from "./home/mod.ts";
-import type { DataPlace } from "./mounts/mod.ts";
-import { http } from "./services/http.ts";
-import { SERVICE_KEYS } from "./services/list.ts";
-import { listeners } from "./services/listeners.ts";
-import { mounts } from "./services/mounts.ts";
-import type { Launch } from "./services/service.ts";
+import { startingConfig } from "../node/config/mod.ts";
+import { prepareHome, takeHome } from "../node/home/mod.ts";
+import type { DataPlace } from "../node/mounts/mod.ts";
+import { http } from "../node/services/http.ts";
+import { SERVICE_KEYS } from "./list.ts";
+import { listeners } from "../node/services/listeners.ts";
+import { mounts } from "../node/services/mounts.ts";
+import type { Launch } from "../node/services/service.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";
-import { loadUsers } from "./users/mod.ts";
+import { loadUsers } from "../node/users/mod.ts";
 
 export type NodeOptions = Launch & Pick<TreeOptions, "home" | "onRested" | "restMs">;
 

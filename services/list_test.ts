@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { Tree as Client } from "../../9p/mod.ts";
-import { search } from "../../faces/files/listing.ts";
-import { Policy, Zone } from "../../policies/mod.ts";
-import { freePort } from "../../tools/test/free_port.ts";
-import { parseConfig } from "../config/mod.ts";
+import { Tree as Client } from "../9p/mod.ts";
+import { search } from "../faces/files/listing.ts";
+import { Policy, Zone } from "../policies/mod.ts";
+import { freePort } from "../tools/test/free_port.ts";
+import { parseConfig } from "../node/config/mod.ts";
 import { liveNode } from "./_live_node.ts";
 import { SERVICE_KEYS, SERVICES } from "./list.ts";
-import { pathsOf, RunningServices } from "./running_services.ts";
-import { declareService, type Server, type ServiceContext } from "./service.ts";
+import { pathsOf, RunningServices } from "../node/services/running_services.ts";
+import { declareService, type Server, type ServiceContext } from "../node/services/service.ts";
 
 Deno.test("services start after their needs, and all apply and stop although one fails", async () => {
   const calls: string[] = [];

@@ -1,0 +1,70 @@
+import type { ConfigKeys } from "../node/config/mod.ts";
+import { advice } from "../node/services/observe/advice.ts";
+import { agreed } from "../node/services/agreed.ts";
+import { borrows } from "../node/services/access/borrows.ts";
+import { configuration } from "../node/services/configuration.ts";
+import { cpu } from "../node/services/os/cpu.ts";
+import { exported } from "../node/services/exported.ts";
+import { folders } from "../node/services/os/folders.ts";
+import { machine } from "../node/services/fleet/machine.ts";
+import { http } from "../node/services/http.ts";
+import { links } from "../node/services/os/links.ts";
+import { listeners } from "../node/services/listeners.ts";
+import { log } from "../node/services/log.ts";
+import { mesh } from "../node/services/mesh.ts";
+import { mounts } from "../node/services/mounts.ts";
+import { namespaceControl } from "../node/services/namespace_control.ts";
+import { packages } from "../node/services/packages.ts";
+import { policyFiles } from "../node/services/access/policy_files.ts";
+import { proc } from "../node/services/proc.ts";
+import { quota } from "../node/services/access/quota.ts";
+import { remoteChanges } from "../node/services/remote_changes.ts";
+import { keysOf } from "../node/services/running_services.ts";
+import { scheduler } from "../node/services/access/scheduler.ts";
+import { search } from "../node/services/daily/search.ts";
+import { servers } from "../node/services/servers.ts";
+import { status } from "../node/services/status.ts";
+import { sync } from "../node/services/sync.ts";
+import { translators } from "../node/services/translators.ts";
+import { update } from "../node/services/fleet/update.ts";
+import { users } from "../node/services/access/users.ts";
+import { vaults } from "../node/services/fleet/vaults.ts";
+import { volumes } from "../node/services/volumes.ts";
+
+/** The services of a node. Each starts after those that it needs, and otherwise in this order. */
+export const SERVICES = [
+  users,
+  namespaceControl,
+  log,
+  status,
+  volumes,
+  sync,
+  scheduler,
+  translators,
+  packages,
+  exported,
+  agreed,
+  servers,
+  mounts,
+  policyFiles,
+  quota,
+  borrows,
+  proc,
+  search,
+  machine,
+  configuration,
+  mesh,
+  remoteChanges,
+  cpu,
+  links,
+  folders,
+  update,
+  vaults,
+  advice,
+  // These stay last: clients must find the whole tree.
+  listeners,
+  http,
+];
+
+/** The schema of `lux9.yaml`, for `parseConfig`. */
+export const SERVICE_KEYS: ConfigKeys = keysOf(SERVICES);

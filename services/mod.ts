@@ -1,0 +1,16 @@
+/**
+ * A node: its tree, put together from parts, and the clients that it serves.
+ *
+ * @module
+ */
+export { returnLargeBuffers, returnMemory } from "../node/free_memory.ts";
+export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
+export { loadMesh } from "../node/load_mesh.ts";
+export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "../node/mesh/mod.ts";
+export type { Difference, Draft, Explanation, Report } from "../node/policies/mod.ts";
+export type { OfferLine } from "../node/cpu/mod.ts";
+export type { DeviceRow } from "../node/servers/mod.ts";
+export { SERVICE_KEYS } from "./list.ts";
+export { buildTree, type Tree, type TreeOptions } from "./tree.ts";
+export type { ProcStatus } from "../node/proc/mod.ts";
+export type { Plan as VaultPlan, RestoreRow, VaultRow } from "../node/vaults/mod.ts";
