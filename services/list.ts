@@ -7,7 +7,7 @@ import { cpu } from "../node/services/os/cpu.ts";
 import { exported } from "../node/services/exported.ts";
 import { folders } from "../node/services/os/folders.ts";
 import { machine } from "../node/services/fleet/machine.ts";
-import { http } from "../node/services/http.ts";
+import { http } from "./http/service.ts";
 import { links } from "../node/services/os/links.ts";
 import { listeners } from "../node/services/listeners.ts";
 import { log } from "../node/services/log.ts";

@@ -3,7 +3,7 @@ import { pause } from "../lib/pause.ts";
 import { startingConfig } from "../node/config/mod.ts";
 import { prepareHome, takeHome } from "../node/home/mod.ts";
 import type { DataPlace } from "../node/mounts/mod.ts";
-import { http } from "../node/services/http.ts";
+import { http } from "./http/service.ts";
 import { SERVICE_KEYS } from "./list.ts";
 import { listeners } from "../node/services/listeners.ts";
 import { mounts } from "../node/services/mounts.ts";

@@ -526,12 +526,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "faces/http",
     mayImport: ["9p", "faces/access", "faces/files"],
-    reason: "the gate knows no face; node/http hands them to it",
+    reason: "the gate knows no face; services/http hands them to it",
   },
   {
     part: "faces/certificates",
     mayImport: ["signing"],
-    reason: "it makes certificates; node/certificates keeps them",
+    reason: "it makes certificates; services/http/certificates keeps them",
   },
   {
     part: "faces/contents",
@@ -690,13 +690,21 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "lux9.yaml is a text; what it asks for is done by node/",
   },
   {
-    part: "node/certificates",
+    part: "services/http/certificates",
     mayImport: ["9p", "faces/certificates", "faces/http", "node/config", "node/home"],
     reason: "a command signs with the authority too, and needs no node for it",
   },
   {
-    part: "node/http",
-    mayImport: ["9p", "supervisor", "faces/*", "node/certificates", "node/config", "node/home", "node/users"],
+    part: "services/http",
+    mayImport: [
+      "9p",
+      "supervisor",
+      "faces/*",
+      "services/http/certificates",
+      "node/config",
+      "node/home",
+      "node/users",
+    ],
     reason: "the Worker wires the faces together, and reaches the tree only by 9P",
   },
   {
@@ -717,7 +725,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "state/disk",
       "state/store",
       "state/volume",
-      "node/certificates",
+      "services/http/certificates",
       "node/config",
       "node/home",
     ],

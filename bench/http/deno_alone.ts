@@ -4,7 +4,7 @@
  *     deno run -A bench/http/deno_alone.ts FOLDER PORT
  */
 import { basename } from "node:path";
-import { serveConnection } from "../../node/http/serve_connection.ts";
+import { serveConnection } from "../../services/http/serve_connection.ts";
 
 const PIECE_BYTES = 256 * 1024;
 

@@ -1,7 +1,7 @@
 import { renderUnicodeCompact } from "uqr";
 import { Tokens } from "../../faces/access/mod.ts";
 import { fingerprintOf } from "../../faces/certificates/mod.ts";
-import { authorityIn } from "../../node/certificates/mod.ts";
+import { authorityIn } from "../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { printLines } from "../output.ts";
 import { styled } from "../terminal/mod.ts";

@@ -7,7 +7,7 @@ import { serverCertificate } from "../../faces/certificates/x509.ts";
 import { readAdvice } from "../../faces/client/advice/mod.ts";
 import { findProgram } from "../../cli/programs.ts";
 import { asObserver } from "../../node/advice/observer_session.ts";
-import { keep } from "../../node/certificates/kept.ts";
+import { keep } from "../../services/http/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { type LiveNode, liveNode } from "../../services/_live_node.ts";

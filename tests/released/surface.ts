@@ -49,7 +49,7 @@ export async function surfaceOf(root: URL): Promise<Surface> {
   surface.set("exit codes", exits.map(([name, { code }]) => `${name}=${code}`));
 
   if (!existsSync(new URL("faces/api", root))) return surface;
-  surface.set("faces", (await load("node/http/faces.ts")).FACES.map(({ at }: { at: string }) => at));
+  surface.set("faces", (await load("services/http/faces.ts")).FACES.map(({ at }: { at: string }) => at));
   const answer = await (await load("faces/api/mod.ts")).apiDocument({ version: "" }).request(
     "/api/openapi.json",
     {},

@@ -446,7 +446,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/stages/": ["stages/", "node/folders/", "node/vaults/"],
   "tests/ways_in/": ["faces/fuse/", "servers/", "sdk/"],
   "tests/fuzz/": ["9p/", "servers/"],
-  "tests/http/": ["faces/", "node/http/", "node/certificates/"],
+  "tests/http/": ["faces/", "services/http/", "services/http/certificates/"],
   "tests/install/": [
     "lux9",
     "package.json",

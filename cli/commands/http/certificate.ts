@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { fingerprintOf, issue } from "../../../faces/certificates/mod.ts";
-import { authorityIn } from "../../../node/certificates/mod.ts";
+import { authorityIn } from "../../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../../node/home/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { homeOf } from "../../home.ts";

@@ -1,5 +1,5 @@
-import type { HttpListen } from "../config/mod.ts";
-import type { UsersConfig } from "../users/mod.ts";
+import type { HttpListen } from "../../node/config/mod.ts";
+import type { UsersConfig } from "../../node/users/mod.ts";
 
 /** The first message to the Worker. The second and last one is "stop". */
 export interface Start {

@@ -1,7 +1,7 @@
 import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { CertificateSource } from "../certificates/mod.ts";
-import type { HttpListen } from "../config/mod.ts";
+import type { CertificateSource } from "./certificates/mod.ts";
+import type { HttpListen } from "../../node/config/mod.ts";
 import { pause, within } from "../../lib/pause.ts";
 import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
@@ -43,7 +43,7 @@ export class Listener implements Site {
    */
   static async open(wanted: HttpListen, gate: Gate, onTrouble: OnTrouble): Promise<Listener> {
     if (wanted.tls.by === "nobody" || wanted.tls.by === "proxy") return new Listener(wanted, gate);
-    const { certificateSource } = await import(import.meta.resolve("../certificates/mod.ts"));
+    const { certificateSource } = await import(import.meta.resolve("./certificates/mod.ts"));
     const source: CertificateSource = certificateSource(wanted, gate.node.folder);
     const listener = new Listener(wanted, gate, wanted.tls.by === "acme" ? undefined : await source());
     if (wanted.tls.by === "acme") {

@@ -1,11 +1,11 @@
-import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../config/mod.ts";
+import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../../node/config/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { httpFolder, socketOf } from "../home/mod.ts";
+import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "../http/mod.ts";
-import { listChanges } from "./changes.ts";
-import { listeners } from "./listeners.ts";
-import { declareService } from "./service.ts";
-import { users } from "./access/users.ts";
+import { listChanges } from "../../node/services/changes.ts";
+import { listeners } from "../../node/services/listeners.ts";
+import { declareService } from "../../node/services/service.ts";
+import { users } from "../../node/services/access/users.ts";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of

@@ -1,7 +1,7 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
-import { type CertifiedKey, isPermitted, issue, renewalMs } from "../../faces/certificates/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
-import type { HttpListen } from "../config/mod.ts";
+import { type CertifiedKey, isPermitted, issue, renewalMs } from "../../../faces/certificates/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import type { HttpListen } from "../../../node/config/mod.ts";
 import { fromAcme } from "./from_acme.ts";
 import { ensureAuthority } from "./kept.ts";
 

@@ -7,10 +7,10 @@ import {
   newKey,
   orderCertificate,
   renewalMs,
-} from "../../faces/certificates/mod.ts";
-import { httpClient } from "../../lib/http_client.ts";
-import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { HttpTls } from "../config/mod.ts";
+} from "../../../faces/certificates/mod.ts";
+import { httpClient } from "../../../lib/http_client.ts";
+import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";
 
 type Acme = HttpTls & { by: "acme" };

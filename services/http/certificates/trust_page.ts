@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
-import { faceApp, type FaceEnv, type FaceNode } from "../../faces/http/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { faceApp, type FaceEnv, type FaceNode } from "../../../faces/http/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { authorityIn } from "./kept.ts";
 
 // It shows no fingerprint: until the authority is trusted, anybody on the way could have written this page.

@@ -1,5 +1,5 @@
-import { type Authority, newAuthority } from "../../faces/certificates/mod.ts";
-import { NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { type Authority, newAuthority } from "../../../faces/certificates/mod.ts";
+import { NineError, reasonOf, replaceFile } from "../../../os/mod.ts";
 
 /** The authority in a home's `httpFolder`, if it has one. */
 export function authorityIn(folder: string): Promise<Authority | undefined> {

@@ -4,7 +4,7 @@ import { type Grant, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
-import { delegatedUname, hasUser, loadUsers } from "../users/mod.ts";
+import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
 import { within } from "../../lib/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
