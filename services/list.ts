@@ -9,7 +9,7 @@ import { folders } from "../node/services/os/folders.ts";
 import { machine } from "../node/services/fleet/machine.ts";
 import { http } from "./http/service.ts";
 import { links } from "../node/services/os/links.ts";
-import { listeners } from "../node/services/listeners.ts";
+import { listeners } from "./listeners/service.ts";
 import { log } from "../node/services/log.ts";
 import { mesh } from "../node/services/mesh.ts";
 import { mounts } from "../node/services/mounts.ts";

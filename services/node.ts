@@ -5,7 +5,7 @@ import { prepareHome, takeHome } from "../node/home/mod.ts";
 import type { DataPlace } from "../node/mounts/mod.ts";
 import { http } from "./http/service.ts";
 import { SERVICE_KEYS } from "./list.ts";
-import { listeners } from "../node/services/listeners.ts";
+import { listeners } from "./listeners/service.ts";
 import { mounts } from "../node/services/mounts.ts";
 import type { Launch } from "../node/services/service.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";

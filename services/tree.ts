@@ -8,7 +8,7 @@ import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "../node/services/configuration.ts";
 import { SERVICES } from "./list.ts";
-import { listeners } from "../node/services/listeners.ts";
+import { listeners } from "./listeners/service.ts";
 import { pathsOf, RunningServices } from "../node/services/running_services.ts";
 import type { Server, ServiceContext } from "../node/services/service.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno, O, S, Tree } from "../../9p/mod.ts";
 import { liveNode } from "../../services/_live_node.ts";
-import { listeners } from "../../node/services/listeners.ts";
+import { listeners } from "../../services/listeners/service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { until } from "../../tests/slowness.ts";
 import { type Bulk, CONTENT_BYTES_MAX, type Listed, openBulk } from "./mod.ts";

@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "../http/mod.ts";
 import { listChanges } from "../../node/services/changes.ts";
-import { listeners } from "../../node/services/listeners.ts";
+import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { users } from "../../node/services/access/users.ts";
 

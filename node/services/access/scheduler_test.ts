@@ -3,7 +3,7 @@ import { directSession, Errno, O, Tree } from "../../../9p/mod.ts";
 import { socketOf } from "../../home/mod.ts";
 import { delegatedUname, loadUsers } from "../../users/mod.ts";
 import { type LiveNode, liveNode } from "../../../services/_live_node.ts";
-import { listeners } from "../listeners.ts";
+import { listeners } from "../../../services/listeners/service.ts";
 
 const CONFIG = `
 mounts: [{ at: /m, mem: {} }]

@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, type FileServer, O, S } from "../9p/mod.ts";
+import { type Call, Errno, errnoOf, type FileServer, O, S } from "../../9p/mod.ts";
 
 /** A small real example for `/data`: things to list, read, search and sort. */
 const FILES: Record<string, string> = {

@@ -1,12 +1,12 @@
 import { type Address, directSession, Engine, formatAddress, Service } from "../../9p/mod.ts";
 import type { BulkStreams } from "../../faces/bulk/mod.ts";
-import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } from "../config/mod.ts";
-import { fillDemo } from "../demo.ts";
-import { prepareSocketFolder, socketOf } from "../home/mod.ts";
-import { delegatedUser } from "../users/mod.ts";
-import { listChanges, runAll, without } from "./changes.ts";
-import { scheduler } from "./access/scheduler.ts";
-import { declareService } from "./service.ts";
+import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } from "../../node/config/mod.ts";
+import { fillDemo } from "./demo.ts";
+import { prepareSocketFolder, socketOf } from "../../node/home/mod.ts";
+import { delegatedUser } from "../../node/users/mod.ts";
+import { listChanges, runAll, without } from "../../node/services/changes.ts";
+import { scheduler } from "../../node/services/access/scheduler.ts";
+import { declareService } from "../../node/services/service.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */
 export const listeners = declareService({
