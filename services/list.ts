@@ -1,5 +1,5 @@
 import type { ConfigKeys } from "../node/config/mod.ts";
-import { advice } from "../node/services/observe/advice.ts";
+import { advice } from "./advice/service.ts";
 import { agreed } from "../node/services/agreed.ts";
 import { borrows } from "../node/services/access/borrows.ts";
 import { configuration } from "../node/services/configuration.ts";

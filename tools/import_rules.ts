@@ -24,7 +24,7 @@ export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
   "9p/name_bytes.ts",
   "9p/qid.ts",
-  "node/advice/disk_samples.ts",
+  "services/advice/disk_samples.ts",
   "node/folders/settings.ts",
   "node/home/folder.ts",
   "node/links/settings.ts",
@@ -713,7 +713,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "it carries out the steps of a roll; a service hands it the node",
   },
   {
-    part: "node/advice",
+    part: "services/advice",
     mayImport: [
       "9p",
       "supervisor",

@@ -1,7 +1,7 @@
 import { O, type Tree } from "../../9p/mod.ts";
 import { type Advice, readAdvice } from "../../faces/client/advice/mod.ts";
 import { pause } from "../../lib/pause.ts";
-import type { Health } from "../../node/advice/mod.ts";
+import type { Health } from "../../services/advice/mod.ts";
 import type { MeshStatus, ProcStatus } from "../../services/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { reach, type Where } from "../reach.ts";

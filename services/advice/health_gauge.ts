@@ -14,7 +14,7 @@ import {
 } from "../../stages/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../supervisor/mod.ts";
-import { httpFolder } from "../home/mod.ts";
+import { httpFolder } from "../../node/home/mod.ts";
 import { certificatesOf } from "./certificates_of.ts";
 import { isShort } from "./checks/disk_filling.ts";
 import { type DiskSample, withSample } from "./disk_samples.ts";

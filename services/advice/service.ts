@@ -1,18 +1,17 @@
-import { roomAt } from "../../../state/disk/mod.ts";
-import { children } from "../../../supervisor/mod.ts";
-import { type DiskSample, SAMPLE_MS, withSample } from "../../advice/disk_samples.ts";
-import type { adviceFiles } from "../../advice/mod.ts";
-import { jsonText } from "../../status_text.ts";
-import { agreed } from "../agreed.ts";
-import { vaults } from "../fleet/vaults.ts";
-import { mesh } from "../mesh.ts";
-import { folders } from "../os/folders.ts";
-import { servers } from "../servers.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
+import { roomAt } from "../../state/disk/mod.ts";
+import { children } from "../../supervisor/mod.ts";
+import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
+import type { adviceFiles } from "./mod.ts";
+import { jsonText } from "../../node/status_text.ts";
+import { agreed } from "../../node/services/agreed.ts";
+import { vaults } from "../../node/services/fleet/vaults.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { folders } from "../../node/services/os/folders.ts";
+import { servers } from "../../node/services/servers.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-const load = (): Promise<typeof import("../../advice/mod.ts")> =>
-  import(import.meta.resolve("../../advice/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** A disk with more room is reported only for its trend. */
 const ROOMY_BYTES = 1e9;

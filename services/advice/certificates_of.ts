@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { parseHttpListen } from "../config/mod.ts";
+import { parseHttpListen } from "../../node/config/mod.ts";
 import type { CertificateHealth } from "./health.ts";
 
 /** The certificates of these HTTP listeners, as their files have them now. */
