@@ -28,7 +28,7 @@ import { sync } from "../node/services/sync.ts";
 import { translators } from "../node/services/translators.ts";
 import { update } from "../node/services/fleet/update.ts";
 import { users } from "../node/services/access/users.ts";
-import { vaults } from "../node/services/fleet/vaults.ts";
+import { vaults } from "./vaults/service.ts";
 import { volumes } from "../node/services/volumes.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */

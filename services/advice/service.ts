@@ -4,7 +4,7 @@ import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
 import type { adviceFiles } from "./mod.ts";
 import { jsonText } from "../../node/status_text.ts";
 import { agreed } from "../../node/services/agreed.ts";
-import { vaults } from "../../node/services/fleet/vaults.ts";
+import { vaults } from "../vaults/service.ts";
 import { mesh } from "../../node/services/mesh.ts";
 import { folders } from "../../node/services/os/folders.ts";
 import { servers } from "../../node/services/servers.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { renameSync, rmSync } from "node:fs";
 import { lockHome } from "../../node/home/lock.ts";
-import { newPaperKey } from "../../vault/format/mod.ts";
+import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { idsOf } from "../advice/remedies.ts";
 import { FolderNode, numbered } from "../folders/synced_folder.ts";
 import { lux9, ok, run } from "../scenarios/lux9_command.ts";

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { lockHome } from "../../node/home/lock.ts";
 import { liveNode } from "../../services/_live_node.ts";
-import { newPaperKey } from "../../vault/format/mod.ts";
+import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { lux9, ok } from "../scenarios/lux9_command.ts";
 
 /** A node in this process, and the folder `usb` and a paper key for its vault. */

@@ -58,8 +58,8 @@ export async function readPaperKey(file: string): Promise<string> {
   return asUsage(() => paperKeyIn(text));
 }
 
-export function loadFormat(): Promise<typeof import("../../../vault/format/mod.ts")> {
-  return import(import.meta.resolve("../../../vault/format/mod.ts"));
+export function loadFormat(): Promise<typeof import("../../../services/vaults/format/mod.ts")> {
+  return import(import.meta.resolve("../../../services/vaults/format/mod.ts"));
 }
 
 async function readSome(file: string): Promise<string> {

@@ -1,0 +1,75 @@
+import { NineError } from "../../../os/mod.ts";
+import { FRAME, type Frame, packFrame, type VolumeStore } from "../../../state/volume/mod.ts";
+import type { Told, Wish } from "../../../state/worker/mod.ts";
+
+/** An exchange with a replica's state Worker. */
+export interface Port {
+  write(bytes: Uint8Array): void | Promise<void>;
+  /** Undefined at the end. */
+  next(): Promise<Frame | undefined>;
+  close(): void;
+}
+
+/** A replica, as a source of exchanges. */
+export type Replica = () => Promise<Port>;
+
+export function replicaOf(store: VolumeStore, signal: AbortSignal = new AbortController().signal): Replica {
+  return async () => {
+    const port = await store.exchange();
+    return {
+      write: (bytes) => port.write(bytes),
+      // A signal of its own for each call, as the port never removes its listener.
+      next: () => port.next(AbortSignal.any([signal])),
+      close: () => port.close(),
+    };
+  };
+}
+
+/** The messages of one exchange. */
+export class Conversation implements Disposable {
+  /** The replica's latest report of progress or result. */
+  told: Told | undefined;
+
+  private constructor(readonly port: Port) {}
+
+  static async begin(replica: Replica, wish: Partial<Wish>): Promise<Conversation> {
+    const conversation = new Conversation(await replica());
+    await conversation.#write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(wish)) });
+    return conversation;
+  }
+
+  /** Undefined once the exchange has ended. Throws EIO if the replica reports a failure. */
+  async receive(): Promise<Uint8Array | undefined> {
+    for (let frame = await this.port.next(); frame !== undefined; frame = await this.port.next()) {
+      if (frame.kind === FRAME.message) return frame.payload;
+      const told = this.told = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
+      if ("failed" in told) throw new NineError("EIO", told.failed);
+    }
+  }
+
+  /** The next message of an exchange that must go on. */
+  async expect(): Promise<Uint8Array> {
+    const message = await this.receive();
+    if (message === undefined) throw new NineError("EIO", "The volume ended the exchange early");
+    return message;
+  }
+
+  send(payload: Uint8Array): Promise<void> {
+    return this.#write({ kind: FRAME.message, payload });
+  }
+
+  [Symbol.dispose](): void {
+    this.port.close();
+  }
+
+  async #write(frame: Frame): Promise<void> {
+    // After the end of the exchange, `receive` tells why it ended.
+    await Promise.try(() => this.port.write(packFrame(frame))).catch(() => {});
+  }
+}
+
+/** Admits a replica's key to the volume. A request for a clone does that before it sends anything. */
+export async function admit(replica: Replica, key: string): Promise<void> {
+  using clone = await Conversation.begin(replica, { do: "clone", key, contents: "on-demand" });
+  await clone.expect();
+}

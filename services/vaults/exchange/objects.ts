@@ -1,0 +1,99 @@
+import { NineError, unless } from "../../../os/mod.ts";
+import { seal, unseal } from "../format/mod.ts";
+import type { Ref } from "../head/mod.ts";
+import type { VaultStore } from "../store/mod.ts";
+
+/** The size at which a pack, a bundle or a piece of a checkpoint is full. */
+export const FULL_BYTES = 4 * 1024 * 1024;
+
+/** The calls that reach the vault. */
+export type LockedStore = Pick<VaultStore, "list" | "get" | "put" | "remove">;
+
+/** An object that is needed is missing or damaged. */
+export class Damaged extends NineError {
+  constructor(message: string) {
+    super("EIO", message);
+  }
+}
+
+/** Reads and writes the sealed objects of one volume, and notes each that is not as it was written. */
+export class Objects {
+  /** The objects that were found missing or changed. */
+  readonly damage = new Map<string, "missing" | "changed">();
+  /** The objects that were read intact, or written, through this instance. */
+  readonly sound = new Set<string>();
+  /** Written, and in no head yet. */
+  readonly uncommitted = new Set<string>();
+
+  /** `cache` is a local folder for the objects that most exchanges need. They stay sealed there. */
+  constructor(readonly store: LockedStore, readonly cache?: string) {}
+
+  /** Undefined if it is damaged. */
+  async read(ref: Ref): Promise<Uint8Array | undefined> {
+    return (await this.#fetch(ref))?.bytes;
+  }
+
+  /** Throws Damaged, which names the object by `what`. */
+  async need(ref: Ref, what: string): Promise<Uint8Array> {
+    const bytes = await this.read(ref);
+    if (bytes !== undefined) return bytes;
+    throw new Damaged(`${what} is ${this.damage.get(ref.name)} in the vault (${ref.name[0]}/${ref.name})`);
+  }
+
+  async readCached(ref: Ref): Promise<Uint8Array | undefined> {
+    const cached = this.cache && await unless(["ENOENT"], Deno.readFile(`${this.cache}/${ref.name}`));
+    const bytes = cached && unseal(ref, cached);
+    if (bytes) return bytes;
+    const fetched = await this.#fetch(ref);
+    if (fetched) await this.#keep(ref, fetched.sealed);
+    return fetched?.bytes;
+  }
+
+  async write(bytes: Uint8Array, { isCached = false } = {}): Promise<Ref> {
+    const { ref, sealed } = seal(bytes);
+    if (isCached) await this.#keep(ref, sealed);
+    this.uncommitted.add(ref.name);
+    await this.store.put(ref.name, sealed);
+    this.sound.add(ref.name);
+    return ref;
+  }
+
+  /** Removes all other objects from the cache. */
+  async keepCached(refs: readonly Ref[]): Promise<void> {
+    if (this.cache === undefined) return;
+    const kept = new Set(refs.map(({ name }) => name));
+    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.cache))) ?? []) {
+      if (!kept.has(name)) await Deno.remove(`${this.cache}/${name}`);
+    }
+  }
+
+  /** A sentence about the damage so far; undefined if there is none. */
+  get damageText(): string | undefined {
+    const counts = Map.groupBy(this.damage.values(), (kind) => kind);
+    const parts = Array.from(
+      counts,
+      ([kind, { length }]) => `${length} ${length === 1 ? "object is" : "objects are"} ${kind}`,
+    );
+    return parts.length === 0 ? undefined : `In the vault, ${parts.join(" and ")}`;
+  }
+
+  async #fetch(ref: Ref): Promise<{ bytes: Uint8Array; sealed: Uint8Array } | undefined> {
+    if (this.damage.has(ref.name)) return undefined;
+    const sealed = await this.store.get(ref.name);
+    const bytes = sealed && unseal(ref, sealed);
+    if (bytes === undefined) {
+      return void this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
+    }
+    this.sound.add(ref.name);
+    return { bytes, sealed: sealed! };
+  }
+
+  /** A full disk here must not stop the backup. */
+  async #keep({ name }: Ref, sealed: Uint8Array): Promise<void> {
+    if (this.cache === undefined) return;
+    await Deno.mkdir(this.cache, { recursive: true }).then(() =>
+      Deno.writeFile(`${this.cache}/${name}`, sealed)
+    )
+      .catch(() => {});
+  }
+}

@@ -1,0 +1,99 @@
+import { NineError } from "../../../os/mod.ts";
+import { lackingIn } from "../../../state/clone/mod.ts";
+import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
+import { identityOf, type Opened } from "../format/mod.ts";
+import { type Head, regression } from "../head/mod.ts";
+import { materialize, removeReplica } from "./materialize.ts";
+import { type LockedStore, Objects } from "./objects.ts";
+import { findHead, OpenVault } from "./open_vault.ts";
+
+/** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
+export type Opener = { readonly paperKey: string } | {
+  readonly secret: Uint8Array;
+  readonly writers: readonly string[];
+};
+
+export interface RestoreJob {
+  readonly opener: Opener;
+  /** The folder of the new replica. Anything in it is deleted. */
+  readonly into: string;
+  /** The last head that this node has seen. */
+  readonly seen?: Head;
+  /** Also reads the objects that the restore does not need. */
+  readonly readsAll?: boolean;
+}
+
+export interface Described {
+  readonly volume: string;
+  readonly name: string;
+  /** The date of the state, in seconds since 1970, and the key of its writer. */
+  readonly time: number;
+  readonly by: string;
+}
+
+export interface Restored extends Described {
+  readonly files: number;
+  readonly bytes: number;
+  /** Current files whose contents the vault lacks. */
+  readonly lacking: LackingFiles;
+  /** Empty if the vault is intact and the replica complete. */
+  readonly problems: readonly string[];
+}
+
+/** Which volume a locked folder has; undefined if the opener does not fit. Throws EIO if it has no intact head. */
+export async function describe(store: LockedStore, opener: Opener): Promise<Described | undefined> {
+  const { opened } = await headFor(store, opener);
+  return opened && describedBy(opened);
+}
+
+/** Builds a replica from a locked vault alone, and verifies it. With damage, it has as much as the vault still has. */
+export async function restore(job: RestoreJob, store: LockedStore): Promise<Restored> {
+  const { opened, isDamaged } = await headFor(store, job.opener);
+  if (opened === undefined) throw new NineError("EACCES", "The key does not open the vault");
+  if (job.seen !== undefined && job.seen.volume !== opened.head.volume) {
+    throw new NineError("EINVAL", "The vault has another volume in this one's place");
+  }
+  const vault = new OpenVault(new Objects(store), opened.head);
+  try {
+    const { store: replica, problem } = await materialize(vault, job.into, false);
+    const volume = replica.index.meta("volume");
+    await replica.close();
+    if (volume !== opened.head.volume) {
+      throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
+    }
+    await vault.audit(job.readsAll ? Infinity : 0);
+    const { files, bytes, problems } = verify(job.into);
+    const lacking = lackingIn(job.into);
+    return {
+      ...{ ...describedBy(opened), files, bytes, lacking },
+      ...problem !== undefined && { time: opened.head.checkpoint!.time },
+      problems: [
+        regression(opened.head, job.seen),
+        isDamaged && "One of the two copies of the vault's head is damaged",
+        vault.objects.damageText,
+        problem && `Later changes are missing: ${problem}`,
+        lacking.count > 0 &&
+        `The vault lacks the contents of ${lacking.count} of the files: ${lacking.paths.join(", ")}`,
+        ...problems,
+      ].filter((each) => typeof each === "string"),
+    };
+  } catch (thrown) {
+    await removeReplica(job.into);
+    throw thrown;
+  }
+}
+
+async function headFor(store: LockedStore, opener: Opener): Promise<{ opened?: Opened; isDamaged: boolean }> {
+  const isPaper = "paperKey" in opener;
+  const { name, opened, isDamaged } = await findHead(store, [
+    isPaper ? opener.paperKey : identityOf(opener.secret),
+  ]);
+  if (name === undefined) {
+    throw new NineError("EIO", `The vault's head is ${isDamaged ? "damaged" : "missing"}`);
+  }
+  return { isDamaged, ...opened && (isPaper || opener.writers.includes(opened.by)) && { opened } };
+}
+
+function describedBy({ head: { volume, name, time }, by }: Opened): Described {
+  return { volume, name, time, by };
+}

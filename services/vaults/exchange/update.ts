@@ -1,0 +1,317 @@
+import { createHash } from "node:crypto";
+import { NineError } from "../../../os/mod.ts";
+import { signingKey } from "../../../signing/mod.ts";
+import { identityOf } from "../format/mod.ts";
+import { FORMAT, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
+import { writeCheckpoint } from "./checkpoint.ts";
+import { admit, type Replica } from "./conversation.ts";
+import { mergeState } from "./merge_state.ts";
+import { Damaged, type LockedStore, Objects } from "./objects.ts";
+import { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
+import { type Outcome, runSession } from "./session.ts";
+
+/** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
+const ADDED_BYTES_MIN = 1024 * 1024;
+const CHECKPOINT_SEC = 7 * 86_400;
+const SESSIONS_MAX = 6;
+const SERIALS_UNSEEN_MAX = 10_000_000;
+/** Equals no digest of snapshots, so a checkpoint is due. */
+const SNAPSHOTS_UNKNOWN = "unknown";
+
+export interface UpdateJob {
+  readonly volume: {
+    readonly id: string;
+    readonly name: string;
+    readonly folder: string;
+    /** The key that the replica signs records with. */
+    readonly key: string;
+    readonly isWhole: boolean;
+    /** The number of chunks that it lacks, not counting those on demand. */
+    readonly lacking: number;
+    /** Changes when a snapshot is made or removed. Empty if there is none. */
+    readonly snapshots: string;
+  };
+  /** This node's Ed25519 secrets. All open heads, and the first signs them. */
+  readonly secrets: readonly Uint8Array[];
+  /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */
+  readonly members?: { readonly readers: readonly string[]; readonly writers: readonly string[] };
+  readonly memory: Memory;
+  /** The recipient of the paper key for a vault that is new. With `replacesPaper`, for any vault. */
+  readonly paper?: string;
+  readonly replacesPaper?: boolean;
+  /** Opens a vault that is not sealed for this node yet. */
+  readonly paperKey?: string;
+  /** Outside a mesh: seals the vault for this node alone. */
+  readonly dropsReaders?: boolean;
+  /** If given, all objects are listed, and this many are read. */
+  readonly audit?: number;
+  /** A local folder for this volume and vault. */
+  readonly work: string;
+}
+
+export interface UpdateHost {
+  readonly store: LockedStore;
+  readonly replica: Replica;
+  /** Saves the memory durably. */
+  remember(memory: Memory): Promise<void>;
+  /** Reports that the vault has lost, changed or withheld something. */
+  notice(text: string): Promise<void>;
+}
+
+/** Brings a replica and a locked vault to the same state, and repairs the vault if the replica can. */
+export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
+  const identities = [...job.secrets.map(identityOf), ...job.paperKey ? [job.paperKey] : []];
+  const run = new Update(job, host);
+  try {
+    await run.run(await findHead(host.store, identities));
+  } catch (thrown) {
+    // On a full disk, each attempt would otherwise leave less room for the next.
+    await run.removeUncommitted().catch(() => {});
+    throw thrown;
+  }
+}
+
+class Update {
+  readonly #objects: Objects;
+  readonly #keys: string[];
+  readonly #mayWrite: boolean;
+  #memory: Memory;
+  /** The head must be written even if nothing else has changed. */
+  #isHeadDue = false;
+  /** The vault's present state is unusable, and this node's last trusted head stands in for it. */
+  #isRebuilt = false;
+
+  constructor(readonly job: UpdateJob, readonly host: UpdateHost) {
+    this.#objects = new Objects(host.store, `${job.work}/cache`);
+    this.#keys = job.secrets.map((secret) => signingKey(secret).publicKey.toHex());
+    this.#mayWrite = job.members?.writers.includes(this.#keys[0]) ?? true;
+    this.#memory = job.memory;
+  }
+
+  async run(found: FoundHead): Promise<void> {
+    const { job } = this;
+    const head = await this.#startingHead(found);
+    const readers = this.#readersFor(head);
+    const digest = readersDigest(readers);
+    const paper = job.replacesPaper ? job.paper! : head.paper;
+    const isRekeyed = paper !== head.paper ||
+      digest !== readersDigest(head.readers) && digest !== this.#memory.readers;
+    this.#isHeadDue ||= isRekeyed;
+    const vault = new OpenVault(this.#objects, { ...head, paper, readers }, {
+      ...{ secret: job.secrets[0], key: this.#keys[0] },
+      onCommit: (head, headName) => {
+        this.#isHeadDue = false;
+        return this.#remember({ head, headName, readers: digest });
+      },
+    });
+    // A first upload that is interrupted goes on without the command that knew the paper key.
+    if (head.serial === 0) await vault.commit({});
+    // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
+    if (this.#isRebuilt) await this.#remember({ damaged: this.#memory.damaged ?? [] });
+    const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
+    const unused = audit === undefined ? [] : await vault.audit(audit, new Set(this.#memory.damaged));
+    // A rebuild may fail, and the objects of the head that is still in force are not known here.
+    if (this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
+      for (const name of unused) await this.host.store.remove(name);
+    }
+    const by = found.opened?.by;
+    const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&
+      await this.#exchange(vault, by !== undefined && job.members?.writers.includes(by) ? by : undefined);
+    await this.#finish(vault, isEven);
+    await this.#remember({ readers: digest, damaged: undefined });
+  }
+
+  async removeUncommitted(): Promise<void> {
+    for (const name of this.#objects.uncommitted) await this.host.store.remove(name);
+  }
+
+  /** Writes a checkpoint if one is needed or due, and otherwise a head that is due. */
+  async #finish(vault: OpenVault, isEven: boolean): Promise<void> {
+    const { volume } = this.job;
+    // The loss of objects that a rebuild no longer needs is no news.
+    const damage = this.#isRebuilt ? undefined : this.#objects.damageText;
+    if (damage !== undefined) {
+      await this.host.notice(damage);
+      await this.#remember({ damaged: [...this.#objects.damage.keys()] });
+    }
+    const isNeeded = !isEven || damage !== undefined;
+    if (this.#mayWrite && volume.isWhole && (isNeeded || this.#isCheckpointDue(vault.head))) {
+      const { hasUnreadable } = await writeCheckpoint(vault, { ...volume, replica: this.host.replica });
+      return await this.#remember({ snapshots: volume.snapshots, hasUnreadable });
+    }
+    // The date is that of the state, so it stays while the vault lacks changes.
+    const date = isEven ? {} : { time: vault.head.time };
+    if (this.#mayWrite && this.#isHeadDue && !this.#isRebuilt) await vault.commit(date);
+    if (!isNeeded) return;
+    throw new NineError(
+      "EAGAIN",
+      "The vault waits for a node that may change the volume and has all its contents",
+    );
+  }
+
+  /** Decides which head to go on from, and reports one that is damaged, old or signed by the wrong key. */
+  async #startingHead({ opened, name, isDamaged }: FoundHead): Promise<Head> {
+    const { job, host } = this;
+    const seen = this.#memory.head;
+    if (name !== undefined && opened === undefined) {
+      throw new NineError(
+        "EACCES",
+        job.paperKey
+          ? "This paper key does not open the vault"
+          : job.members
+          ? "The vault is not sealed for this node yet: a node that can open it must come online, or add it with --key"
+          : "The vault is not sealed for this node: add it with --key, which asks for the paper key",
+      );
+    }
+    if (opened === undefined) {
+      this.#isHeadDue = true;
+      if (seen === undefined && !isDamaged && job.paper !== undefined) return newHead(job.volume, job.paper);
+      const text = `The vault's head is ${isDamaged ? "damaged" : "missing"}`;
+      if (seen === undefined) {
+        throw new NineError("EIO", `${text}: a node that has used the vault can repair it`);
+      }
+      await host.notice(text);
+      this.#isRebuilt = true;
+      return seen;
+    }
+    const { head, by } = opened;
+    if (head.volume !== job.volume.id) {
+      throw new NineError("EINVAL", "The vault has another volume in this one's place");
+    }
+    if (isDamaged) await host.notice("One of the two copies of the vault's head is damaged");
+    const old = regression(head, seen);
+    if (old !== undefined) await host.notice(old);
+    this.#isHeadDue = isDamaged || old !== undefined;
+    if (name !== this.#memory.headName && !this.#trusts(head, by)) return await this.#withoutTrust(head, by);
+    // An old head may be sealed for a paper key, or a reader, that has been replaced since.
+    if (old !== undefined) {
+      // The log brings the later changes again, but only a checkpoint brings the snapshots.
+      await this.#remember({ snapshots: SNAPSHOTS_UNKNOWN });
+      return { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers };
+    }
+    if (seen !== undefined && seen.paper !== head.paper) {
+      await host.notice("Another node has changed the vault's paper key");
+    }
+    if (name !== this.#memory.headName) await this.#remember({ head, headName: name });
+    return head;
+  }
+
+  /** Outside a mesh, a writer proves itself by knowing the recipient of the paper key, which the vault never sees. */
+  #trusts({ paper }: Head, by: string): boolean {
+    const { members, paperKey } = this.job;
+    const seen = this.#memory.head;
+    const isProven = paperKey !== undefined && paper === this.job.paper && (!members || seen === undefined);
+    if (isProven || this.#keys.includes(by)) return true;
+    return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
+  }
+
+  /**
+   * The writer has lost its right, as by a revocation. The replica takes the records that still count, which are signed by
+   * their authors. Nothing else of the head is used: its catalog and checkpoint may be made up.
+   */
+  async #withoutTrust(head: Head, by: string): Promise<Head> {
+    const seen = this.#memory.head;
+    const text = "The vault was last changed by a node that may not change the volume now";
+    if (seen === undefined) {
+      throw new NineError("EACCES", `${text}: a node that has used the vault before must come online`);
+    }
+    await this.host.notice(text);
+    const vault = new OpenVault(new Objects(this.host.store), head);
+    if (this.job.members) {
+      await runSession(vault, head, this.host.replica, { stores: false, peer: by }).catch(() => {});
+    }
+    this.#isRebuilt = true;
+    // Other nodes may have seen this head, so the next one follows it. But a made-up serial must not use up the numbers.
+    const isPlausible = [head.serial, ...head.lineage.map(([, serial]) => serial)]
+      .every((serial) => serial < seen.serial + SERIALS_UNSEEN_MAX);
+    return isPlausible ? { ...seen, ...continued(head, seen) } : seen;
+  }
+
+  #readersFor(head: Head): string[] {
+    const { members, dropsReaders } = this.job;
+    return [...new Set([...members?.readers ?? (dropsReaders ? [] : head.readers), ...this.#keys])].sort();
+  }
+
+  /** Returns whether the vault's log now has all of the replica's records, or needs none of them. */
+  async #exchange(vault: OpenVault, peer: string | undefined): Promise<boolean> {
+    const { job, host } = this;
+    for (const key of this.#mayWrite ? vault.head.writers : []) {
+      if (key === job.volume.key || this.#memory.admitted.includes(key)) continue;
+      await admit(host.replica, key);
+      await this.#remember({ admitted: [...this.#memory.admitted, key] });
+    }
+    let isMerged = false;
+    let refusal: string | undefined;
+    for (let sessions = 0; sessions < SESSIONS_MAX; sessions++) {
+      const outcome = await runSession(vault, vault.head, host.replica, { stores: this.#mayWrite, peer })
+        .catch((thrown): Outcome => {
+          // The checkpoint may still have the changes of a damaged bundle.
+          if (thrown instanceof Damaged) return { kind: "apart" };
+          throw thrown;
+        });
+      if (outcome.kind === "done") {
+        if (outcome.changes) await vault.commit(outcome.changes);
+        if (outcome.refusal === undefined) return true;
+        // A record may have come before the one that admits its author.
+        if (outcome.refusal === refusal) break;
+        refusal = outcome.refusal;
+      } else if (outcome.kind === "behind" || outcome.kind === "apart" && isMerged) return false;
+      else if (outcome.kind === "apart") {
+        isMerged = true;
+        await mergeState(vault, host.replica, `${job.work}/merge`).catch((thrown) => {
+          if (!(thrown instanceof Damaged)) throw thrown;
+        });
+      }
+    }
+    throw new NineError(
+      "EIO",
+      `The volume does not take the vault's changes: ${refusal ?? "it keeps changing its author"}`,
+    );
+  }
+
+  #isCheckpointDue({ checkpoint, addedBytes, lacking }: Head): boolean {
+    const { volume, audit } = this.job;
+    const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
+    return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
+      addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
+      lacking.length >= LACKING_MAX && (volume.lacking === 0 || audit !== undefined) ||
+      // Only a checkpoint tells damaged contents from those that were purged or have expired.
+      lacking.length > 0 && audit !== undefined &&
+        (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||
+      volume.snapshots !== (this.#memory.snapshots ?? "");
+  }
+
+  async #remember(changes: Partial<Memory>): Promise<void> {
+    const memory = { ...this.#memory, ...changes };
+    if (JSON.stringify(memory) !== JSON.stringify(this.#memory)) {
+      await this.host.remember(this.#memory = memory);
+    }
+  }
+}
+
+function readersDigest(keys: readonly string[]): string {
+  return createHash("sha256").update(keys.toSorted().join()).digest("hex");
+}
+
+/** The serial and lineage from which the next head follows both of these. */
+function continued(one: Head, other: Head): Pick<Head, "serial" | "lineage"> {
+  const lineage = [...new Map([...one.lineage, ...other.lineage].sort(([, a], [, b]) => a - b))];
+  return { serial: Math.max(one.serial, other.serial), lineage };
+}
+
+function newHead({ id, name }: UpdateJob["volume"], paper: string): Head {
+  return {
+    ...{ format: FORMAT, volume: id, name, time: 0, serial: 0, lineage: [], paper, readers: [] },
+    ...{
+      log: [],
+      floor: [],
+      vector: [],
+      addedBytes: 0,
+      catalog: [],
+      lacking: [],
+      statements: [],
+      copies: [],
+      writers: [],
+    },
+  };
+}

@@ -1,0 +1,42 @@
+import { decodeDescriptor, List } from "../../../state/chunks/mod.ts";
+import type { SignedRecord } from "../../../state/record/mod.ts";
+import { contentsIn, Fetching, type Piece } from "../../../state/sync/mod.ts";
+import { unpackPuts } from "../../../state/tree/mod.ts";
+import { keyOf, type StoredChunks } from "./stored_chunks.ts";
+
+/** The top chunks of the contents that records refer to. */
+export function rootsOf(records: readonly SignedRecord[]): Piece[] {
+  const changes = records.map(({ record }) =>
+    new Map(Array.from(record.changes, ([doc, bytes]) => [doc, unpackPuts(bytes)]))
+  );
+  return contentsIn(changes).flatMap(({ descriptor }) => {
+    const { id, depth, size } = descriptor.length > 0
+      ? decodeDescriptor(descriptor)
+      : { id: undefined, depth: 0, size: 0 };
+    return id === undefined ? [] : [{ id, depth, size }];
+  });
+}
+
+/**
+ * Asks the local replica for the chunks of these contents that the vault lacks. Lists are always asked for: that costs
+ * less than reading them from the vault, and a stored list does not prove that its chunks are stored.
+ */
+export function uploadOf(chunks: StoredChunks, roots: readonly Piece[]): Fetching {
+  const lists = new Map<string, Uint8Array | undefined>();
+  const noted = (pieces: readonly Piece[]) => {
+    for (const { id, depth } of pieces) {
+      if (depth > 0 && !lists.has(keyOf(id))) lists.set(keyOf(id), undefined);
+    }
+    return pieces;
+  };
+  return new Fetching({
+    hasChunk: (id) => lists.has(keyOf(id)) ? lists.get(keyOf(id)) !== undefined : chunks.has(keyOf(id)),
+    piecesOf: ({ id, depth, size }) => noted(new List(lists.get(keyOf(id))!, size).parts(depth)),
+    putChunk(id, bytes) {
+      const key = keyOf(id);
+      if (lists.has(key)) lists.set(key, bytes);
+      if (!chunks.has(key)) chunks.add(key, bytes);
+      return true;
+    },
+  }, noted(roots));
+}

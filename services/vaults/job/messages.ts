@@ -1,0 +1,35 @@
+import type { Frame } from "../../../state/volume/mod.ts";
+import type {
+  Described,
+  LockedStore,
+  Opener,
+  Restored,
+  RestoreJob,
+  UpdateHost,
+  UpdateJob,
+} from "../exchange/mod.ts";
+
+/** The argument and the result of each kind of job. */
+export interface Jobs {
+  update: [UpdateJob, void];
+  describe: [Opener, Described | undefined];
+  restore: [RestoreJob, Restored];
+}
+
+/** The functions of the main isolate that a job calls. A port is an exchange with the volume. */
+export interface Calls extends LockedStore, Pick<UpdateHost, "remember" | "notice"> {
+  openPort(): Promise<number>;
+  writePort(port: number, bytes: Uint8Array): Promise<void>;
+  readPort(port: number): Promise<Frame | undefined>;
+  closePort(port: number): Promise<void>;
+}
+
+export type Result = { readonly value: unknown } | { readonly errno: number; readonly reason: string };
+
+export type ToWorker =
+  | { readonly kind: keyof Jobs; readonly job: unknown }
+  | { readonly kind: "result"; readonly id: number; readonly result: Result };
+
+export type FromWorker =
+  | { readonly kind: "call"; readonly id: number; readonly name: keyof Calls; readonly args: unknown[] }
+  | { readonly kind: "end"; readonly result: Result };

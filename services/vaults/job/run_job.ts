@@ -1,0 +1,80 @@
+import { onAbort, orAborted } from "../../../lib/or_aborted.ts";
+import { NineError, startWorker } from "../../../os/mod.ts";
+import type { ExchangePort } from "../../../state/volume/mod.ts";
+import type { LockedStore } from "../exchange/mod.ts";
+import type { Calls, FromWorker, Jobs, Result, ToWorker } from "./messages.ts";
+import { resultOf, valueOf } from "./result.ts";
+
+/** After an abort, a job has this long to close its files before its Worker is ended. */
+const UNWIND_MS = 3000;
+
+export interface JobHost extends Partial<Pick<Calls, "remember" | "notice">> {
+  readonly store: LockedStore;
+  readonly signal: AbortSignal;
+  exchange?(): Promise<ExchangePort>;
+  /** Called with the size of each object that was sent or received. */
+  onBytes?(bytes: number): void;
+}
+
+/** Runs one job in a new Worker. After an abort, every call of the job fails. */
+export async function runJob<Kind extends keyof Jobs>(
+  kind: Kind,
+  job: Jobs[Kind][0],
+  host: JobHost,
+): Promise<Jobs[Kind][1]> {
+  const { store, signal, onBytes } = host;
+  signal.throwIfAborted();
+  const ports = new Map<number, ExchangePort>();
+  let [last, isOver] = [0, false];
+  const calls: Calls = {
+    list: (group) => store.list(group),
+    async get(name) {
+      const bytes = await store.get(name);
+      onBytes?.(bytes?.length ?? 0);
+      return bytes;
+    },
+    put: (name, bytes) => store.put(name, bytes).then(() => onBytes?.(bytes.length)),
+    remove: (name) => store.remove(name),
+    remember: (memory) => host.remember!(memory),
+    notice: (text) => host.notice!(text),
+    async openPort() {
+      const port = await host.exchange!();
+      if (isOver) port.close();
+      else ports.set(++last, port);
+      return last;
+    },
+    writePort: async (port, bytes) => await ports.get(port)?.write(bytes),
+    // Closing the port ends the wait, so the signal need never abort.
+    readPort: async (port) => await ports.get(port)?.next(new AbortController().signal),
+    closePort: (port) => Promise.resolve(ports.get(port)?.close()).then(() => void ports.delete(port)),
+  };
+  const worker = startWorker(new URL("./worker.ts", import.meta.url), "vault");
+  const say = (message: ToWorker) => isOver || worker.postMessage(message);
+  const end = Promise.withResolvers<Result>();
+  worker.onerror = (event) => {
+    event.preventDefault();
+    end.reject(new NineError("EIO", `The vault's Worker ended: ${event.message}`));
+  };
+  worker.onmessage = async ({ data }: MessageEvent<FromWorker>) => {
+    if (data.kind === "end") return end.resolve(data.result);
+    const call = calls[data.name] as (...args: unknown[]) => Promise<unknown>;
+    const result = await resultOf(() => {
+      signal.throwIfAborted();
+      return orAborted(call(...data.args), signal);
+    });
+    say({ kind: "result", id: data.id, result });
+  };
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  using _listener = onAbort(signal, () => timer = setTimeout(() => end.reject(signal.reason), UNWIND_MS));
+  try {
+    say({ kind, job });
+    const result = await end.promise;
+    if (!("value" in result)) signal.throwIfAborted();
+    return valueOf(result) as Jobs[Kind][1];
+  } finally {
+    isOver = true;
+    clearTimeout(timer);
+    for (const port of ports.values()) port.close();
+    worker.terminate();
+  }
+}

@@ -1,0 +1,21 @@
+import { createHash } from "node:crypto";
+import { copyKey } from "../../../state/record/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { UpdateJob } from "../exchange/mod.ts";
+
+/** The facts about an open volume that an update needs. */
+export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume"] {
+  const { index, folder } = store;
+  return {
+    ...{ id: String(index.meta("volume")), name, folder },
+    key: copyKey(index.meta("secret") as Uint8Array).publicKey.toHex(),
+    isWhole: index.meta("contents") !== "on-demand",
+    lacking: index.lacking(),
+    snapshots: snapshotsDigest(store),
+  };
+}
+
+export function snapshotsDigest({ index }: VolumeStore): string {
+  const snapshots = index.past.snapshots().map(({ name, sec }) => [name, sec]);
+  return snapshots.length === 0 ? "" : createHash("sha256").update(JSON.stringify(snapshots)).digest("hex");
+}

@@ -1,0 +1,352 @@
+import { orAborted } from "../../lib/or_aborted.ts";
+import { pause, within } from "../../lib/pause.ts";
+import { Serial } from "../../lib/serial.ts";
+import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { secretInPem } from "../../signing/mod.ts";
+import type { Gap } from "../../stages/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import { LACKING_MAX, paperName } from "./head/mod.ts";
+import { runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
+import { folderName, type VaultStore } from "./store/mod.ts";
+import { type LinkFile, writeLink } from "./link_file.ts";
+import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
+import type { VaultRow } from "./vault_row.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+
+/** How often a link looks for a new head, or for a disk that has come back. */
+const POLL_MS = { path: 10_000, node: 60_000 };
+/** Changes gather for this long. Each update then costs a rest of a multiple of its time, of which some may be owed. */
+const GATHER_MS = 2000;
+const REST_FACTOR = 10;
+const REST_OWED_MS = 2 * 60_000;
+const REST_MS_MAX = 5 * 60_000;
+const RETRY = { firstMs: 2000, lastMs: 60_000 };
+/** An audit lists all objects, and reads a few. */
+const AUDIT_MS = 86_400_000;
+const AUDIT_OBJECTS = 8;
+const OPENING_MS = 15_000;
+const LOOK_MS = 100;
+/** A node that stops has this long to store its last changes. */
+const LAST_MS = 8000;
+
+export type Request = Pick<UpdateJob, "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit"> & {
+  readonly creates?: boolean;
+};
+
+/** Keeps one volume and one vault equal. */
+export class Link {
+  readonly #turn = new Serial();
+  readonly #stop = new AbortController();
+  #wake = new AbortController();
+  #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
+  /** The heads and members at the end of the last update. */
+  #settled: string | undefined;
+  /** The index's last operation and transaction when the last update began. */
+  #applied = 0;
+  #seq = 0;
+  /** The last update could give the vault the contents of all current files. */
+  #hasOfferedAll = true;
+  #auditMs = -Infinity;
+  #restMs = -Infinity;
+  #bytes: number | undefined;
+  #trouble: { readonly state: "away" | "paused" | "failed"; readonly reason: string } | undefined;
+
+  /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
+  constructor(
+    readonly host: VaultsHost,
+    readonly work: string,
+    public file: LinkFile,
+    readonly homeSecret: () => Promise<Uint8Array>,
+  ) {}
+
+  /** Updates the vault in the background from now on. */
+  start(): void {
+    if (this.host.isLasting) void this.#loop();
+  }
+
+  /** The volume, the members or the vault may have changed. */
+  stir(): void {
+    this.#wake.abort();
+  }
+
+  /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
+  async sync(request: Request = {}): Promise<{ incidents: string[]; gaps: Gap[] }> {
+    // The run reports a volume that does not open.
+    const last = await this.#volume().then(({ log }) => log.last, () => 0);
+    const incidents = await this.#run({ audit: AUDIT_OBJECTS, ...request });
+    if (!this.#hasChanges()) return { incidents, gaps: [] };
+    if (!this.#mayWrite()) {
+      const reason = "this node only reads the volume, so a node that may change it must store the changes";
+      return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
+    }
+    if (this.#applied >= last && !this.#store?.store.isFull) return { incidents, gaps: [] };
+    const reason = "it cannot record its latest writes, as on a full disk: see lux9 status";
+    return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
+  }
+
+  /** Notices a disk that was unplugged or exchanged since the last update. */
+  async look(): Promise<void> {
+    const [{ place }, settled] = [this.file, this.#settled];
+    if (!("path" in place) || settled === undefined || this.#trouble) return;
+    const vault = await connect(this.host, place, this.#stop.signal);
+    try {
+      if (JSON.stringify([await this.#heads(vault), this.#members()]) === settled) return;
+      if (this.#settled === settled) this.#settled = undefined;
+    } catch (thrown) {
+      this.#failed(thrown);
+    } finally {
+      vault.close();
+    }
+    this.stir();
+  }
+
+  /** With `flushes`, first tries to store the last changes. */
+  async stop(flushes: boolean): Promise<void> {
+    if (
+      flushes && this.host.isLasting && this.#trouble === undefined && this.#mayWrite() && this.#hasChanges()
+    ) {
+      await within(LAST_MS, this.#run().catch(() => {}));
+    }
+    this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
+    await this.#turn.idle;
+    this.#store?.forget();
+  }
+
+  async save(changes: Partial<LinkFile>): Promise<void> {
+    await writeLink(this.work, this.file = { ...this.file, ...changes });
+  }
+
+  row(): VaultRow {
+    const { volume, place, memory: { head }, incident } = this.file;
+    const hasChanges = this.#hasChanges();
+    const isAway = "node" in place && this.host.mesh()?.peer(place.node)?.way === "away";
+    const date = (sec: number) => new Date(sec * 1000).toISOString();
+    const lacks = head?.lacking.length
+      ? "The vault lacks contents of earlier versions, which this node does not have either"
+      : undefined;
+    const failure = this.#trouble?.state === "failed" ? this.#trouble : this.#incomplete();
+    return {
+      ...{ volume, vault: nameOf(this.host, place), hasChanges },
+      // A retry does not end a failure before it has succeeded.
+      ...this.#bytes !== undefined
+        ? { ...failure ?? { state: "working" }, bytes: this.#bytes }
+        : isAway
+        ? { state: "away" }
+        : this.#trouble ?? failure ??
+          { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
+      ...head?.checkpoint && { time: date(head.time) },
+      ...head && { paperKey: paperName(head.paper) },
+      ...incident && { incident: { time: date(incident.time), text: incident.text } },
+    };
+  }
+
+  /** The failure of a vault that lacks the contents of files. */
+  #incomplete(): { state: "failed"; reason: string } | undefined {
+    const { volume, memory: { head, hasUnreadable } } = this.file;
+    if (!head?.lacking.length || !hasUnreadable && this.#hasOfferedAll) return;
+    const reason = hasUnreadable
+      ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
+      : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them";
+    return { state: "failed", reason };
+  }
+
+  /** Whether the volume has the contents of all current files. Then a vault that lacks some lacks only history. */
+  async #hasAll(store: VolumeStore): Promise<boolean> {
+    if (!store.hasAbsent) return true;
+    const { OwnHolding }: typeof import("../../mesh/copies/mod.ts") = await import(
+      import.meta.resolve("../../mesh/copies/mod.ts")
+    );
+    const own = new OwnHolding(store);
+    await own.count();
+    return own.now().hasAll;
+  }
+
+  async #loop(): Promise<void> {
+    const { signal } = this.#stop;
+    for (let failures = 0; !signal.aborted;) {
+      this.#wake = new AbortController();
+      failures = await this.#run().then(() => 0, () => this.#trouble?.state === "failed" ? failures + 1 : 0);
+      const pollMs = "path" in this.file.place ? POLL_MS.path : POLL_MS.node;
+      if (failures > 0) await pause(backOffMs(RETRY, failures), signal);
+      else await pause(pollMs, AbortSignal.any([signal, this.#wake.signal]));
+      await pause(Math.max(GATHER_MS, this.#restMs - performance.now()), signal);
+    }
+  }
+
+  /** Without a request, it runs a job only if something has changed. */
+  #run(request?: Request): Promise<string[]> {
+    return this.#turn.run(async () => {
+      const incidents: string[] = [];
+      try {
+        this.#stop.signal.throwIfAborted();
+        const before = this.#incomplete();
+        await this.#update(request, incidents);
+        this.#trouble = undefined;
+        const incomplete = this.#incomplete();
+        if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
+        return incidents;
+      } catch (thrown) {
+        if (!this.#stop.signal.aborted) this.#failed(thrown);
+        else this.#trouble = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
+        throw thrown;
+      } finally {
+        this.#bytes = undefined;
+      }
+    });
+  }
+
+  async #update(request: Request | undefined, incidents: string[]): Promise<void> {
+    const { volume, place, folder } = this.file;
+    const { signal } = this.#stop;
+    const store = await this.#volume();
+    if ("node" in place) this.#checkShare(shareOf(this.host.mesh(), volume)?.id);
+    const vault = await connect(this.host, place, signal);
+    try {
+      const heads = () => orAborted(this.#heads(vault), signal);
+      const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
+      const isSame = !request?.creates && JSON.stringify([await heads(), this.#members()]) === this.#settled;
+      // Contents may have arrived without a change.
+      const isDue = this.#mayWrite() &&
+        (this.#hasChanges() || !this.#hasOfferedAll && this.#seq !== store.index.seq);
+      if (request === undefined && isSame && !isAudit && !isDue) return;
+      this.#settled = undefined;
+      this.#bytes = 0;
+      const mode = !this.#mayWrite() ? "read" : request?.creates ? "create" : "write";
+      await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
+      const beganMs = performance.now();
+      const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
+      [this.#applied, this.#seq] = [store.index.applied, store.index.seq];
+      await runJob("update", job, {
+        ...{ store: vault, signal, exchange: () => store.exchange() },
+        remember: (memory) => this.save({ memory }),
+        notice: (text) => (incidents.push(text), this.#notice(text)),
+        onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
+      }).finally(() => request === undefined && this.#rest(beganMs));
+      const lacking = this.file.memory.head?.lacking.length ?? 0;
+      // A full list stands for more contents, which only a checkpoint finds.
+      const isListed = lacking < LACKING_MAX ||
+        job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll);
+      this.#hasOfferedAll = lacking === 0 || isListed && mode !== "read" && await this.#hasAll(store);
+      this.#settled = JSON.stringify([await heads(), job.members]);
+      if (job.audit !== undefined) this.#auditMs = performance.now();
+    } finally {
+      vault.close();
+    }
+  }
+
+  async #job(store: VolumeStore, { creates: _, ...wishes }: Request): Promise<UpdateJob> {
+    const { signal } = this.#stop;
+    // Without room for the index, the volume still has older changes to store.
+    await orAborted(store.caughtUp().catch(() => {}), signal);
+    // Just after a start, the replica does not know yet whose records it must refuse.
+    for (let ms = 0; this.#members() && !store.state.options.rights?.members.size; ms += LOOK_MS) {
+      if (ms > OPENING_MS) {
+        throw new NineError("EAGAIN", "The mesh has not opened the volume: see lux9 mesh status");
+      }
+      await pause(LOOK_MS, signal);
+    }
+    const own = [await this.homeSecret()];
+    const [mesh, members] = [this.host.mesh(), this.#members()];
+    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
+    return {
+      ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
+      ...{ secrets: members ? [...member, ...own] : [...own, ...member], ...wishes },
+    };
+  }
+
+  #rest(beganMs: number): void {
+    const nowMs = performance.now();
+    const restedMs = Math.max(this.#restMs, beganMs - REST_OWED_MS) + (nowMs - beganMs) * REST_FACTOR;
+    this.#restMs = Math.min(restedMs, nowMs + REST_MS_MAX);
+  }
+
+  /** Undefined unless the volume is shared. */
+  #members(): UpdateJob["members"] {
+    const share = shareOf(this.host.mesh(), this.file.volume);
+    return share && membersOf(this.host, share, this.file.volume);
+  }
+
+  #mayWrite(): boolean {
+    return this.#members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
+  }
+
+  #checkShare(share: string | undefined): void {
+    const { volume, place, folder } = this.file;
+    if (share === undefined || folderName(share) !== folder) {
+      throw new NineError(
+        "EACCES",
+        `${volume} is no longer shared as it was stored: lux9 vault rm, and then add it again`,
+      );
+    }
+    if (this.host.mesh()!.settings.copies[share].isPaused) {
+      throw new NineError("ENOTCONN", `${volume} is paused here: lux9 mesh resume ${volume}`);
+    }
+    if (!this.host.volumes.maySync(nameOf(this.host, place), volume)) {
+      throw new NineError("EACCES", `A policy does not let this node exchange ${volume} with the vault`);
+    }
+  }
+
+  async #heads(vault: VaultStore): Promise<string[]> {
+    const { volume, place, folder } = this.file;
+    const heads = await unless(["ENOENT"], vault.heads(folder));
+    if (heads !== undefined) return heads;
+    const advice = "lux9 vault add stores it again";
+    throw "path" in place
+      ? new NineError(
+        "EHOSTUNREACH",
+        `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`,
+      )
+      : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
+  }
+
+  /** The open volume, whose changes stir this link from then on. */
+  async #volume(): Promise<VolumeStore> {
+    const { volume, id } = this.file;
+    const store = this.host.volumes.has(volume) ? await this.host.volumes.store(volume) : undefined;
+    if (store?.index.meta("volume") !== id) {
+      throw new NineError(
+        "ENOENT",
+        `The volume ${volume} is gone: lux9 vault restore brings it back, and lux9 vault rm forgets it`,
+      );
+    }
+    if (this.#store?.store !== store) {
+      const ends = [
+        store.events.records.subscribe(() => this.stir()),
+        store.events.closing.subscribe(() => this.#store?.forget()),
+      ];
+      this.#store = { store, forget: () => (this.#store = undefined, ends.forEach((end) => end())) };
+    }
+    return store;
+  }
+
+  #hasChanges(): boolean {
+    const { head, snapshots = "" } = this.file.memory;
+    const store = this.#store?.store;
+    if (head?.checkpoint === undefined) return true;
+    if (store === undefined) return false;
+    const stored = new Map(head.vector);
+    const { index } = store;
+    return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
+      index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
+      this.#mayWrite() && index.meta("contents") !== "on-demand" && snapshotsDigest(store) !== snapshots;
+  }
+
+  #failed(thrown: unknown): void {
+    const errno = errnoOf(thrown);
+    const state = errno === Errno.EHOSTUNREACH ? "away" : errno === Errno.ENOTCONN ? "paused" : "failed";
+    const reason = reasonOf(thrown);
+    if (state === "failed" && reason !== this.#trouble?.reason) this.#report(errno, reason);
+    this.#trouble = { state, reason };
+  }
+
+  async #notice(text: string): Promise<void> {
+    if (text !== this.file.incident?.text || this.#trouble === undefined) this.#report(Errno.EIO, text);
+    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text } });
+  }
+
+  #report(errno: number, text: string): void {
+    this.host.onTrouble(
+      new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`),
+    );
+  }
+}

@@ -1,0 +1,40 @@
+import { createHash } from "node:crypto";
+import { z } from "zod";
+import { NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { MEMORY } from "./head/mod.ts";
+import { FOLDER } from "./store/mod.ts";
+
+const LINK = z.object({
+  /** The volume's name here, and its id. */
+  volume: z.string(),
+  id: z.string(),
+  place: z.union([z.object({ path: z.string() }), z.object({ node: z.string() })]),
+  /** The volume's folder in the vault. */
+  folder: z.string().regex(FOLDER),
+  /** Removed by the user. The file stays, so that the node does not find the vault again by itself. */
+  isRemoved: z.boolean().optional(),
+  memory: MEMORY,
+  /** The last time that the vault lost, changed or withheld something. Seconds since 1970. */
+  incident: z.object({ time: z.number(), text: z.string() }).optional(),
+});
+
+/** A volume in a vault, as this node stores it in `vaults/links/NAME/link.json`. It has keys of the vault. */
+export type LinkFile = z.infer<typeof LINK>;
+
+export function linkName({ place, folder }: Pick<LinkFile, "place" | "folder">): string {
+  return createHash("sha256").update(JSON.stringify([place, folder])).digest("hex").slice(0, 16);
+}
+
+export async function readLink(work: string): Promise<LinkFile> {
+  const text = await Deno.readTextFile(`${work}/link.json`);
+  try {
+    return LINK.parse(JSON.parse(text));
+  } catch (thrown) {
+    const reason = thrown instanceof z.ZodError ? thrown.issues[0].message : reasonOf(thrown);
+    throw new NineError("EINVAL", `${work}/link.json is damaged (${reason}): run lux9 vault add again`);
+  }
+}
+
+export function writeLink(work: string, file: LinkFile): Promise<void> {
+  return replaceFile(`${work}/link.json`, JSON.stringify(file));
+}

@@ -1,0 +1,10 @@
+/**
+ * A node's vaults: it keeps them up to date, restores from them, and is one itself if it has that role.
+ *
+ * @module
+ */
+export type { VaultRow } from "./vault_row.ts";
+export { NodeVaults, type Plan } from "./node_vaults.ts";
+export type { RestoreRow } from "./restores.ts";
+export type { VaultsHost } from "./vaults_host.ts";
+export { volumeHost } from "../../node/mesh/volume_host.ts";

@@ -1,0 +1,395 @@
+import { createHash } from "node:crypto";
+import { z } from "zod";
+import type { Duplex } from "../../9p/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { within } from "../../lib/pause.ts";
+import { Serial } from "../../lib/serial.ts";
+import type { Key } from "../../mesh/member/mod.ts";
+import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { newSecret, pemOf, secretInPem } from "../../signing/mod.ts";
+import { folderGap, type Gap } from "../../stages/mod.ts";
+import { HEAD_SCHEMA } from "./head/mod.ts";
+import { folderName } from "./store/mod.ts";
+import { Link } from "./link.ts";
+import { type LinkFile, linkName, readLink } from "./link_file.ts";
+import { connect, isSamePlace, lockWhenFree, nameOf, type Place, shareOf, vaultsThere } from "./places.ts";
+import { Restores } from "./restores.ts";
+import { VaultServer } from "./serve_vault.ts";
+import { type VaultRow, withGaps } from "./vault_row.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+
+/** How often the node asks the vaults of its mesh whether they have one of its volumes. */
+const DISCOVER_MS = 60_000;
+/** `/status` mentions an incident for this long, and a vault that has lacked changes for longer. */
+const WEEK_MS = 7 * 86_400_000;
+/** How long a report waits for a vault's disk. */
+const LOOK_MS = 1000;
+
+/** As typed, and as an absolute path in case it is a folder. */
+const VAULT = z.object({ name: z.string(), path: z.string().startsWith("/") });
+const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
+
+/** A line of `/vaults.ctl`. */
+const COMMAND = z.discriminatedUnion("do", [
+  z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT }),
+  z.object({
+    ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
+    ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
+  }),
+  z.object({ do: z.literal("sync"), volume: z.string().optional(), heals: z.boolean().optional() }),
+  z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
+  z.object({
+    ...{ do: z.enum(["restore", "check"]), vault: VAULT, paperKey: PAPER_KEY },
+    ...{ volume: z.string().optional(), as: z.string().optional() },
+  }),
+]);
+type Command<Do> = Extract<z.infer<typeof COMMAND>, { do: Do }>;
+
+/** The answer to `plan`, which precedes `add`. */
+export interface Plan {
+  /** Neither the vault nor this home has a paper key yet. */
+  readonly needsKey: boolean;
+}
+
+/** The vaults of one node. */
+export class NodeVaults {
+  readonly restores: Restores;
+  readonly #links = new Map<string, Link>();
+  readonly #server: VaultServer;
+  readonly #stop = new AbortController();
+  /** Links are made and removed one at a time. */
+  readonly #turn = new Serial();
+  #secret: Promise<Uint8Array> | undefined;
+  #isDiscoveryDue = false;
+  #timer: ReturnType<typeof setInterval> | undefined;
+
+  private constructor(readonly host: VaultsHost) {
+    this.#server = new VaultServer(`${host.folder}/stored`);
+    this.restores = new Restores(
+      host,
+      (place, folder) => this.#links.get(linkName({ place, folder }))?.file.memory.head,
+    );
+  }
+
+  static async open(host: VaultsHost): Promise<NodeVaults> {
+    const vaults = new NodeVaults(host);
+    for (
+      const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${host.folder}/links`))) ?? []
+    ) {
+      await unless(["ENOENT"], readLink(`${host.folder}/links/${name}`))
+        .then((file) => file && vaults.#enter(file), host.onTrouble);
+    }
+    if (host.isLasting) vaults.#timer = setInterval(() => vaults.#discoverSoon(), DISCOVER_MS);
+    vaults.meshChanged();
+    return vaults;
+  }
+
+  /** The members, the shares or who is there have changed. */
+  meshChanged(): void {
+    for (const link of this.#active) link.stir();
+    if (this.host.isLasting) this.#discoverSoon();
+  }
+
+  serve(key: Key, duplex: Duplex): void {
+    const mesh = this.host.mesh();
+    if (mesh === undefined) return duplex.close();
+    this.#server.serve(mesh, key, duplex).catch((thrown) => (duplex.close(), this.host.onTrouble(thrown)));
+  }
+
+  rows(): VaultRow[] {
+    return this.#active.map((link) => link.row());
+  }
+
+  /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. */
+  report(): Promise<VaultRow[]> {
+    return Promise.all(this.#active.map(async (link) => {
+      const [folders] = await Promise.all([
+        this.host.foldersOf(link.file.volume),
+        within(LOOK_MS, link.look()),
+      ]);
+      const sending = folders.filter(({ direction }) => direction !== "receive-only");
+      return withGaps(link.row(), sending.flatMap((one) => folderGap(one) ?? []));
+    }));
+  }
+
+  /** A line for `/status` if a vault needs attention. */
+  get summary(): string | undefined {
+    const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
+    const [first, ...others] = this.rows().flatMap(
+      ({ volume, vault, state, reason, hasChanges, time, incident }) => {
+        const text = state === "failed"
+          ? reason
+          : incident && isRecent(incident.time)
+          ? incident.text
+          : state === "away" && hasChanges && time && !isRecent(time) &&
+            `its state is of ${time.slice(0, 10)}`;
+        return text ? [`${volume} in ${vault}: ${text}`] : [];
+      },
+    );
+    return first && `${first}${others.length > 0 ? `, and ${others.length} more` : ""} (see lux9 vault ls)`;
+  }
+
+  /** Answers a line of `/vaults.ctl`. */
+  async answer(line: string, by: AbortSignal): Promise<unknown> {
+    const command = COMMAND.safeParse(await Promise.try(() => JSON.parse(line)).catch(() => undefined)).data;
+    // The line is not quoted, as it may have a paper key.
+    if (command === undefined) throw new NineError("EINVAL", "That is no command of lux9 vault");
+    const signal = AbortSignal.any([by, this.#stop.signal]);
+    switch (command.do) {
+      case "plan":
+        return await this.#plan(command, signal);
+      case "add":
+        return await orAborted(this.#add(command), signal);
+      case "sync":
+        return await orAborted(this.#sync(command, signal), signal);
+      case "rm":
+        return await this.#remove(command, signal);
+      default: {
+        const [place, isCheck] = [this.#placeOf(command.vault), command.do === "check"];
+        const own = this.#active.find(({ file }) =>
+          file.volume === command.volume && isSamePlace(file.place, place)
+        );
+        return await this.restores.run({
+          ...command,
+          place,
+          isCheck,
+          signal,
+          ...isCheck && { own: own?.file.folder },
+        });
+      }
+    }
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#stop.abort(new NineError("EINTR", "The node stops"));
+    await this.#turn.idle;
+    await Promise.all([this.restores.idle, ...this.#active.map((link) => link.stop(true))]);
+  }
+
+  get #active(): Link[] {
+    return [...this.#links.values()].filter(({ file }) => !file.isRemoved);
+  }
+
+  async #plan({ volume, vault }: Command<"plan">, signal: AbortSignal): Promise<Plan> {
+    const { place, folder } = await this.#fileFor(volume, vault);
+    if ("path" in place) await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
+    const store = await connect(this.host, place, signal);
+    try {
+      const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
+      const isKnown = this.#links.get(linkName({ place, folder }))?.file.memory.head !== undefined;
+      return { needsKey: heads.length === 0 && !isKnown && await this.#paper() === undefined };
+    } finally {
+      store.close();
+    }
+  }
+
+  /** `recipient` is that of a paper key that the user has seen. Without `paperKey` it is new. */
+  async #add(
+    { volume, vault, recipient, paperKey }: Command<"add">,
+  ): Promise<VaultRow & { incidents: string[] }> {
+    const { link, isNew } = await this.#turn.run(async () => {
+      const file = await this.#fileFor(volume, vault);
+      const before = this.#links.get(linkName(file));
+      if (before && !before.file.isRemoved && before.file.volume === volume) {
+        return { link: before, isNew: false };
+      }
+      await before?.stop(false);
+      return {
+        link: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false),
+        isNew: true,
+      };
+    });
+    const isNewKey = recipient !== undefined && paperKey === undefined;
+    if (isNewKey) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
+    const paper = recipient ?? await this.#paper();
+    try {
+      const before = await this.host.flush(volume, this.#stop.signal);
+      const { incidents, gaps } = await link.sync({
+        creates: true,
+        paper,
+        paperKey,
+        replacesPaper: recipient !== undefined,
+        dropsReaders: isNewKey,
+      });
+      await link.save({});
+      if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
+      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
+    } finally {
+      if (link.file.memory.head === undefined) await this.#forget(link);
+      else if (isNew) link.start();
+    }
+  }
+
+  async #sync(
+    { volume, heals }: Command<"sync">,
+    signal: AbortSignal,
+  ): Promise<(VaultRow & { incidents: string[] })[]> {
+    await this.#turn.run(() => this.#discover());
+    const links = this.#active.filter(({ file }) => volume === undefined || file.volume === volume);
+    if (links.length === 0) {
+      throw new NineError(
+        "ENOENT",
+        `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
+      );
+    }
+    const flushes = new Map<string, Promise<Gap[]>>();
+    return await Promise.all(links.map(async (link) => {
+      const before = await flushes.getOrInsertComputed(
+        link.file.volume,
+        (name) => this.host.flush(name, signal),
+      );
+      const { incidents, gaps } = await link.sync(heals ? { audit: Infinity } : {})
+        // The row has the failure.
+        .catch(() => ({ incidents: [], gaps: [] }));
+      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
+    }));
+  }
+
+  #remove({ volume, vault, drops }: Command<"rm">, signal: AbortSignal): Promise<object> {
+    return this.#turn.run(async () => {
+      const links = [...this.#links.values()].filter(({ file }) =>
+        file.volume === volume && (drops || !file.isRemoved) &&
+        (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path }))
+      );
+      if (links.length === 0) {
+        throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+      }
+      for (const link of links) await (drops ? this.#drop(link, signal) : this.#leave(link));
+      return {};
+    });
+  }
+
+  /** The memory stays, so that an old state is still noticed if the vault is added again. */
+  async #leave(link: Link): Promise<void> {
+    await link.stop(false);
+    await link.save({ isRemoved: true });
+  }
+
+  /** Changes nothing if the vault is away, or refuses. */
+  async #drop(link: Link, signal: AbortSignal): Promise<void> {
+    const store = await connect(this.host, link.file.place, signal);
+    try {
+      await lockWhenFree(store, link.file.folder, "write", signal);
+      await this.#leave(link);
+      await store.drop();
+    } finally {
+      store.close();
+    }
+    await this.#forget(link);
+  }
+
+  async #forget(link: Link): Promise<void> {
+    await link.stop(false);
+    this.#links.delete(linkName(link.file));
+    await unless(["ENOENT"], Deno.remove(link.work, { recursive: true }));
+  }
+
+  #enter(file: LinkFile, starts = true): Link {
+    const name = linkName(file);
+    const link = new Link(this.host, `${this.host.folder}/links/${name}`, file, () => this.#homeSecret());
+    this.#links.set(name, link);
+    if (starts && !file.isRemoved) link.start();
+    return link;
+  }
+
+  async #fileFor(volume: string, vault: z.infer<typeof VAULT>): Promise<LinkFile> {
+    const place = this.#placeOf(vault);
+    const id = String((await this.host.volumes.store(volume)).index.meta("volume"));
+    const share = shareOf(this.host.mesh(), volume);
+    if ("node" in place && share === undefined) {
+      throw new NineError(
+        "EINVAL",
+        `A node stores only shared volumes: run lux9 share ${volume} first. Without --with, that offers it to all nodes`,
+      );
+    }
+    // A vault node finds a member's rights by the share.
+    const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
+    const file = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+    await this.#checkNoTwin(file, vault.name);
+    return file;
+  }
+
+  /** A restored volume has the id of its original, and so the same folder in a vault. */
+  async #checkNoTwin(file: LinkFile, vault: string): Promise<void> {
+    const { volumes } = this.host;
+    const twin = this.#links.get(linkName(file))?.file;
+    if (twin === undefined || twin.isRemoved || twin.volume === file.volume || !volumes.has(twin.volume)) {
+      return;
+    }
+    // An original that cannot be opened is the usual reason for a restore.
+    const original = await volumes.store(twin.volume).catch(() => undefined);
+    if (original?.index.meta("volume") !== file.id) return;
+    throw new NineError(
+      "EEXIST",
+      `${file.volume} is a copy of ${twin.volume}, and ${vault} can store only one of them: ` +
+        `lux9 vault rm ${twin.volume} ${vault} stops storing ${twin.volume} there`,
+    );
+  }
+
+  #placeOf({ name, path }: z.infer<typeof VAULT>): Place {
+    const mesh = this.host.mesh();
+    const member = mesh?.kept.members.find((one) => one.name === name);
+    if (member === undefined) {
+      if (name.includes("/") || exists(path)) return { path };
+      throw new NineError(
+        "ENOENT",
+        `${name} is neither a node nor a folder: write ./${name} for a new folder`,
+      );
+    }
+    if (member.isVault) {
+      return member.key === mesh!.kept.key ? { path: this.#server.root } : { node: member.key };
+    }
+    throw new NineError(
+      "EINVAL",
+      `${name} is no vault: lux9 mesh role ${name} vault makes it one and ends its access to files, and ./${name} is a folder`,
+    );
+  }
+
+  #discoverSoon(): void {
+    if (this.#isDiscoveryDue || this.#stop.signal.aborted) return;
+    this.#isDiscoveryDue = true;
+    this.#turn.run(() => (this.#isDiscoveryDue = false, this.#discover())).catch(this.host.onTrouble);
+  }
+
+  /** Begins to use the vaults in which another holder has stored one of this node's shared volumes. */
+  async #discover(): Promise<void> {
+    const mesh = this.host.mesh();
+    const { signal } = this.#stop;
+    for (const node of vaultsThere(mesh)) {
+      const place = { node };
+      const files = Object.values(mesh!.settings.copies).flatMap(({ name }): LinkFile[] => {
+        const share = shareOf(mesh, name);
+        if (!share?.holders.has(mesh!.kept.key)) return [];
+        return [{
+          volume: name,
+          id: share.volume,
+          place,
+          folder: folderName(share.id),
+          memory: { admitted: [] },
+        }];
+      }).filter((file) => !this.#links.has(linkName(file)));
+      // A vault that cannot be reached is asked again later.
+      const store = files.length > 0 && await connect(this.host, place, signal).catch(() => undefined);
+      if (!store) continue;
+      for (const file of files) {
+        const heads = await orAborted(store.heads(file.folder), signal).catch(() => []);
+        if (heads.length > 0) this.#enter(file);
+      }
+      store.close();
+    }
+  }
+
+  /** The recipient of the paper key that this home uses for new vaults. */
+  async #paper(): Promise<string | undefined> {
+    return (await unless(["ENOENT"], Deno.readTextFile(`${this.host.folder}/paper`)))?.trim();
+  }
+
+  #homeSecret(): Promise<Uint8Array> {
+    const path = `${this.host.folder}/key`;
+    return this.#secret ??= unless(["ENOENT"], Deno.readTextFile(path)).then(async (pem) => {
+      if (pem === undefined) await replaceFile(path, pem = pemOf(newSecret()));
+      return secretInPem(pem);
+    }).catch((thrown) => (this.#secret = undefined, Promise.reject(thrown)));
+  }
+}

@@ -1,0 +1,98 @@
+import { pause } from "../../lib/pause.ts";
+import { accessTo, type Key, type SharedVolume } from "../../mesh/member/mod.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { backOffMs, Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { FolderStore, type LockMode, RemoteStore, type VaultStore } from "./store/mod.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+
+/** Each reader of a head costs its writer a key agreement. Members beyond these exchange only directly. */
+const READERS_MAX = 256;
+const CONNECT_MS = 15_000;
+
+/** Where a vault is: a folder of this machine, or a member. */
+export type Place = { readonly path: string } | { readonly node: Key };
+
+export function isSamePlace(one: Place, other: Place): boolean {
+  return "path" in one
+    ? "path" in other && one.path === other.path
+    : "node" in other && one.node === other.node;
+}
+
+export function nameOf(host: VaultsHost, place: Place): string {
+  return "path" in place ? place.path : host.mesh()?.nameOf(place.node) ?? place.node;
+}
+
+/** The other members with the role vault that are there. */
+export function vaultsThere(mesh: RunningMesh | undefined): Key[] {
+  const members = mesh?.kept.self === undefined || mesh.kept.self.removed ? [] : mesh.kept.members;
+  return members.filter(({ key, isVault }) => isVault && (mesh!.peer(key)?.way ?? "away") !== "away").map((
+    { key },
+  ) => key);
+}
+
+/** Throws EHOSTUNREACH while a node is away. */
+export async function connect(host: VaultsHost, place: Place, signal: AbortSignal): Promise<VaultStore> {
+  if ("path" in place) return new FolderStore(place.path);
+  const [mesh, name] = [host.mesh(), nameOf(host, place)];
+  if (!mesh?.kept.members.some(({ key, isVault }) => key === place.node && isVault)) {
+    throw new NineError(
+      "EACCES",
+      `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it`,
+    );
+  }
+  if (!vaultsThere(mesh).includes(place.node)) throw new NineError("EHOSTUNREACH", `${name} is away`);
+  if (mesh.about(place.node)?.abilities?.includes("vault") === false) {
+    throw new NineError("EPROTO", `${name} runs a version without vaults: upgrade lux9 there`);
+  }
+  const stream = await mesh.connect(
+    place.node,
+    "vault",
+    AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]),
+  );
+  return new RemoteStore(stream, () => mesh.bytesPerSecond);
+}
+
+/** Waits while another node or command has the lock. */
+export async function lockWhenFree(
+  store: VaultStore,
+  folder: string,
+  mode: LockMode,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let tries = 1;; tries++) {
+    try {
+      return await store.lock(folder, mode);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EBUSY) throw thrown;
+    }
+    await pause(backOffMs({ firstMs: 200, lastMs: 5000 }, tries, Math.random()), signal);
+    signal.throwIfAborted();
+  }
+}
+
+/** The share by which this node has the local volume of that name. */
+export function shareOf(mesh: RunningMesh | undefined, volume: string): SharedVolume | undefined {
+  const self = mesh?.kept.self;
+  if (mesh === undefined || self === undefined) return undefined;
+  return Object.entries(mesh.settings.copies).flatMap(([id, { name }]) => {
+    const share = name === volume ? mesh.kept.membership.volumes.get(id) : undefined;
+    return share !== undefined && accessTo(share, self) !== undefined ? [share] : [];
+  })[0];
+}
+
+/** The members that this node would exchange the volume with, holders first, and those that may change it. */
+export function membersOf(
+  host: VaultsHost,
+  share: SharedVolume,
+  volume: string,
+): { readers: Key[]; writers: Key[] } {
+  const { members } = host.mesh()!.kept;
+  const readers = members.filter((member) =>
+    accessTo(share, member) !== undefined && host.isAttested(share.id, member.key) &&
+    host.volumes.maySync(member.name, volume)
+  ).map(({ key }) => key).sort((a, b) => Number(share.holders.has(b)) - Number(share.holders.has(a)));
+  return {
+    readers: readers.slice(0, READERS_MAX),
+    writers: members.filter((member) => accessTo(share, member) === "write").map(({ key }) => key),
+  };
+}

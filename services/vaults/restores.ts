@@ -1,0 +1,239 @@
+import { basename, dirname } from "node:path";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { Serial } from "../../lib/serial.ts";
+import { accessTo, type Key } from "../../mesh/member/mod.ts";
+import { errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
+import { secretInPem } from "../../signing/mod.ts";
+import type { Memory } from "./head/mod.ts";
+import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
+import { FOLDER, folderName, type VaultStore } from "./store/mod.ts";
+import { connect, lockWhenFree, nameOf, type Place, vaultsThere } from "./places.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+
+/** The result of `lux9 vault restore` or `check` for one volume. */
+export interface RestoreRow {
+  /** The volume's name, or its folder in the vault if the head cannot be read. */
+  readonly volume: string;
+  readonly vault: string;
+  /** The date of the state. Absent, like the counts, if no volume could be built. */
+  readonly time?: string;
+  readonly files?: number;
+  readonly bytes?: number;
+  /** The mount points of a restored volume. */
+  readonly at?: readonly string[];
+  readonly problems: readonly string[];
+}
+
+export interface RestoreRequest {
+  readonly place: Place;
+  readonly paperKey: string;
+  /** A name or a folder of the vault. Without it, all volumes that the key opens. */
+  readonly volume?: string;
+  /** The folder in which this node stores `volume`. Other machines may store volumes of the same name beside it. */
+  readonly own?: string;
+  readonly as?: string;
+  /** Deletes the replica again. */
+  readonly isCheck: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Builds volumes from vaults, one at a time. They are built in the home, so that no plain text leaves it. */
+export class Restores {
+  readonly #turn = new Serial();
+  readonly #scratch: string;
+  /** Read by the restore that runs. */
+  bytes: number | undefined;
+
+  constructor(readonly host: VaultsHost, readonly seen: (place: Place, folder: string) => Memory["head"]) {
+    this.#scratch = `${host.folder}/restoring`;
+    // Removes the remains of a restore that was killed.
+    this.#inTurn(() => Promise.resolve()).catch(host.onTrouble);
+  }
+
+  get idle(): Promise<unknown> {
+    return this.#turn.idle;
+  }
+
+  async run(request: RestoreRequest): Promise<RestoreRow[]> {
+    const { place, volume, own, paperKey, signal } = request;
+    const vault = nameOf(this.host, place);
+    const folders =
+      await this.#with(place, undefined, signal, (store) => unless(["ENOENT"], store.folders())) ?? [];
+    if (own !== undefined) {
+      if (!folders.includes(own)) {
+        throw new NineError("ENOENT", `${vault} has no copy of this node's ${volume}: see lux9 vault ls`);
+      }
+      return [await this.#row(request, own, volume!)];
+    }
+    if (folders.length === 0) {
+      const advice = FOLDER.test(basename(vault)) ? ": name the folder above it" : "";
+      throw new NineError("ENOENT", `${vault} has no volume of a vault${advice}`);
+    }
+    const rows: RestoreRow[] = [];
+    const found = new Map<string, Described>();
+    for (const folder of folders) {
+      await this.#with(place, folder, signal, (store) => runJob("describe", { paperKey }, { store, signal }))
+        .then(
+          (described) => described && found.set(folder, described),
+          (thrown) => rows.push({ volume: folder, vault, problems: [reasonOf(thrown)] }),
+        );
+    }
+    signal.throwIfAborted();
+    const chosen = [...found].filter(([folder, { name }]) =>
+      volume === undefined || volume === name || volume === folder
+    );
+    if (chosen.length === 0 && rows.length === 0) {
+      const names = [...found.values()].map(({ name }) => name).join(", ");
+      throw found.size === 0
+        ? new NineError("EACCES", `This paper key opens no volume in ${vault}`)
+        : new NineError("ENOENT", `${vault} has no volume ${volume} for this paper key; it has ${names}`);
+    }
+    const names = new Set(chosen.map(([, { name }]) => request.as ?? name));
+    if (!request.isCheck && names.size < chosen.length) {
+      const choices = chosen.map(([folder, { name, time }]) => `${folder} (${name}, ${dateOf(time)})`).join(
+        ", ",
+      );
+      throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
+    }
+    if (volume !== undefined && chosen.length > 0) rows.length = 0;
+    for (const [folder, { name }] of chosen) rows.push(await this.#row(request, folder, request.as ?? name));
+    return rows;
+  }
+
+  /** Makes the first copy of a shared volume from a vault that is there. Returns the member that wrote that state. */
+  async firstCopy(id: string, name: string, signal: AbortSignal): Promise<Key | undefined> {
+    const mesh = this.host.mesh();
+    const share = mesh?.kept.membership.volumes.get(id);
+    if (mesh === undefined || share === undefined) return undefined;
+    const writers = mesh.kept.members.filter((member) => accessTo(share, member) === "write").map(({ key }) =>
+      key
+    );
+    const opener = { secret: secretInPem(mesh.kept.secret), writers };
+    const folder = folderName(id);
+    for (const node of vaultsThere(mesh)) {
+      if (!this.host.volumes.maySync(mesh.nameOf(node), name)) continue;
+      if (!(await this.#with({ node }, undefined, signal, (store) => store.folders())).includes(folder)) {
+        continue;
+      }
+      return await this.#inTurn(async () => {
+        const { volume, problems, by } = await this.#build({ node }, folder, opener, signal, false).catch(
+          (thrown) => {
+            throw new NineError(
+              errnoOf(thrown),
+              `No node with a copy is connected, and ${mesh.nameOf(node)} cannot give one: ${
+                reasonOf(thrown)
+              }`,
+            );
+          },
+        );
+        if (volume !== share.volume) {
+          throw new NineError("EINVAL", `${mesh.nameOf(node)} has another volume in this one's place`);
+        }
+        // The other copies bring what the vault lacks.
+        for (const problem of problems) {
+          this.host.onTrouble(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
+        }
+        await this.#install(name);
+        return by;
+      });
+    }
+  }
+
+  async #row(request: RestoreRequest, folder: string, name: string): Promise<RestoreRow> {
+    const row = await this.#one(request, folder, name).catch((thrown) => {
+      request.signal.throwIfAborted();
+      return { problems: [reasonOf(thrown)] };
+    });
+    return { volume: name, vault: nameOf(this.host, request.place), ...row };
+  }
+
+  #one(
+    { place, paperKey, isCheck, signal }: RestoreRequest,
+    folder: string,
+    name: string,
+  ): Promise<Omit<RestoreRow, "volume" | "vault">> {
+    const { volumes } = this.host;
+    const checkFree = async () => {
+      volumes.checkName(name);
+      if (await this.host.isUsed(name)) {
+        throw new NineError("EEXIST", `This node has a volume ${name}: choose another name with --as`);
+      }
+    };
+    return this.#inTurn(async () => {
+      if (!isCheck) await checkFree();
+      const { time, files, bytes, problems } = await this.#build(
+        place,
+        folder,
+        { paperKey },
+        signal,
+        isCheck,
+      );
+      const row = { time: dateOf(time), files, bytes, problems };
+      if (isCheck) return row;
+      await checkFree();
+      await volumes.mount(name, (await this.#install(name))[0]);
+      return { ...row, at: volumes.placesOf(name) };
+    });
+  }
+
+  #build(
+    place: Place,
+    folder: string,
+    opener: Opener,
+    signal: AbortSignal,
+    readsAll: boolean,
+  ): Promise<Restored> {
+    this.bytes = 0;
+    return this.#with(place, folder, signal, (store) => {
+      // Only now, with the lock: an update that ran meanwhile has seen a newer head.
+      const job = { opener, into: `${this.#scratch}/volume`, seen: this.seen(place, folder), readsAll };
+      return runJob("restore", job, {
+        store,
+        signal,
+        onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
+      });
+    });
+  }
+
+  /** Moves the built replica among the home's volumes. Returns the mount points of an empty volume that it replaces. */
+  async #install(name: string): Promise<string[]> {
+    const target = this.host.volumes.folderOf(name);
+    await Deno.mkdir(dirname(target), { recursive: true, mode: 0o700 });
+    const places = await this.host.volumes.makeRoom(name);
+    Deno.renameSync(`${this.#scratch}/volume`, target);
+    await syncFile(dirname(target));
+    return places;
+  }
+
+  #inTurn<T>(act: () => Promise<T>): Promise<T> {
+    return this.#turn.run(async () => {
+      try {
+        return await act();
+      } finally {
+        this.bytes = undefined;
+        await unless(["ENOENT"], Deno.remove(this.#scratch, { recursive: true }));
+      }
+    });
+  }
+
+  /** Acts on a vault, with the folder locked for reading if one is given. */
+  async #with<T>(
+    place: Place,
+    folder: string | undefined,
+    signal: AbortSignal,
+    act: (store: VaultStore) => Promise<T>,
+  ): Promise<T> {
+    const store = await connect(this.host, place, signal);
+    try {
+      if (folder === undefined) return await orAborted(act(store), signal);
+      await orAborted(lockWhenFree(store, folder, "read", signal), signal);
+      return await act(store);
+    } finally {
+      store.close();
+    }
+  }
+}
+
+function dateOf(sec: number): string {
+  return new Date(sec * 1000).toISOString();
+}

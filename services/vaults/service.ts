@@ -1,0 +1,119 @@
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { type Call, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { exists } from "../../os/mod.ts";
+import { splitWords } from "../../servers/ctl/mod.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
+import type { NodeVaults } from "./mod.ts";
+import { log } from "../../node/services/log.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { folders } from "../../node/services/os/folders.ts";
+import { links } from "../../node/services/os/links.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
+
+const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
+
+/** `/vaults` and `/vaults.ctl`: encrypted copies of volumes. Nothing is loaded until the node or its mesh has a vault. */
+export const vaults = declareService({
+  name: "vaults",
+  needs: { log, volumes, mesh, folders, links },
+  paths: {
+    vaults: { kind: "control" },
+    "vaults.json": { kind: "control" },
+    "vaults.ctl": { kind: "control" },
+  },
+  async start(node, needs) {
+    const folder = `${node.home}/vaults`;
+    let loading: Promise<NodeVaults> | undefined;
+    let loaded: NodeVaults | undefined;
+    let isStopped = false;
+
+    function onTrouble(thrown: unknown): void {
+      const [code, reason] = [errnoName(errnoOf(thrown)), reasonOf(thrown)];
+      needs.log.error({ user: node.owned.uid, request: "vault", path: "/vaults", code, reason });
+    }
+
+    function load(): Promise<NodeVaults> {
+      if (isStopped) return Promise.reject(new NineError("EINTR", "The node stops"));
+      return loading ??= loadVaults().then(async ({ NodeVaults, volumeHost }) => {
+        const { volumes } = needs.volumes;
+        return loaded = await NodeVaults.open({
+          ...{
+            folder,
+            onTrouble,
+            volumes: volumeHost(node, needs.volumes),
+            isAttested: needs.mesh.isAttested,
+          },
+          isLasting: node.launch?.onlySocket === undefined,
+          mesh: () => needs.mesh.running,
+          foldersOf: needs.folders.facts,
+          flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
+          isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
+        });
+      }).catch((thrown) => (loading = undefined, Promise.reject(thrown)));
+    }
+
+    function forOwner({ user }: Call): Promise<NodeVaults> {
+      // Commands name folders of the machine, and restore whole volumes.
+      if (user.standing === "owner" && !user.scopes && !user.isDelegated) return load();
+      throw new NineError("EACCES", "Only the node's owner may use vaults");
+    }
+
+    const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;
+
+    function attach(running: RunningMesh): void {
+      const changed = () =>
+        void (loaded ? loaded.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
+      running.use({
+        ...{ changed, met: changed },
+        take({ kind, duplex }, { key }) {
+          if (kind !== "vault" || !running.kept.self?.isVault) return false;
+          load().then((vaults) => vaults.serve(key, duplex), () => duplex.close());
+          return true;
+        },
+      });
+    }
+
+    needs.mesh.vaults.firstCopy = async (...args) =>
+      hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
+    needs.mesh.entered.subscribe(attach);
+    if (needs.mesh.running) attach(needs.mesh.running);
+    if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
+
+    const file = (text: (vaults: NodeVaults) => Promise<string>) => ({
+      mode: 0o400,
+      get isListed() {
+        return (loaded?.rows().length ?? 0) > 0;
+      },
+      text: async (call: Call) => text(await forOwner(call)),
+    });
+    return {
+      /** Empty while nothing of vaults is loaded. */
+      rows: () => loaded?.rows() ?? [],
+      /** The rows after a look at the disks. */
+      report: async () => await loaded?.report() ?? [],
+      files: {
+        vaults: file(async (vaults) =>
+          (await vaults.report()).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
+        ),
+        "vaults.json": file(async (vaults) =>
+          jsonText({ vaults: await vaults.report(), restoredBytes: vaults.restores.bytes })
+        ),
+        "vaults.ctl": {
+          mode: 0o600,
+          isListed: false,
+          answer: async (line, call) =>
+            jsonText(await (await forOwner(call)).answer(splitWords(line)[0], call.signal)),
+        },
+      },
+      status() {
+        const summary = loaded?.summary;
+        return summary ? { vaults: summary } : {};
+      },
+      async stop() {
+        isStopped = true;
+        await (await loading?.catch(() => undefined))?.stop();
+      },
+    };
+  },
+});

@@ -1,0 +1,158 @@
+import { statfs } from "node:fs/promises";
+import { NineError, syncFile, unless } from "../../../os/mod.ts";
+import {
+  FOLDER,
+  GROUPS,
+  HEAD,
+  HEADS,
+  type LockMode,
+  OBJECT,
+  OBJECT_BYTES_MAX,
+  type VaultStore,
+} from "./vault_store.ts";
+
+/** Objects leave this much of the disk free, or this part of a small one. So a head always fits, and so does the node's own work. */
+const RESERVE_BYTES = 64 * 1024 * 1024;
+const RESERVE_PART = 1 / 20;
+
+/** A vault in a folder of this machine. Every call is asynchronous, as the disk may be slow or far away. */
+export class FolderStore implements VaultStore {
+  #locked: { readonly path: string; readonly mode: LockMode; readonly file?: Deno.FsFile } | undefined;
+  #isClosed = false;
+  /** The lock outlives `close` until the changes that are under way have ended. */
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(readonly root: string) {}
+
+  folders(): Promise<string[]> {
+    return namesIn(this.root, FOLDER);
+  }
+
+  async heads(folder: string): Promise<string[]> {
+    return await namesIn(this.#pathOf(folder), HEAD);
+  }
+
+  async lock(folder: string, mode: LockMode): Promise<void> {
+    if (this.#locked !== undefined) throw new NineError("EINVAL", "A folder of the vault is locked already");
+    const path = this.#pathOf(folder);
+    if (mode === "create") {
+      await Deno.mkdir(path, { recursive: true, mode: 0o700 });
+      await syncFile(this.root);
+    }
+    await Deno.stat(path);
+    const file = mode === "read"
+      // A copy on a disk that cannot be written may lack the file.
+      ? await unless(["ENOENT"], Deno.open(`${path}/lock`))
+      : await Deno.open(`${path}/lock`, { write: true, create: true, mode: 0o600 });
+    try {
+      const isTaken = await file?.tryLock(mode !== "read") ?? true;
+      if (!isTaken) throw new NineError("EBUSY", "Another node or command is using the vault");
+      if (this.#isClosed) throw new NineError("EPIPE", "The vault is closed");
+    } catch (thrown) {
+      file?.close();
+      throw thrown;
+    }
+    this.#locked = { path, mode, file };
+  }
+
+  async list(group: string): Promise<string[]> {
+    const path = this.#folder("read");
+    if (group === HEADS) return await namesIn(path, HEAD);
+    if (!GROUPS.includes(group)) {
+      throw new NineError("EINVAL", `${JSON.stringify(group)} is no group of objects`);
+    }
+    return await unless(["ENOENT"], namesIn(`${path}/${group}`, OBJECT)) ?? [];
+  }
+
+  async get(name: string): Promise<Uint8Array | undefined> {
+    const path = `${this.#parentOf(name, "read")}/${name}`;
+    const stat = await unless(["ENOENT"], Deno.lstat(path));
+    if (stat === undefined) {
+      // An unplugged disk has lost nothing.
+      await Deno.stat(this.#folder("read"));
+      return undefined;
+    }
+    // Nothing else was ever written, and a fifo would block.
+    return stat.isFile && stat.size <= OBJECT_BYTES_MAX ? await Deno.readFile(path) : new Uint8Array();
+  }
+
+  put(name: string, bytes: Uint8Array): Promise<void> {
+    return this.#change(async () => {
+      const [folder, parent] = [this.#folder("write"), this.#parentOf(name, "write")];
+      if (bytes.length > OBJECT_BYTES_MAX) {
+        throw new NineError("EFBIG", `An object has ${bytes.length} bytes; the limit is ${OBJECT_BYTES_MAX}`);
+      }
+      if (parent !== folder) {
+        await checkRoom(folder, bytes.length);
+        if (await unless(["EEXIST"], Deno.mkdir(parent, { mode: 0o700 }).then(() => true))) {
+          await syncFile(folder);
+        }
+      }
+      const incoming = `${folder}/incoming`;
+      await unless(["ENOENT"], Deno.remove(incoming));
+      {
+        using file = await Deno.open(incoming, { write: true, createNew: true, mode: 0o600 });
+        for (let done = 0; done < bytes.length;) done += await file.write(bytes.subarray(done));
+        await file.sync();
+      }
+      await Deno.rename(incoming, `${parent}/${name}`);
+      await syncFile(parent);
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#change(() => unless(["ENOENT"], Deno.remove(`${this.#parentOf(name, "write")}/${name}`)));
+  }
+
+  drop(): Promise<void> {
+    return this.#change(() => Deno.remove(this.#folder("write"), { recursive: true }));
+  }
+
+  close(): void {
+    const file = this.#locked?.file;
+    this.#isClosed = true;
+    this.#locked = undefined;
+    this.#changing.then(() => file?.close());
+  }
+
+  #change(act: () => Promise<void>): Promise<void> {
+    const done = Promise.try(act);
+    this.#changing = Promise.allSettled([this.#changing, done]).then(() => {});
+    return done;
+  }
+
+  #pathOf(folder: string): string {
+    if (!FOLDER.test(folder)) {
+      throw new NineError("EINVAL", `${JSON.stringify(folder)} is no folder of a vault`);
+    }
+    return `${this.root}/${folder}`;
+  }
+
+  #folder(use: "read" | "write"): string {
+    if (this.#locked === undefined || use === "write" && this.#locked.mode === "read") {
+      throw new NineError("EACCES", `The vault is not locked to ${use}`);
+    }
+    return this.#locked.path;
+  }
+
+  #parentOf(name: string, use: "read" | "write"): string {
+    if (HEAD.test(name)) return this.#folder(use);
+    if (OBJECT.test(name)) return `${this.#folder(use)}/${name[0]}`;
+    throw new NineError("EINVAL", `${JSON.stringify(name)} is no name of an object`);
+  }
+}
+
+async function namesIn(path: string, pattern: RegExp): Promise<string[]> {
+  const names: string[] = [];
+  for await (const { name } of Deno.readDir(path)) if (pattern.test(name)) names.push(name);
+  return names.sort();
+}
+
+async function checkRoom(folder: string, bytes: number): Promise<void> {
+  const { bsize, blocks, bavail } = await statfs(folder);
+  const reserve = Math.min(RESERVE_BYTES, blocks * bsize * RESERVE_PART);
+  // Some file systems report no blocks at all.
+  if (blocks > 0 && bavail * bsize - bytes < reserve) {
+    throw new NineError("ENOSPC", "The disk of the vault is full: make room there");
+  }
+}

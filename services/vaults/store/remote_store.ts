@@ -1,0 +1,60 @@
+import type { Duplex } from "../../../9p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import { Channel, REPLY, type Request } from "./channel.ts";
+import { FOLDER, HEAD, HEADS, type LockMode, OBJECT, type VaultStore } from "./vault_store.ts";
+
+/** A vault on another node. `serveStore` is the other end. */
+export class RemoteStore implements VaultStore {
+  readonly #channel: Channel;
+
+  constructor(duplex: Duplex, bytesPerSecond: () => number | undefined = () => undefined) {
+    this.#channel = new Channel(duplex, bytesPerSecond);
+  }
+
+  folders(): Promise<string[]> {
+    return this.#names({ do: "folders" }, FOLDER);
+  }
+
+  heads(name: string): Promise<string[]> {
+    return this.#names({ do: "heads", name }, HEAD);
+  }
+
+  async lock(name: string, mode: LockMode): Promise<void> {
+    await this.#ask({ do: "lock", name, mode });
+  }
+
+  list(name: string): Promise<string[]> {
+    return this.#names({ do: "list", name }, name === HEADS ? HEAD : OBJECT);
+  }
+
+  get(name: string): Promise<Uint8Array | undefined> {
+    return this.#ask({ do: "get", name });
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    await this.#ask({ do: "put", name }, bytes);
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#ask({ do: "remove", name });
+  }
+
+  async drop(): Promise<void> {
+    await this.#ask({ do: "drop" });
+  }
+
+  close(): void {
+    this.#channel.close();
+  }
+
+  async #names(request: Request, pattern: RegExp): Promise<string[]> {
+    return new TextDecoder().decode(await this.#ask(request)).split(" ").filter((name) => pattern.test(name));
+  }
+
+  async #ask(request: Request, sent?: Uint8Array): Promise<Uint8Array | undefined> {
+    await this.#channel.send(request, sent);
+    const { message: { failed, isMissing }, data } = await this.#channel.receive(REPLY);
+    if (failed) throw new NineError(failed.errno, failed.reason);
+    return isMissing ? undefined : data;
+  }
+}

@@ -1,9 +1,0 @@
-/**
- * Keeps a replica and a vault equal, and builds a replica from a vault. It runs in a Worker: `vault/job` starts that.
- *
- * @module
- */
-export { type Port, type Replica, replicaOf } from "./conversation.ts";
-export type { LockedStore } from "./objects.ts";
-export { describe, type Described, type Opener, restore, type Restored, type RestoreJob } from "./restore.ts";
-export { update, type UpdateHost, type UpdateJob } from "./update.ts";
