@@ -26,7 +26,7 @@ import { servers } from "../node/services/servers.ts";
 import { status } from "../node/services/status.ts";
 import { sync } from "../node/services/sync.ts";
 import { translators } from "../node/services/translators.ts";
-import { update } from "../node/services/fleet/update.ts";
+import { update } from "./update/service.ts";
 import { users } from "../node/services/access/users.ts";
 import { vaults } from "./vaults/service.ts";
 import { volumes } from "../node/services/volumes.ts";

@@ -29,7 +29,7 @@ export const SIDE_DOORS: readonly string[] = [
   "node/home/folder.ts",
   "node/links/settings.ts",
   "node/quotas/settings.ts",
-  "node/update/settings.ts",
+  "services/update/settings.ts",
   "releases/versions/program.ts",
   "servers/computed/xattrs.ts",
   "servers/host/libc/mod.ts",
@@ -629,7 +629,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a repository signs and verifies folders, whatever they hold",
   },
   {
-    part: "releases/roll",
+    part: "services/update/roll",
     mayImport: ["releases/manifest"],
     reason: "the roll is a pure function of agreed files, so that a simulation runs it as a node does",
   },
@@ -708,7 +708,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the Worker wires the faces together, and reaches the tree only by 9P",
   },
   {
-    part: "node/update",
+    part: "services/update",
     mayImport: ["9p", "supervisor", "releases/*", "mesh/agreed", "state/store", "node/config"],
     reason: "it carries out the steps of a roll; a service hands it the node",
   },

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { order } from "../../../faces/client/control/mod.ts";
 import { pause } from "../../../lib/pause.ts";
-import { statusLines, type UpdateStatus } from "../../../releases/roll/mod.ts";
+import { statusLines, type UpdateStatus } from "../../../services/update/roll/mod.ts";
 import { Exit } from "../../exit.ts";
 import { print, printJson, visible, warn } from "../../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";

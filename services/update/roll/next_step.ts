@@ -1,4 +1,9 @@
-import { type Channel, channelRelease, compareVersions, type Release } from "../manifest/mod.ts";
+import {
+  type Channel,
+  channelRelease,
+  compareVersions,
+  type Release,
+} from "../../../releases/manifest/mod.ts";
 import {
   failuresIn,
   type Holder,

@@ -1,6 +1,6 @@
 import { within } from "../../lib/pause.ts";
 import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
-import type { Voters } from "../../releases/roll/mod.ts";
+import type { Voters } from "./roll/mod.ts";
 
 const PING_MS = 5000;
 

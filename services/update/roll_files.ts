@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { z } from "zod";
 import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
 import { unless } from "../../os/mod.ts";
-import { NO_ORDER, NO_TURN, ORDER, REPORT, type Report, type Shared, TURN } from "../../releases/roll/mod.ts";
+import { NO_ORDER, NO_TURN, ORDER, REPORT, type Report, type Shared, TURN } from "./roll/mod.ts";
 
 const FOLDER = "lux9-update";
 export const ORDER_FILE = `${FOLDER}/order`;

@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
 import type { KeeperLink } from "../../releases/versions/mod.ts";
-import type { Configuration } from "../config/mod.ts";
+import type { Configuration } from "../../node/config/mod.ts";
 import type { UpdateConfig } from "./settings.ts";
 
 /** The parts of the node that updating needs. */

@@ -1,18 +1,17 @@
-import { type Call, Client, errnoName, errnoOf, NineError, reasonOf, Tree } from "../../../9p/mod.ts";
-import { duplexPair } from "../../../lib/duplex_pair.ts";
-import { splitWords } from "../../../servers/ctl/mod.ts";
-import { UPDATE } from "../../update/settings.ts";
-import { jsonText } from "../../status_text.ts";
-import type { Updater } from "../../update/mod.ts";
-import { agreed } from "../agreed.ts";
-import { valueChanges } from "../changes.ts";
-import { log } from "../log.ts";
-import { mesh } from "../mesh.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
+import { type Call, Client, errnoName, errnoOf, NineError, reasonOf, Tree } from "../../9p/mod.ts";
+import { duplexPair } from "../../lib/duplex_pair.ts";
+import { splitWords } from "../../servers/ctl/mod.ts";
+import { UPDATE } from "./settings.ts";
+import { jsonText } from "../../node/status_text.ts";
+import type { Updater } from "./mod.ts";
+import { agreed } from "../../node/services/agreed.ts";
+import { valueChanges } from "../../node/services/changes.ts";
+import { log } from "../../node/services/log.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-const loadUpdate = (): Promise<typeof import("../../update/mod.ts")> =>
-  import(import.meta.resolve("../../update/mod.ts"));
+const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/update`: the node's part in updates. Nothing of it is loaded until `update:` is set, or somebody asks. */
 export const update = declareService({

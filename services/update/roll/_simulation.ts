@@ -1,15 +1,15 @@
 /** A mesh that follows `nextStep` through crashes, partitions and stale views. It checks the invariants at each step. */
 import assert from "node:assert/strict";
-import { NineError } from "../../os/mod.ts";
-import { seeded } from "../../state/disk/random.ts";
-import { compareVersions, type Release } from "../manifest/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import { seeded } from "../../../state/disk/random.ts";
+import { compareVersions, type Release } from "../../../releases/manifest/mod.ts";
 import {
   afterTrial,
   rollbackRefusal,
   type Trial,
   type TrialEnd,
   type VersionsState,
-} from "../versions/state.ts";
+} from "../../../releases/versions/state.ts";
 import { type Command, nextOrder } from "./next_order.ts";
 import { nextStep, type View } from "./next_step.ts";
 import { progressOf } from "./progress.ts";

@@ -10,7 +10,7 @@ import {
   type Step,
   type UpdateStatus,
   type View,
-} from "../../releases/roll/mod.ts";
+} from "./roll/mod.ts";
 import { type KeeperLink, rollbackRefusal, type Trial, VersionsFolder } from "../../releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../supervisor/mod.ts";
