@@ -5,7 +5,7 @@ import { borrows } from "../node/services/access/borrows.ts";
 import { configuration } from "../node/services/configuration.ts";
 import { cpu } from "../node/services/os/cpu.ts";
 import { exported } from "../node/services/exported.ts";
-import { folders } from "../node/services/os/folders.ts";
+import { folders } from "./folders/service.ts";
 import { machine } from "../node/services/fleet/machine.ts";
 import { http } from "./http/service.ts";
 import { links } from "../node/services/os/links.ts";

@@ -25,7 +25,7 @@ export const SIDE_DOORS: readonly string[] = [
   "9p/name_bytes.ts",
   "9p/qid.ts",
   "services/advice/disk_samples.ts",
-  "node/folders/settings.ts",
+  "services/folders/settings.ts",
   "node/home/folder.ts",
   "node/links/settings.ts",
   "node/quotas/settings.ts",
@@ -452,7 +452,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "folders",
     mayImport: ["9p", "supervisor", "servers/host", "state/entries", "state/store"],
-    reason: "it syncs with a tree that is handed to it; node/folders knows the volumes",
+    reason: "it syncs with a tree that is handed to it; services/folders knows the volumes",
   },
   {
     part: "namespace",

@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import type { FolderRow } from "../../node/folders/settings.ts";
+import type { FolderRow } from "../../services/folders/settings.ts";
 import { unless } from "../../os/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 

@@ -6,7 +6,7 @@ import { jsonText } from "../../node/status_text.ts";
 import { agreed } from "../../node/services/agreed.ts";
 import { vaults } from "../vaults/service.ts";
 import { mesh } from "../../node/services/mesh.ts";
-import { folders } from "../../node/services/os/folders.ts";
+import { folders } from "../folders/service.ts";
 import { servers } from "../../node/services/servers.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";

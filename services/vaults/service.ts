@@ -6,7 +6,7 @@ import { jsonText, statusText } from "../../node/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
 import { log } from "../../node/services/log.ts";
 import { mesh } from "../../node/services/mesh.ts";
-import { folders } from "../../node/services/os/folders.ts";
+import { folders } from "../folders/service.ts";
 import { links } from "../../node/services/os/links.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";

@@ -1,7 +1,7 @@
 /** SQLite databases in plain folders. Two folders on one path stand for two nodes. */
 import assert from "node:assert/strict";
 import { order, restoreSnapshot } from "../../faces/client/control/mod.ts";
-import { folders } from "../../node/services/os/folders.ts";
+import { folders } from "../../services/folders/service.ts";
 import { exists } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import type { FolderRow } from "../../node/folders/settings.ts";
+import type { FolderRow } from "../../services/folders/settings.ts";
 import { type LiveNode, liveNode } from "../../services/_live_node.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";

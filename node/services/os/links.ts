@@ -7,7 +7,7 @@ import { log } from "../log.ts";
 import { mesh } from "../mesh.ts";
 import { declareService } from "../service.ts";
 import { volumes } from "../volumes.ts";
-import { folders } from "./folders.ts";
+import { folders } from "../../../services/folders/service.ts";
 
 const load = (): Promise<typeof import("../../links/mod.ts")> =>
   import(import.meta.resolve("../../links/mod.ts"));

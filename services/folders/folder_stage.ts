@@ -1,0 +1,52 @@
+import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
+import { within } from "../../lib/pause.ts";
+import { realClock } from "../../lib/time/real_clock.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { awaitStage, type FolderFacts, folderGap, type Gap, STALL_MS } from "../../stages/mod.ts";
+
+/** Shorter than the time that another node waits for this one's answer. */
+const ANSWER_MS = 1000;
+/** The time for the changes that a scan itself causes, such as the two sides of a conflict. */
+const SETTLE_MS = 2000;
+
+/** A folder of the node. Without `running` it is paused, or has a `failure`. */
+export interface KnownFolder extends Pick<FolderSpec, "folder" | "path" | "direction"> {
+  readonly running?: RunningFolder;
+  readonly failure?: string;
+}
+
+export async function factsOf({ folder, direction, running, failure }: KnownFolder): Promise<FolderFacts> {
+  const about = { folder, direction };
+  if (failure !== undefined) return { ...about, state: "failing", reason: failure };
+  if (running === undefined) return { ...about, state: "paused", reason: "lux9 folder resume continues" };
+  try {
+    const progress = await within(ANSWER_MS, running.progress());
+    return { ...about, ...progress ?? { state: "unknown", reason: "its disk is slow, or does not answer" } };
+  } catch (thrown) {
+    return { ...about, state: "failing", reason: reasonOf(thrown) };
+  }
+}
+
+/** Scans a folder, and waits for the changes so far while the engine makes progress. Later changes make no gap. */
+export async function flushFolder(known: KnownFolder, signal: AbortSignal): Promise<Gap | undefined> {
+  // If the Worker ends, the facts say so, or its successor scans.
+  const settled = known.running?.scan(false).catch(() => {});
+  let facts!: FolderFacts;
+  const reaches = (mark: "lookedMs" | "copiedMs") =>
+    awaitStage(async () => {
+      const { state, nowMs, steps, [mark]: passed } = facts = await factsOf(known);
+      if (state === "unknown") return undefined;
+      return nowMs === undefined ? "gone" : { taken: nowMs, passed: passed!, steps };
+    }, realClock(signal));
+  const isScanned = await reaches("lookedMs");
+  if (isScanned) await within(SETTLE_MS, settled!);
+  const isCopied = isScanned && await reaches("copiedMs");
+  const gap = folderGap(facts);
+  if (gap?.state !== "behind" && gap?.state !== "unknown") return gap;
+  if (isCopied) return undefined;
+  return {
+    ...gap,
+    state: "behind",
+    reason: `it has made no progress for ${STALL_MS / 1000} s: see lux9 folder ls`,
+  };
+}

@@ -1,0 +1,281 @@
+import { hash } from "node:crypto";
+import { type Call, NineError, Qt } from "../../9p/mod.ts";
+import { Folders, type FolderSpec, idleStatus, type RunningFolder, type TreeAccess } from "./sync/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { Serial } from "../../lib/serial.ts";
+import { splitWords } from "../../lib/words.ts";
+import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { type FolderFacts, type Gap, gapText } from "../../stages/mod.ts";
+import { type Configuration, folderIn } from "../../node/config/mod.ts";
+import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
+import type { FolderEntry, FolderRow } from "./settings.ts";
+import { type FolderHost, treeAccess, volumeAt } from "./tree_access.ts";
+
+export interface NodeFoldersOptions extends FolderHost {
+  readonly home: string;
+  readonly configuration: Configuration;
+  /** Waits for the changes that the connected copies of a volume have. */
+  catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
+  onTrouble(folder: string, path: string, trouble: string): void;
+}
+
+const USAGE =
+  "add FOLDER PATH [receive-only|send-only], or rm, pause, resume, wait, scan, confirm or revert and a FOLDER";
+const PREFIX = "folder-";
+
+/** The plain folders of a node: those of lux9.yaml, and those that other services start. */
+export class NodeFolders {
+  readonly #options: NodeFoldersOptions;
+  readonly #home: string;
+  readonly #access: TreeAccess;
+  readonly #engine: Folders;
+  readonly #serial = new Serial();
+  /** All that run, by the path of the folder. */
+  readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec }>();
+  #declared = new Map<
+    string,
+    { readonly entry: FolderEntry; readonly running?: RunningFolder; readonly failure?: string }
+  >();
+
+  constructor(options: NodeFoldersOptions) {
+    this.#options = options;
+    // An encrypted home's ciphertext is beside it, and changes with every write.
+    this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
+    this.#access = treeAccess(options);
+    this.#engine = new Folders(`${options.home}/folders`, [this.#home]);
+    this.#engine.troubled.subscribe(({ folder, path }, trouble) => options.onTrouble(folder, path, trouble));
+  }
+
+  /** Throws if the folder overlaps the home or another one that is synced. */
+  start(spec: FolderSpec): RunningFolder {
+    const { folder } = spec;
+    this.checkPlace(folder, [...this.#running.keys()], spec.isSingle);
+    const running = Object.assign(this.#engine.start(spec, this.#access), { spec });
+    this.#running.set(folder, running);
+    const ending = (end: () => Promise<void>) => async () => {
+      await end();
+      if (this.#running.get(folder) === running) this.#running.delete(folder);
+    };
+    return Object.assign(running, { stop: ending(running.stop), remove: ending(running.remove) });
+  }
+
+  /** Deletes the index of a folder that is not running. */
+  forget(name: string): void {
+    this.#engine.removeIndex(name);
+  }
+
+  checkPlace(folder: string, others: readonly string[], isSingle = false): void {
+    const real = realPath(folder, isSingle);
+    if (isWithin(real, this.#home)) {
+      throw new NineError("EINVAL", `${folder} is in the node's home: choose a folder outside ${this.#home}`);
+    }
+    const other = others.find((other) =>
+      [other, realPath(other, isSingle)].some((one) => isWithin(one, real) || isWithin(real, one))
+    );
+    if (other !== undefined) {
+      throw new NineError(
+        "EEXIST",
+        `${folder} overlaps ${other}, which is synced already: a file can be in one folder only`,
+      );
+    }
+  }
+
+  /** Starts, stops and restarts the folders of lux9.yaml that differ. */
+  declare(entries: readonly FolderEntry[]): Promise<void> {
+    return this.#serial.run(async () => {
+      const wanted = new Map(entries.map((entry) => [nameOf(entry), entry]));
+      for (const [name, { entry, running, failure }] of this.#declared) {
+        if (failure === undefined && JSON.stringify(wanted.get(name)) === JSON.stringify(entry)) continue;
+        await running?.stop();
+        this.#declared.delete(name);
+      }
+      // With an old index, a folder that is added again would pass on the deletions of the time between.
+      this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
+      const before = this.#declared;
+      this.#declared = new Map(
+        [...wanted].map(([name, entry]) => [name, before.get(name) ?? this.#begin(name, entry)]),
+      );
+    });
+  }
+
+  #begin(name: string, entry: FolderEntry) {
+    const { paused, ...spec } = entry;
+    try {
+      return { entry, running: paused ? undefined : this.start({ name, ...spec }) };
+    } catch (thrown) {
+      this.#options.onTrouble(entry.folder, entry.path, reasonOf(thrown));
+      return { entry, failure: reasonOf(thrown) };
+    }
+  }
+
+  rows(): Promise<FolderRow[]> {
+    return Promise.all(
+      [...this.#declared.values()].map(async (
+        { entry: { folder, path, direction = "both" }, running, failure },
+      ) => ({
+        ...{ folder, path, direction },
+        ...await running?.status() ?? idleStatus(failure === undefined ? "paused" : "failing", failure),
+      })),
+    );
+  }
+
+  /** The facts of a volume's folders and links. */
+  async facts(volume: string): Promise<FolderFacts[]> {
+    return await Promise.all((await this.#foldersOf(volume)).map(factsOf));
+  }
+
+  /** Waits until the volume has the present files of all folders that send to it. Returns those that failed. */
+  async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
+    const sending = (await this.#foldersOf(volume)).filter(({ direction }) => direction !== "receive-only");
+    return (await Promise.all(sending.map((one) => flushFolder(one, signal)))).flatMap((gap) => gap ?? []);
+  }
+
+  async #foldersOf(volume: string): Promise<KnownFolder[]> {
+    // A folder that is being paused is in neither list.
+    await this.#serial.idle;
+    const all = [
+      ...this.#running.values().map((running) => ({ ...running.spec, running })),
+      ...this.#declared.values().flatMap(({ entry, running, failure }) =>
+        running ? [] : [{ ...entry, failure }]
+      ),
+    ];
+    const volumes = await Promise.all(all.map(({ path }) => volumeAt(this.#options, path)));
+    return all.filter((_, i) => volumes[i] === volume);
+  }
+
+  /** Throws if changes on their way to or from the folder have stalled. The folder's row has its own problems. */
+  async #scan(known: KnownFolder, signal: AbortSignal): Promise<void> {
+    const volume = known.direction === "send-only" ? undefined : await volumeAt(this.#options, known.path);
+    const before = volume === undefined ? [] : await this.#options.catchUp(volume, signal);
+    const own = await flushFolder(known, signal);
+    const gaps = [...before, ...own ? [own] : []].filter(({ state }) => state === "behind");
+    if (gaps.length > 0) throw new NineError("EIO", `Not in sync, as ${gaps.map(gapText).join("; ")}`);
+    // A link has no row, and neither has a folder that was removed meanwhile.
+    const hasRow = this.#declared.values().some(({ running }) =>
+      running === known.running && running?.trouble
+    );
+    if (own && !hasRow) throw new NineError("EIO", `Not in sync, as ${gapText(own)}`);
+  }
+
+  /** For `/status`, which other users may read too, so it names no file. */
+  troubleCount(): number {
+    return [...this.#declared.values()].filter(({ running, failure }) => failure ?? running?.trouble).length;
+  }
+
+  /** Carries out a line of `/folders.ctl`. */
+  async command(line: string, call: Call): Promise<void> {
+    const [verb, folder, ...rest] = splitWords(line);
+    if (verb === "add" && rest.length >= 1 && rest.length <= 2) {
+      return await this.#add(folder, rest[0], rest[1]);
+    }
+    if (folder === undefined || rest.length > 0) throw new NineError("EINVAL", `The lines are: ${USAGE}`);
+    const entry = this.#declared.values().find(({ entry }) => entry.folder === folder)?.entry;
+    const running = this.#running.get(folder);
+    const edits = {
+      rm: undefined,
+      pause: { ...entry, paused: true },
+      resume: { ...entry, paused: undefined },
+    };
+    const orders = {
+      wait: () => running!.settled(),
+      scan: () => this.#scan({ ...running!.spec, running }, call.signal),
+      confirm: () => running!.confirm(),
+      revert: () => running!.revert(),
+    };
+    if (!Object.hasOwn({ ...edits, ...orders }, verb)) {
+      throw new NineError("EINVAL", `The lines are: ${USAGE}`);
+    }
+    if (!entry && (!running || verb in edits)) {
+      throw new NineError("ENOENT", `${folder} is not synced: lux9 folder ls lists the folders that are`);
+    }
+    if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
+    if (!running) throw new NineError("EBUSY", `${folder} is not running: lux9 folder resume continues`);
+    await orAborted(orders[verb as keyof typeof orders](), call.signal);
+  }
+
+  async #add(folder: string, path: string, direction: string | undefined): Promise<void> {
+    const entries = [...this.#declared.values()].map(({ entry }) => entry);
+    const before = entries.find((entry) => entry.folder === folder);
+    if (before && before.path !== path) {
+      throw new NineError(
+        "EEXIST",
+        `${folder} is synced with ${before.path} already: lux9 folder rm ends that`,
+      );
+    }
+    if (!before) {
+      this.checkPlace(folder, [...this.#running.keys()]);
+      checkFolder(folder);
+      await this.#checkPath(path);
+    }
+    await this.#edit("add", folder, {
+      folder,
+      path,
+      direction: direction === "both" ? undefined : direction,
+    });
+  }
+
+  /** The part of the path that exists must be a directory of a volume. */
+  async #checkPath(path: string): Promise<void> {
+    const { namespace, call } = this.#options;
+    for (let at = path;; at = at.slice(0, Math.max(at.lastIndexOf("/"), 1))) {
+      const node = await unless(at.length > 1 ? ["ENOENT"] : [], namespace.walkPath(at, call));
+      if (node === undefined) continue;
+      if (!(namespace.server.qid(node).type & Qt.DIR)) {
+        throw new NineError("ENOTDIR", `${at} is not a directory`);
+      }
+      if (await unless(["ENOENT"], this.#access.volumeOf(node))) return;
+      throw new NineError(
+        "EINVAL",
+        `${path} is not in a volume: choose a path below /data, or make one with lux9 volume create`,
+      );
+    }
+  }
+
+  async #edit(verb: string, folder: string, entry: object | undefined): Promise<void> {
+    await this.#options.configuration.edit(
+      `folder ${verb} ${folder}`,
+      (text) => folderIn(text, folder, entry),
+    );
+  }
+
+  async stop(): Promise<void> {
+    await this.#serial.idle;
+    await Promise.all([...this.#running.values()].map((running) => running.stop()));
+    await this.#engine.close();
+  }
+}
+
+function nameOf({ folder, path }: FolderEntry): string {
+  return PREFIX + hash("sha256", `${folder}\0${path}`, "hex").slice(0, 16);
+}
+
+function checkFolder(folder: string): void {
+  const found = statIfThere(folder);
+  if (found?.isDirectory === false) {
+    throw new NineError("ENOTDIR", `${folder} is not a folder: lux9 link syncs single files`);
+  }
+  const parent = folder.slice(0, folder.lastIndexOf("/")) || "/";
+  if (!found && !statIfThere(parent)?.isDirectory) {
+    throw new NineError("ENOENT", `${parent} is not there: create it, or mount its disk`);
+  }
+  const real = realPath(folder, false);
+  const mount = readMounts().findLast(({ path }) => isWithin(real, path));
+  if (mount?.type === "fuse.lux9") {
+    throw new NineError(
+      "EINVAL",
+      `${folder} is in a mount of Lux9, at ${mount.path}: unmount it, or choose a plain folder`,
+    );
+  }
+}
+
+/** Resolves the part of the path that exists. A single name may itself be a symlink, which is not followed. */
+function realPath(path: string, isSingle: boolean): string {
+  const slash = path.lastIndexOf("/");
+  try {
+    if (!isSingle) return Deno.realPathSync(path);
+  } catch {
+    // It is not there yet.
+  }
+  return slash <= 0 ? path : realPath(path.slice(0, slash), false) + path.slice(slash);
+}

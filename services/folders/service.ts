@@ -1,0 +1,145 @@
+import type { Call } from "../../9p/mod.ts";
+import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
+import type { FolderFacts, Gap } from "../../stages/mod.ts";
+import { refusal } from "../../node/config/mod.ts";
+import type { NodeFolders } from "./mod.ts";
+import { type FolderEntry, FOLDERS } from "./settings.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
+import { listChanges } from "../../node/services/changes.ts";
+import { log } from "../../node/services/log.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
+
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
+
+/** Plain folders: `folders` of lux9.yaml, their status in `/folders`, and the lines of `/folders.ctl`. */
+export const folders = declareService({
+  name: "folders",
+  needs: { log, volumes, mounts, mesh },
+  paths: {
+    folders: { kind: "control" },
+    "folders.json": { kind: "control" },
+    "folders.ctl": { kind: "control" },
+  },
+  keys: { folders: FOLDERS },
+  start(node, needs) {
+    const { home, namespace, call, configuration, owned } = node;
+    let declared: readonly FolderEntry[] = [];
+    let loading: Promise<NodeFolders> | undefined;
+    let loaded: NodeFolders | undefined;
+    let isStopped = false;
+    const all = () =>
+      loading ??= load().then(({ NodeFolders }) =>
+        loaded = new NodeFolders({
+          ...{ home, namespace, call, configuration, catchUp, volumes: needs.volumes.volumes },
+          mergeGlobs: () => node.config.merge,
+          onTrouble: (folder, path, reason) =>
+            needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
+        })
+      );
+
+    async function catchUp(volume: string, signal: AbortSignal): Promise<Gap[]> {
+      const gaps = await needs.mesh.catchUp(volume, signal);
+      await needs.volumes.announced();
+      return gaps;
+    }
+
+    async function facts(volume: string): Promise<FolderFacts[]> {
+      await starting;
+      if (loaded === undefined) return [];
+      await needs.volumes.announced();
+      return await loaded.facts(volume);
+    }
+
+    async function apply({ folders = [] }: { folders?: readonly FolderEntry[] }): Promise<void> {
+      declared = folders;
+      if (folders.length === 0 && loading === undefined && !hasIndex(home)) return;
+      const running = await all();
+      if (!isStopped) await running.declare(declared);
+    }
+
+    /** The files name the machine's folders, and a line makes the node write to one. */
+    function checkOwner({ user }: Call): void {
+      if (user.standing === "owner" && !user.scopes && !user.isDelegated) return;
+      throw new NineError("EACCES", "Only the node's owner may see and change its plain folders");
+    }
+
+    async function rows(by: Call) {
+      checkOwner(by);
+      await starting;
+      return await loaded?.rows() ?? [];
+    }
+
+    declared = node.config.folders ?? [];
+    // Not before quotas, policies and the mesh's rights are in force.
+    const starting = node.services.started.then(() => apply({ folders: declared }));
+    starting.catch(() => {});
+    needs.mesh.folders.facts = facts;
+    return {
+      facts,
+      /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
+      async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
+        await starting;
+        return [...await catchUp(volume, signal), ...await loaded?.flush(volume, signal) ?? []];
+      },
+      /** Syncs a folder that is not in `folders`, until the caller stops it. */
+      start: async (spec: FolderSpec): Promise<RunningFolder> => (await all()).start(spec),
+      /** Deletes the index of such a folder, while it is not running. */
+      forget: async (name: string): Promise<void> => (await all()).forget(name),
+      files: {
+        folders: {
+          mode: 0o400,
+          isListed: false,
+          text: async (by) =>
+            (await rows(by)).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n"),
+        },
+        "folders.json": { mode: 0o400, isListed: false, text: async (by) => jsonText(await rows(by)) },
+        "folders.ctl": {
+          mode: 0o200,
+          isListed: false,
+          async command(line, by) {
+            checkOwner(by);
+            await starting;
+            await (await all()).command(line, by);
+          },
+        },
+      },
+      status() {
+        const count = loaded?.troubleCount() ?? 0;
+        return count > 0 ? { folderTrouble: `${count} not in sync: lux9 folder ls says why` } : {};
+      },
+      async verify(next) {
+        const entries = next.folders ?? [];
+        for (const [i, { folder }] of entries.entries()) {
+          try {
+            (await all()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
+          } catch (thrown) {
+            throw refusal(next, ["folders", i], thrown);
+          }
+        }
+        return listChanges("folders", declared.map(describe), entries.map(describe), [
+          "sync",
+          "stop syncing",
+        ]);
+      },
+      apply,
+      async stop() {
+        isStopped = true;
+        await (await loading)?.stop();
+      },
+    };
+  },
+});
+
+function describe({ folder, path, direction = "both", paused }: FolderEntry): string {
+  const settings = [...direction === "both" ? [] : [direction], ...paused ? ["paused"] : []];
+  return `the folder ${folder} with ${path}${settings.length > 0 ? ` (${settings.join(", ")})` : ""}`;
+}
+
+function hasIndex(home: string): boolean {
+  const folder = `${home}/folders`;
+  return exists(folder) && Deno.readDirSync(folder).some(({ name }) => name.startsWith("folder-"));
+}

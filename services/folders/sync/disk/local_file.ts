@@ -1,0 +1,210 @@
+import { S } from "../../../../9p/qid.ts";
+import { Errno, NineError } from "../../../../os/mod.ts";
+import { c, errno, failure, UTIME_OMIT, XATTR_LIST_MAX } from "../../../../os/libc/mod.ts";
+import { attribute, procfd, stat, statFd } from "../../../../servers/host/libc/mod.ts";
+import { fileClosed, fileOpened } from "../../../../supervisor/mod.ts";
+import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
+import type { Attributes, Entry, Xattrs } from "../types.ts";
+import { hasLocalWriter } from "./local_writers.ts";
+
+/** NFS, SMB, CIFS and SMB2. */
+export const NETWORK_MAGICS: readonly number[] = [0x6969, 0x517b, 0xff534d42, 0xfe534d42];
+const F_SETSIG = 10;
+const F_SETLEASE = 1024;
+const F_RDLCK = 0;
+const F_UNLCK = 2;
+/** Ignored by default. A broken lease sends SIGIO otherwise, which ends the process. */
+const SIGURG = 23;
+
+const scratch = new Uint8Array(new ArrayBuffer(XATTR_LIST_MAX));
+const statfs = new BigUint64Array(new ArrayBuffer(120));
+const times = new BigInt64Array(new ArrayBuffer(32));
+const offsets = [0, 1].map(() => new BigInt64Array(new ArrayBuffer(8)));
+const decoder = new TextDecoder();
+
+/** An open regular file or directory. */
+export class LocalFile implements Disposable {
+  /** As it was at the open. */
+  readonly entry: Entry;
+  readonly owner: { readonly uid: number; readonly gid: number };
+
+  constructor(readonly fd: number, readonly path: string) {
+    try {
+      this.entry = this.stat();
+      this.owner = { uid: stat.uid, gid: stat.gid };
+    } catch (thrown) {
+      closeFd(fd);
+      throw thrown;
+    }
+  }
+
+  stat(): Entry {
+    if (!statFd(this.fd)) throw failure(errno(), `Look at ${this.path}`);
+    return lastEntry();
+  }
+
+  /** One block of a file of this size, in a buffer of its own. Throws ESTALE if the file is shorter. */
+  readBlock(block: number, size: number, into?: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+    const start = block * BLOCK_BYTES;
+    const length = Math.min(BLOCK_BYTES, size - start);
+    const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
+    for (let done = 0; done < length;) {
+      const count = c.pread(this.fd, done === 0 ? bytes : bytes.subarray(done), length - done, start + done);
+      if (count < 0) throw failure(errno(), `Read ${this.path}`);
+      if (count === 0) throw changedMeanwhile(this.path);
+      done += count;
+    }
+    return bytes;
+  }
+
+  writeBlock(block: number, bytes: Uint8Array): void {
+    for (let done = 0; done < bytes.length;) {
+      const rest = (done === 0 ? bytes : bytes.subarray(done)) as Uint8Array<ArrayBuffer>;
+      const count = c.pwrite(this.fd, rest, rest.length, block * BLOCK_BYTES + done);
+      if (count < 0) throw failure(errno(), "Write");
+      done += count;
+    }
+  }
+
+  /** Copies inside the kernel, which shares the blocks (a reflink) on Btrfs, XFS and ZFS. False if it cannot. */
+  copyFrom(source: LocalFile, start: number, length: number): boolean {
+    offsets[0][0] = offsets[1][0] = BigInt(start);
+    for (let left = length; left > 0;) {
+      const count = c.copy_file_range(source.fd, offsets[0], this.fd, offsets[1], left, 0);
+      if (count <= 0) return false;
+      left -= count;
+    }
+    return true;
+  }
+
+  /** Starts writing a range to the disk, so that the final sync has little left to do. */
+  startWriteback(start: number, length: number): void {
+    const SYNC_FILE_RANGE_WRITE = 2;
+    c.sync_file_range(this.fd, start, length, SYNC_FILE_RANGE_WRITE);
+  }
+
+  truncate(size: number): void {
+    if (c.ftruncate(this.fd, size) !== 0) throw failure(errno(), "Write");
+  }
+
+  /** Whether any program has the file open or mapped for writing. False where leases are not allowed. */
+  isOpenForWriting(): boolean {
+    if (this.#lease()) {
+      c.fcntl(this.fd, F_SETLEASE, F_UNLCK);
+      return false;
+    }
+    const isBusy = errno() === Errno.EAGAIN;
+    // NFS and SMB also refuse a lease if the server has granted no delegation or oplock.
+    const isRemote = c.fstatfs(this.fd, statfs) === 0 &&
+      NETWORK_MAGICS.includes(Number(statfs[0] & 0xffff_ffffn));
+    return isRemote ? hasLocalWriter(this.fd) : isBusy;
+  }
+
+  /** Until the result is disposed of, an open for writing waits. Does nothing where no lease is to be had. */
+  keepWritersOut(): Disposable {
+    const isLeased = this.#lease();
+    return { [Symbol.dispose]: () => void (isLeased && c.fcntl(this.fd, F_SETLEASE, F_UNLCK)) };
+  }
+
+  #lease(): boolean {
+    c.fcntl(this.fd, F_SETSIG, SIGURG);
+    return c.fcntl(this.fd, F_SETLEASE, F_RDLCK) === 0;
+  }
+
+  xattrs(): Xattrs {
+    return this.#xattrNames().flatMap((name) => {
+      const length = c.fgetxattr(this.fd, attribute(name), scratch, scratch.length);
+      if (length < 0 && errno() !== Errno.ENODATA) throw failure(errno(), `Read ${name} of ${this.path}`);
+      return length < 0 ? [] : [[name, scratch.slice(0, length)] as const];
+    });
+  }
+
+  #xattrNames(): string[] {
+    const length = c.flistxattr(this.fd, scratch, scratch.length);
+    if (length < 0 && errno() !== Errno.EOPNOTSUPP) {
+      throw failure(errno(), `List the attributes of ${this.path}`);
+    }
+    if (length <= 0) return [];
+    return decoder.decode(scratch.subarray(0, length)).split("\0")
+      .filter((name) => name.startsWith("user.") && !name.includes("\ufffd")).sort();
+  }
+
+  /** Leaves out what the file system cannot hold. The engine records the result, so nothing is lost elsewhere. */
+  setAttributes({ mode, mtime, xattrs }: Attributes): void {
+    this.stat();
+    const before = stat.mode;
+    if (xattrs !== undefined) {
+      if (!(before & 0o200)) c.fchmod(this.fd, before & 0o7777 | 0o200);
+      const wanted = new Map(xattrs);
+      for (const name of this.#xattrNames()) {
+        if (!wanted.has(name)) c.removexattr(procfd(this.fd), attribute(name));
+      }
+      for (const [name, value] of xattrs) {
+        c.setxattr(procfd(this.fd), attribute(name), value as Uint8Array<ArrayBuffer>, value.length, 0);
+      }
+      if (!(before & 0o200)) c.fchmod(this.fd, before & 0o7777);
+    }
+    const inherited = (before & S.IFMT) === S.IFDIR ? before & S.ISGID : 0;
+    if (mode !== undefined) c.fchmod(this.fd, copiedBits(before & S.IFMT | mode) | inherited);
+    if (mtime !== undefined) c.futimens(this.fd, timesOf(mtime));
+  }
+
+  [Symbol.dispose](): void {
+    closeFd(this.fd);
+  }
+}
+
+export function openForWriting(): NineError {
+  return new NineError("ETXTBSY", "A program has it open for writing: the change waits until it is closed");
+}
+
+/** The entry of the last stat. */
+export function lastEntry(): Entry {
+  const { size, nlink } = stat;
+  const [kind, mode, mtime] = [
+    kindOf(stat.mode),
+    copiedBits(stat.mode),
+    `${stat.mtimeSec}.${stat.mtimeNsec}`,
+  ];
+  // Inode numbers are used again at once.
+  const id = `${stat.inoLow}.${stat.inoHigh}.${stat.btimeNsec}`;
+  return {
+    kind,
+    id,
+    stamp: `${id} ${size} ${mode} ${mtime} ${stat.ctimeSec}.${stat.ctimeNsec}`,
+    size,
+    mode,
+    mtime,
+    nlink,
+  };
+}
+
+/**
+ * For how many more milliseconds a write could leave the file's time as it is. The kernel's clock moves in ticks of up to
+ * 10 ms, and FAT keeps even seconds.
+ */
+export function racyMs({ mtime }: Entry, nowMs = Date.now()): number {
+  const { sec, nsec } = parseTime(mtime);
+  const tickMs = nsec === 0 ? 2020 : 20;
+  const ageMs = nowMs - (sec * 1000 + nsec / 1e6);
+  return Math.abs(ageMs) < tickMs ? Math.ceil(tickMs - ageMs) : 0;
+}
+
+/** For utimensat(2). Valid until the next call. */
+export function timesOf(mtime: string): BigInt64Array<ArrayBuffer> {
+  const { sec, nsec } = parseTime(mtime);
+  times.set([0n, BigInt(UTIME_OMIT), BigInt(sec), BigInt(nsec)]);
+  return times;
+}
+
+/** Checks the result of an open, and lets the supervisor close it if the Worker dies. */
+export function opened(fd: number, tried: string): number {
+  if (fd < 0) throw failure(errno(), tried);
+  fileOpened(fd);
+  return fd;
+}
+
+export function closeFd(fd: number): void {
+  fileClosed(fd);
+  c.close(fd);
+}

@@ -1,0 +1,202 @@
+import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts";
+import { split } from "../entry.ts";
+import type { Notes, Side } from "../types.ts";
+import { Look, type Marks } from "./marks.ts";
+
+/** Why a path is not in sync. */
+export type Item =
+  /** To be tried again. Without a reason it is not worth showing yet. */
+  | {
+    readonly kind: "retry";
+    readonly dueMs: number;
+    readonly tries: number;
+    readonly sinceMs: number;
+    readonly reason?: string;
+    readonly isHarmless?: boolean;
+    readonly isFailure?: boolean;
+  }
+  /** Looked at again when it changes. */
+  | { readonly kind: "skipped" | "unsynced"; readonly reason: string; readonly isFailure?: boolean }
+  | Deletion;
+
+export interface Deletion {
+  readonly kind: "deletion";
+  /** The side that still has the files. */
+  readonly side: Side;
+  readonly files: number;
+  readonly sinceMs: number;
+  /** A program has cleaned up after itself. Such a deletion is neither counted nor held. */
+  readonly isRoutine: boolean;
+}
+
+const RETRY: BackOff = { firstMs: 25, lastMs: 15_000 };
+/** Usually the trace of a program that is working in the folder. */
+const RACES: readonly number[] = [
+  Errno.ESTALE,
+  Errno.ENOENT,
+  Errno.EEXIST,
+  Errno.ENOTDIR,
+  Errno.ELOOP,
+  Errno.EAGAIN,
+];
+const QUIET_TRIES = 6;
+/** A change that is put off for longer has failed. A file that is only being written is sent before that. */
+const PUT_OFF_MS_MAX = 40_000;
+const SHOWN_MAX = 100;
+
+/** The folder's file system cannot hold a name. It is skipped, which is no failure. */
+export class UnfitName extends NineError {
+  constructor(why: string) {
+    super("EINVAL", `This file system cannot hold the name: ${why}`);
+  }
+}
+
+/** The paths of a folder that are not in sync. It is not stored: the scan at a start finds them again. */
+export class Backlog {
+  /** The paths whose item stands for a database with its journals. */
+  readonly databases = new Set<string>();
+  readonly #items = new Map<string, Item>();
+  /** The items that the running pass is looking at again. */
+  readonly #reviewed = new Map<string, Item>();
+
+  /** Takes out the items that a pass is going to decide anew, or that are due, and marks their paths. */
+  begin(marks: Marks, isDue: (path: string, item: Item) => boolean): void {
+    for (const [path, item] of this.#items) if (isDue(path, item)) marks.add(path, Look.ALL);
+    for (const [path, item] of this.#items) if (marks.covers(path)) this.#reviewed.set(path, item);
+    for (const [path, { kind }] of this.#reviewed) {
+      this.#items.delete(path);
+      marks.add(path, kind === "skipped" ? Look.TREE : Look.ALL);
+    }
+  }
+
+  end(): void {
+    for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
+    this.#reviewed.clear();
+  }
+
+  failed(path: string, error: NineError): void {
+    const { errno, message } = error;
+    const { tries, sinceMs } = this.#retried(path);
+    const isRace = RACES.includes(errno);
+    const dueMs = performance.now() + Math.max(isRace ? 0 : 1000, backOffMs(RETRY, tries));
+    const reason = isRace && tries <= QUIET_TRIES ? undefined : message;
+    const isFailure = reason !== undefined && !(error instanceof UnfitName);
+    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason, isFailure });
+  }
+
+  /** Looks at the path again after a time. */
+  postpone(path: string, ms: number, reason?: string): void {
+    const dueMs = performance.now() + ms;
+    const { tries, sinceMs } = this.#retried(path);
+    const isFailure = tries > QUIET_TRIES && this.waitedMs(path) > PUT_OFF_MS_MAX;
+    if (isFailure) reason ??= "It keeps changing";
+    this.#items.set(path, {
+      kind: "retry",
+      dueMs,
+      tries,
+      sinceMs,
+      reason,
+      isHarmless: !isFailure,
+      isFailure,
+    });
+  }
+
+  /** For how long the path has been put off. */
+  waitedMs(path: string): number {
+    return performance.now() - this.#retried(path).sinceMs;
+  }
+
+  #retried(path: string): { tries: number; sinceMs: number } {
+    const before = this.#reviewed.get(path);
+    return before?.kind === "retry"
+      ? { tries: before.tries + 1, sinceMs: before.sinceMs }
+      : { tries: 1, sinceMs: performance.now() };
+  }
+
+  note(path: string, kind: "skipped" | "unsynced", reason: string, { isFailure = false } = {}): void {
+    this.#items.set(path, { kind, reason, isFailure });
+  }
+
+  deleted(path: string, side: Side, files: number, isRoutine: boolean): void {
+    const before = this.#reviewed.get(path) ?? this.#items.get(path);
+    const sinceMs = before?.kind === "deletion" ? before.sinceMs : performance.now();
+    this.#items.set(path, { kind: "deletion", side, files, sinceMs, isRoutine });
+  }
+
+  /** Drops the item of a path that has been renamed, or is decided in passing. */
+  resolved(path: string): void {
+    if (this.#items.get(path)?.kind === "deletion") this.#items.delete(path);
+  }
+
+  /** The deletions that wait, without those below a directory that is among them. */
+  deletions(side: Side): Map<string, Deletion> {
+    const found = new Map<string, Deletion>();
+    const all = this.#all();
+    for (const [path, item] of all) {
+      if (item.kind !== "deletion" || item.side !== side) continue;
+      let above = split(path)[0];
+      while (above !== "" && all.get(above)?.kind !== "deletion") above = split(above)[0];
+      if (above === "") found.set(path, item);
+    }
+    return found;
+  }
+
+  retries(): { readonly path: string; readonly reason?: string }[] {
+    return [...this.#items].flatMap(([path, item]) =>
+      item.kind === "retry" ? [{ path, reason: item.reason }] : []
+    );
+  }
+
+  pathsOf(kind: Item["kind"]): string[] {
+    return [...this.#items].flatMap(([path, item]) => item.kind === kind ? [path] : []);
+  }
+
+  /** When the next retry is due. With `isQuiet`, only those count that are not shown as problems. */
+  dueMs(isQuiet = false): number {
+    return this.#items.values().reduce(
+      (first, item) =>
+        item.kind === "retry" && !(isQuiet && item.reason) ? Math.min(first, item.dueMs) : first,
+      Infinity,
+    );
+  }
+
+  /** The number of failed paths, and since when the oldest change waits that is not listed as a problem. */
+  tally(): { failures: number; sinceMs: number } {
+    const failures = this.#all().values().reduce(
+      (sum, item) => sum + Number("isFailure" in item && item.isFailure === true),
+      0,
+    );
+    let sinceMs = Infinity;
+    for (const item of this.#all().values()) {
+      // Beside a failure, a change that was put off may be waiting for the failed one.
+      if (
+        item.kind === "deletion" ||
+        item.kind === "retry" && (item.isHarmless && failures === 0 || !item.reason)
+      ) {
+        sinceMs = Math.min(sinceMs, item.sinceMs);
+      }
+    }
+    return { failures, sinceMs };
+  }
+
+  notes(list: "problems" | "unsynced"): Notes {
+    const first = [];
+    let count = 0;
+    for (const [path, item] of this.#all()) {
+      if (item.kind === "deletion" || item.reason === undefined) continue;
+      const isHarmless = item.kind === "retry" ? item.isHarmless : item.kind === "unsynced";
+      if (list !== (isHarmless ? "unsynced" : "problems")) continue;
+      if (count++ < SHOWN_MAX) first.push({ path, reason: item.reason });
+    }
+    return { count, first };
+  }
+
+  #all(): ReadonlyMap<string, Item> {
+    return this.#reviewed.size === 0 ? this.#items : new Map([...this.#reviewed, ...this.#items]);
+  }
+
+  clear(): void {
+    this.#items.clear();
+    this.#reviewed.clear();
+  }
+}

@@ -1,0 +1,217 @@
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { killPoint } from "../../../../supervisor/mod.ts";
+import { childOf, split } from "../entry.ts";
+import type { Kind, Side } from "../types.ts";
+
+/** A name as it was when both sides last agreed. A side that differs from it has changed. */
+export interface Base {
+  readonly kind: Kind;
+  readonly size: number;
+  /** Of the blocks of a file, or of a symlink's target. */
+  readonly hashes: string;
+  readonly folder: Recorded;
+  readonly tree: Recorded;
+  /** The volume's name for the contents of a large file, in base64. */
+  readonly content?: string;
+}
+
+/** Each side has its own attributes here, since a file system may not hold those of the other. */
+export interface Recorded {
+  readonly id: string;
+  readonly stamp: string;
+  readonly version?: number;
+  readonly mode: number;
+  readonly mtime: string;
+  /** Their hash, or empty for none. */
+  readonly xattrs: string;
+}
+
+/** Enough of a base to tell that nothing has changed. */
+export type Stamps = readonly [name: string, folder: string, tree: string];
+
+const SCHEMA = `
+  PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+  PRAGMA journal_size_limit = 4194304;
+  CREATE TABLE IF NOT EXISTS meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS bases (
+    dir TEXT NOT NULL, name TEXT NOT NULL, folder_stamp TEXT NOT NULL, tree_stamp TEXT NOT NULL,
+    folder_id TEXT NOT NULL, tree_id TEXT NOT NULL, kind TEXT NOT NULL, size INTEGER NOT NULL, rest TEXT NOT NULL,
+    PRIMARY KEY (dir, name)
+  ) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS by_folder_id ON bases (folder_id);
+  CREATE INDEX IF NOT EXISTS by_tree_id ON bases (tree_id)`;
+/** `0` follows `/`. */
+const BELOW = "(dir = ?1 OR dir >= ?1 || '/' AND dir < ?1 || '0')";
+const SQLITE_CORRUPT = 11;
+const SQLITE_NOTADB = 26;
+
+/**
+ * The bases of one folder, in SQLite. Losing it, or its last commits, loses no data: without a base nothing is deleted,
+ * and files that differ are a conflict. But it must never be ahead of either side, so commit after syncing both.
+ */
+export class BaseIndex implements Disposable {
+  /** An index is locked while it is open, so other folders of this Worker read it through the same connection. */
+  static readonly #open = new Map<string, BaseIndex>();
+  readonly #db: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+  #totals: { files: number; bytes: number } | undefined;
+
+  constructor(readonly file: string) {
+    this.#db = new DatabaseSync(file);
+    try {
+      // Errors of `exec` have no `errcode`.
+      for (const sql of SCHEMA.split(";")) this.#db.prepare(sql).all();
+    } catch (thrown) {
+      this.#db.close();
+      throw thrown;
+    }
+    BaseIndex.#open.set(file, this);
+  }
+
+  /** Reads another folder's index. */
+  static read<T>(file: string, read: (index: BaseIndex) => T): T {
+    const open = BaseIndex.#open.get(file);
+    if (open) return read(open);
+    using index = new BaseIndex(file);
+    return read(index);
+  }
+
+  copyFrom(other: BaseIndex): void {
+    for (const table of ["meta", "bases"]) {
+      for (
+        const row of other.#prepared(`SELECT * FROM ${table}`).iterate() as Iterable<unknown> as Iterable<
+          string[]
+        >
+      ) {
+        this.#write(`INSERT OR REPLACE INTO ${table} VALUES (${row.map(() => "?").join()})`, ...row);
+        killPoint();
+      }
+    }
+  }
+
+  static isDamage(thrown: unknown): boolean {
+    const code = ((thrown as { errcode?: number } | null)?.errcode ?? 0) & 0xff;
+    return code === SQLITE_CORRUPT || code === SQLITE_NOTADB || thrown instanceof SyntaxError;
+  }
+
+  get(path: string): Base | undefined {
+    const row = this.#row(
+      "SELECT kind, size, folder_id, folder_stamp, tree_id, tree_stamp, rest FROM bases WHERE dir = ? AND name = ?",
+      ...split(path),
+    ) as [Kind, number, string, string, string, string, string] | undefined;
+    if (row === undefined) return undefined;
+    const [hashes, content, folder, tree] = JSON.parse(row[6]);
+    const recorded = (
+      id: string,
+      stamp: string,
+      [mode, mtime, xattrs, version]: [number, string, string, number],
+    ) => ({ id, stamp, mode, mtime, xattrs, version: version ?? undefined }) satisfies Recorded;
+    return {
+      ...{ kind: row[0], size: row[1], hashes, content: content ?? undefined },
+      folder: recorded(row[2], row[3], folder),
+      tree: recorded(row[4], row[5], tree),
+    };
+  }
+
+  set(path: string, { kind, size, hashes, content, folder, tree }: Base): void {
+    const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
+    const rest = JSON.stringify([hashes, content, packed(folder), packed(tree)]);
+    const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
+    this.#write("INSERT OR REPLACE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...split(path), ...values);
+  }
+
+  /** The stamps of all names in a directory. */
+  children(dir: string): Stamps[] {
+    const sql = "SELECT name, folder_stamp, tree_stamp FROM bases WHERE dir = ?";
+    return this.#prepared(sql).all(dir) as unknown as Stamps[];
+  }
+
+  stamps(path: string): Stamps | undefined {
+    const sql = "SELECT name, folder_stamp, tree_stamp FROM bases WHERE dir = ? AND name = ?";
+    return this.#row(sql, ...split(path)) as Stamps | undefined;
+  }
+
+  /** Some of the paths that had this file. */
+  pathsOf(side: Side, id: string): string[] {
+    const rows = this.#prepared(`SELECT dir, name FROM bases WHERE ${side}_id = ? LIMIT 64`).all(id);
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
+  /** Some regular files, with the upper ones first. */
+  sample(): string[] {
+    const rows = this.#prepared("SELECT dir, name FROM bases WHERE kind = 'file' LIMIT 64").all();
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
+  forget(path: string): void {
+    this.#write("DELETE FROM bases WHERE dir = ? AND name = ?", ...split(path));
+    this.#write(`DELETE FROM bases WHERE ${BELOW}`, path);
+  }
+
+  forgetAll(): void {
+    this.#write("DELETE FROM bases");
+  }
+
+  move(from: string, to: string): void {
+    this.forget(to);
+    this.#write(
+      "UPDATE bases SET dir = ?, name = ? WHERE dir = ? AND name = ?",
+      ...split(to),
+      ...split(from),
+    );
+    this.#write(`UPDATE bases SET dir = ?2 || substr(dir, length(?1) + 1) WHERE ${BELOW}`, from, to);
+  }
+
+  /** The number of files and symlinks below a directory. */
+  filesBelow(path: string): number {
+    return this.#row(`SELECT count(*) FROM bases WHERE ${BELOW} AND kind != 'directory'`, path)![0] as number;
+  }
+
+  totals(): { files: number; bytes: number } {
+    if (this.#totals !== undefined) return this.#totals;
+    const [files, bytes] = this.#row(
+      "SELECT count(*), total(size) FROM bases WHERE kind != 'directory'",
+    ) as number[];
+    return this.#totals = { files, bytes };
+  }
+
+  meta(key: string): string | undefined {
+    return this.#row("SELECT value FROM meta WHERE key = ?", key)?.[0] as string | undefined;
+  }
+
+  setMeta(key: string, value: string): void {
+    if (this.meta(key) !== value) this.#write("INSERT OR REPLACE INTO meta VALUES (?, ?)", key, value);
+  }
+
+  get hasChanges(): boolean {
+    return this.#db.isTransaction;
+  }
+
+  commit(): void {
+    if (this.hasChanges) this.#db.exec("COMMIT");
+  }
+
+  #write(sql: string, ...values: (string | number)[]): void {
+    if (!this.hasChanges) this.#db.exec("BEGIN");
+    this.#totals = undefined;
+    this.#prepared(sql).run(...values);
+  }
+
+  #row(sql: string, ...values: string[]): readonly unknown[] | undefined {
+    return this.#prepared(sql).get(...values) as unknown as unknown[] | undefined;
+  }
+
+  #prepared(sql: string): StatementSync {
+    return this.#statements.getOrInsertComputed(sql, () => {
+      const statement = this.#db.prepare(sql);
+      statement.setReturnArrays(true);
+      return statement;
+    });
+  }
+
+  /** Discards what is not committed. */
+  [Symbol.dispose](): void {
+    BaseIndex.#open.delete(this.file);
+    this.#db.close();
+  }
+}

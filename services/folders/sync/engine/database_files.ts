@@ -1,0 +1,85 @@
+import { isName } from "../../../../state/entries/mod.ts";
+import {
+  type Companion,
+  COMPANIONS,
+  HEAD_BYTES,
+  isHot,
+  journalModeOf,
+} from "../../../../state/store/sqlite_files.ts";
+import { racyMs } from "../disk/local_file.ts";
+import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
+import type { Side } from "../types.ts";
+import type { Pass } from "./pass.ts";
+import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
+
+/** One of the names of an SQLite database. In a list of them, the database itself comes first. */
+export interface DatabaseName extends Name {
+  readonly suffix: Companion | "";
+}
+
+export interface DatabaseFile extends DatabaseName {
+  readonly seen: Readonly<Record<Side, Seen | undefined>>;
+  /** The hashes, if the file holds data. A `-shm` never does, nor a journal that SQLite would not apply. */
+  readonly data: Readonly<Record<Side, string | undefined>>;
+}
+
+/** The names of the database at `path` as they are now, also those that neither side has. Undefined for any other file. */
+export async function findDatabase(pass: Pass, path: string): Promise<DatabaseName[] | undefined> {
+  const { disk, tree, index } = pass.is;
+  const [dir, name] = split(path);
+  if (!isName(name)) return undefined;
+  const suffixes = (["", ...COMPANIONS] as const).filter((suffix) => isName(name + suffix));
+  await pass.drainSends();
+  const entries = await tree.stat(dir, suffixes.map((suffix) => name + suffix));
+  const listed = disk.keepsNames ? undefined : disk.list(dir);
+  const names = suffixes.map((suffix, i) => ({
+    ...{ suffix, path: path + suffix, tree: entries[i], base: index.get(path + suffix) },
+    folder: listed?.has(name + suffix) === false ? undefined : disk.stat(path + suffix),
+  }));
+  const kinds = names.flatMap(({ folder, tree, base }) => [folder?.kind, tree?.kind, base?.kind]);
+  if (kinds.some((kind) => kind !== undefined && kind !== "file")) return undefined;
+  for (const side of ["folder", "tree"] as const) {
+    for (const one of names) {
+      // An encrypted database is recognised by its journal.
+      const head = await headOf(pass, one, side);
+      if (one.suffix === "" ? journalModeOf(head) : isHot(head)) return names;
+    }
+  }
+}
+
+export async function headOf({ is: { disk, tree } }: Pass, name: Name, side: Side): Promise<Uint8Array> {
+  const entry = name[side];
+  if (!entry?.size) return new Uint8Array();
+  return side === "folder" ? disk.head(name.path, HEAD_BYTES) : await tree.readBlock(name.path, entry, 0);
+}
+
+/** Reads both sides. The folder's files fit together if its database keeps its stamp until the last of them is read. */
+export async function readDatabase(pass: Pass, names: readonly DatabaseName[]): Promise<DatabaseFile[]> {
+  const files: DatabaseFile[] = [];
+  for (const name of names) {
+    const folder = name.folder && await readFolderFile(pass, name);
+    const remote = name.tree && await seeTree(pass, name);
+    if (remote?.entry.stamp !== name.tree?.stamp) throw changedMeanwhile(name.path);
+    const seen = { folder, tree: remote && { ...remote, hashes: await treeHashes(pass, name, remote) } };
+    const dataOf = async (side: Side) =>
+      name.suffix === "" || isHot(seen[side]?.bytes ?? await headOf(pass, name, side))
+        ? seen[side]?.hashes
+        : undefined;
+    files.push({ ...name, seen, data: { folder: await dataOf("folder"), tree: await dataOf("tree") } });
+  }
+  return files;
+}
+
+/** SQLite writes only the `-shm` through a mapping, so the stamps of the other files hold while they are open. */
+async function readFolderFile(pass: Pass, { path, base, suffix }: DatabaseName): Promise<Seen> {
+  using file = pass.is.disk.open(path);
+  const { entry } = file;
+  const isRacy = racyMs(entry) > 0 || suffix === "-shm" && file.isOpenForWriting();
+  const isKnown = entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp;
+  return {
+    entry,
+    isRacy,
+    xattrs: file.xattrs(),
+    ...isKnown ? { hashes: base.hashes } : await readLocal(pass, file, base),
+  };
+}

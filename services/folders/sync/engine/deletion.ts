@@ -1,0 +1,132 @@
+import { Errno } from "../../../../os/mod.ts";
+import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
+import { changedMeanwhile, childOf, split } from "../entry.ts";
+import type { Entry, Side } from "../types.ts";
+import { isLockFile } from "./deletion_guard.ts";
+import { isGitCleanup, isNeededByCommits } from "./git.ts";
+import { holdsRules } from "./ignore_rules.ts";
+import { Look } from "./marks.ts";
+import type { Pass } from "./pass.ts";
+import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
+
+/** Whether a side has the base's contents. Undefined if that cannot be told yet. */
+export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
+  const [entry, base] = [name[side]!, name.base!];
+  if (base.kind === "directory" || entry.stamp === base[side].stamp) return true;
+  if (base.kind === "file" && entry.size !== base.size) return false;
+  if (side === "tree") return await treeHashes(pass, name, await seeTree(pass, name)) === base.hashes;
+  const local = await seeLocal(pass, name);
+  if (local === undefined) return undefined;
+  if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
+  if (local.hashes !== base.hashes) return false;
+  return isSteady(pass, name.path, local) || undefined;
+}
+
+/** The other side has deleted a name that `side` still has. */
+export async function deleted(pass: Pass, name: Name, side: Side): Promise<void> {
+  if (!await mayDelete(pass, name, side)) return;
+  if (side === "folder" && await isNeededByCommits(pass, name.path)) {
+    pass.is.index.forget(name.path);
+    return pass.is.mark(name.path, Look.ALL);
+  }
+  await remove(pass, name, side);
+  // Something of another kind may be waiting for the name.
+  if (name.folder && name.tree) pass.is.mark(name.path, Look.ALL);
+}
+
+/** A deletion waits at first, for it may be half of a rename, or part of a large deletion. */
+export async function mayDelete(pass: Pass, { path, base }: Name, side: Side): Promise<boolean> {
+  const { backlog, index, deleting } = pass.is;
+  if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return false;
+  const due = deleting.get(path);
+  if (due && !due.isRoutine) return true;
+  const isDirectory = base!.kind === "directory";
+  const files = isDirectory ? index.filesBelow(path) : 1;
+  // Some programs lock by making an empty directory.
+  const isRoutine =
+    (!isDirectory || files === 0) && isLockFile(split(path)[1], isDirectory ? 0 : base!.size) ||
+    await isGitCleanup(pass, path, side === "tree" ? "folder" : "tree");
+  if (due && isRoutine) return true;
+  backlog.deleted(path, side, files, isRoutine);
+  return false;
+}
+
+/** Removes a name, and below it all that is as its base. A directory that keeps something comes back on the other side. */
+async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
+  const { path } = name;
+  const { index, disk, tree, replacer } = pass.is;
+  const entry = name[side]!;
+  if (entry.kind === "directory") {
+    const listed = side === "tree" ? await tree.list(path) : undefined;
+    const inUse = await databasesInUse(pass, path, side, listed);
+    const names = index.children(path).map(([name]) => name).filter((name) =>
+      !inUse.has(splitCompanion(name).database)
+    );
+    for (const childName of [...names.filter((name) => !holdsRules(name)), ...names.filter(holdsRules)]) {
+      // Without their rules, the ignored files that are left would be sent.
+      if (side === "folder" && holdsRules(childName) && ![...disk.list(path)].every(holdsRules)) break;
+      const child = childOn(pass, path, childName, side, listed);
+      try {
+        if (child[side]?.kind === child.base!.kind && await isUnchanged(pass, child, side)) {
+          await remove(pass, child, side);
+        }
+      } catch (thrown) {
+        pass.failed(child.path, thrown);
+      }
+      await pass.pace();
+    }
+  }
+  const stays = (error: { errno?: number }) => {
+    if (error.errno !== Errno.ENOTEMPTY) return pass.failed(path, error);
+    index.forget(path);
+    pass.is.mark(path, Look.ALL);
+  };
+  if (side === "tree") {
+    const expected = entry.kind === "directory" ? undefined : entry.stamp;
+    return pass.send({ op: "remove", path, expected }, () => index.forget(path), stays);
+  }
+  try {
+    if (entry.kind === "directory") disk.remove(path, true);
+    else replacer.remove(disk, path, entry);
+  } catch (thrown) {
+    return stays(thrown as { errno?: number });
+  }
+  pass.touched.add(split(path)[0]);
+  index.forget(path);
+}
+
+/** The databases of a directory that have a changed, new or open file. All of their files stay. */
+async function databasesInUse(
+  pass: Pass,
+  dir: string,
+  side: Side,
+  listed: ReadonlyMap<string, Entry> | undefined,
+): Promise<Set<string>> {
+  const { disk } = pass.is;
+  const inUse = new Set<string>();
+  const groups = Map.groupBy(listed?.keys() ?? disk.list(dir), (name) => splitCompanion(name).database);
+  for (const [database, names] of groups) {
+    if (names.length === 1) continue;
+    for (const name of names) {
+      const child = childOn(pass, dir, name, side, listed);
+      if (child[side]?.kind !== "file") continue;
+      const isOpen = side === "folder" && disk.isOpenForWriting(child.path);
+      if (isOpen || !name.endsWith("-shm") && !(child.base && await isUnchanged(pass, child, side))) {
+        inUse.add(database);
+      }
+    }
+  }
+  return inUse;
+}
+
+function childOn(
+  { is: { index, disk } }: Pass,
+  dir: string,
+  name: string,
+  side: Side,
+  listed: ReadonlyMap<string, Entry> | undefined,
+): Name {
+  const path = childOf(dir, name);
+  const found = listed ? listed.get(name) : disk.stat(path);
+  return { path, base: index.get(path), folder: undefined, tree: undefined, [side]: found };
+}

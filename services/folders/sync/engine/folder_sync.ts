@@ -1,0 +1,428 @@
+import { backOffMs, reasonOf } from "../../../../os/mod.ts";
+import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
+import type { Disk } from "../disk/disk.ts";
+import { Replacer } from "../disk/replacer.ts";
+import type { Watcher, Watches } from "../disk/watches.ts";
+import { split } from "../entry.ts";
+import { removeIndexFile } from "../index_files.ts";
+import type { TreeCalls } from "../tree/tree_side.ts";
+import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
+import { Backlog, type Deletion } from "./backlog.ts";
+import { BaseIndex } from "./base_index.ts";
+import { DeletionGuard } from "./deletion_guard.ts";
+import { Look, Marks } from "./marks.ts";
+import { Pass } from "./pass.ts";
+import { Missing, Sides } from "./sides.ts";
+import { noteJournalsSeen } from "./stale_journal.ts";
+import { walk } from "./walk.ts";
+
+export interface SyncOptions extends Omit<FolderSpec, "admit"> {
+  readonly hasAdmit: boolean;
+  readonly indexFile: string;
+  /** Absolute paths that are never synced. */
+  readonly excluded: readonly string[];
+}
+
+/** Events are gathered for this long. While a program only writes, for longer. */
+const GATHER_MS = 5;
+const WRITING_MS = 500;
+/** Deletions wait until no more come, for this long. */
+const DELETION_MS = 300;
+const DELETION_MS_MAX = 5000;
+/** Scans find what inotify cannot see, such as writes through a hard link from outside. */
+const SCAN_MS = 3600_000;
+const UNWATCHED_SCAN_MS = 60_000;
+const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
+const ROUNDS_MAX = 100;
+const SIDES = ["folder", "tree"] as const;
+
+interface Waiter {
+  done(): void;
+  /** Those that have begun since it came. */
+  rounds: number;
+}
+
+/** Keeps one folder in sync: it gathers the changes of both sides, runs one pass at a time, and judges deletions. */
+export class FolderSync implements Watcher {
+  readonly #options: SyncOptions;
+  readonly #tree: TreeCalls;
+  readonly #watches: Watches;
+  readonly #onTrouble: (trouble: string | undefined) => void;
+  readonly #root: string;
+  readonly #only: string | undefined;
+  readonly #replacer: Replacer;
+  readonly #sides: Sides;
+  readonly #backlog = new Backlog();
+  readonly #guards = { folder: new DeletionGuard(), tree: new DeletionGuard() };
+  readonly #held = { folder: 0, tree: 0 };
+  readonly #stopping = new AbortController();
+  #index: BaseIndex | undefined;
+  #marks = new Marks();
+  /** Work for the start of the next pass, from commands. */
+  #orders: ((index: BaseIndex) => void | Promise<void>)[] = [];
+  readonly #waiters = new Set<Waiter>();
+  #running: Promise<void> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #dueMs = Infinity;
+  #scanDueMs = 0;
+  /** Retries do not run before this time, so that many failing files cannot take all of the processor. */
+  #restedMs = 0;
+  #deletionsDueMs = Infinity;
+  #failure: { readonly error: unknown; readonly count: number } | undefined;
+  #isUnwatched = false;
+  #trouble: string | undefined;
+  /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
+  readonly #noticedMs = { next: Infinity, running: Infinity };
+  #steps = 0;
+
+  constructor(
+    options: SyncOptions,
+    tree: TreeCalls,
+    watches: Watches,
+    onTrouble: (trouble: string | undefined) => void,
+  ) {
+    const { isSingle, folder, name } = options;
+    this.#options = options;
+    this.#tree = tree;
+    this.#watches = watches;
+    this.#onTrouble = onTrouble;
+    [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
+    this.#replacer = new Replacer(name, this.#root);
+    this.#sides = new Sides({
+      ...{ folder, path: options.path, isSingle, root: this.#root, tree, signal: this.#stopping.signal },
+      watch: (disk) => watches.add(this, disk.directory(""), ""),
+      onStep: () => void this.#steps++,
+    });
+    this.#mark("", Look.ALL, 0);
+  }
+
+  noticed(path: string, { isDeep, isOngoing }: { isDeep: boolean; isOngoing: boolean }): void {
+    const only = this.#only;
+    if (
+      only !== undefined && path !== "" && path.split("/", 1)[0] !== only &&
+      splitCompanion(path).database !== only
+    ) return;
+    if (path.includes(".lux9-new-") || path.includes(".lux9-old-")) return;
+    this.#mark(path, isDeep ? Look.FOLDER_BELOW : 0, isOngoing ? WRITING_MS : GATHER_MS);
+  }
+
+  /** The tree has changed at these paths. */
+  changed(changes: readonly (readonly [path: string, isDeep: boolean])[]): void {
+    for (const [path, isDeep] of changes) {
+      this.#mark(path, isDeep ? Look.TREE | Look.TREE_BELOW : Look.TREE, 0);
+    }
+  }
+
+  /** Compares everything, and resolves when nothing is left that can be done now. */
+  scan(withTree: boolean): Promise<void> {
+    this.#mark("", withTree ? Look.ALL : Look.FOLDER_BELOW, 0);
+    return this.settled();
+  }
+
+  /** Resolves when the changes so far have been copied, or are held or shown as problems. */
+  settled(): Promise<void> {
+    this.#watches.read();
+    if (this.#stopping.signal.aborted) return Promise.resolve();
+    this.#schedule(0);
+    return new Promise((done) => this.#waiters.add({ done, rounds: 0 }));
+  }
+
+  /** Lets the held deletions go, or accepts another directory at the folder's path. */
+  confirm(): Promise<void> {
+    const held = { ...this.#held };
+    this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
+    this.#orders.push(async (index) => {
+      for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
+      this.#deletionsDueMs = 0;
+      if (held.tree === 0) return;
+      await this.#learnConfirmed(index);
+      const count = Number(index.meta("confirmed")) + held.tree;
+      // Without it, as on a full disk, the other nodes ask too.
+      await this.#tree.setConfirmed(count).then(() => index.setMeta("confirmed", String(count)), () => {});
+    });
+    return this.settled();
+  }
+
+  /** Undoes the held deletions, and the changes that the direction keeps back. Without a base, both sides keep all they have. */
+  revert(): Promise<void> {
+    const paths = SIDES.flatMap((side) =>
+      this.#held[side] > 0
+        ? [...this.#backlog.deletions(side)].flatMap(([path, { isRoutine }]) => isRoutine ? [] : [path])
+        : []
+    );
+    if ((this.#options.direction ?? "both") !== "both") paths.push(...this.#backlog.pathsOf("unsynced"));
+    this.#orders.push((index) => {
+      for (const path of paths) {
+        index.forget(path);
+        this.#marks.add(path, Look.ALL);
+      }
+    });
+    return this.settled();
+  }
+
+  status(): FolderStatus {
+    const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
+    let totals = { files: 0, bytes: 0 };
+    try {
+      totals = this.#index?.totals() ?? totals;
+    } catch {
+      // The next pass meets the same error, and reports it.
+    }
+    const [problems, unsynced] = [this.#backlog.notes("problems"), this.#backlog.notes("unsynced")];
+    const { state, reason, failures } = this.progress();
+    return {
+      state,
+      reason,
+      ...totals,
+      deletions: { ...this.#held },
+      problems,
+      unsynced,
+      failures,
+      scanSeconds,
+    };
+  }
+
+  progress(): FolderProgress {
+    this.#watches.read();
+    const { failures, sinceMs } = this.#backlog.tally();
+    const isSynced = this.#isSettled() && sinceMs === Infinity;
+    const { state = isSynced ? "synced" : "syncing", reason } = this.#troubled() ?? {};
+    const { next, running } = this.#noticedMs;
+    const [nowMs, lookedMs, copiedMs] = [
+      performance.now(),
+      Math.min(next, running),
+      Math.min(next, running, state === "held" ? Infinity : sinceMs),
+    ].map((ms, _, [now]) => performance.timeOrigin + Math.min(ms, now));
+    return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
+  }
+
+  #troubled(): { state?: FolderStatus["state"]; reason: string } | undefined {
+    const { folder } = this.#options;
+    const error = this.#failure?.error;
+    if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
+    const side = SIDES.find((side) => this.#held[side] > 0);
+    if (side) {
+      const where = side === "tree" ? "in the folder" : "in the volume";
+      const advice = `lux9 folder confirm ${folder} deletes them ${
+        side === "tree" ? "everywhere" : "here too"
+      }`;
+      return {
+        state: "held",
+        reason: `${
+          this.#held[side]
+        } files were deleted ${where}: ${advice}, lux9 folder revert brings them back`,
+      };
+    }
+    const { count, first: [first] } = this.#backlog.notes("problems");
+    if (count === 0) return undefined;
+    return {
+      state: "incomplete",
+      reason: `${first.path}: ${first.reason}${count > 1 ? `, and ${count - 1} more` : ""}`,
+    };
+  }
+
+  #isSettled(): boolean {
+    return this.#running === undefined && this.#marks.isEmpty && this.#orders.length === 0 &&
+      this.#deletionsDueMs === Infinity && this.#backlog.dueMs(true) === Infinity;
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    clearTimeout(this.#timer);
+    await this.#running;
+    this.#watches.remove(this);
+    this.#replacer.close();
+    this.#closeIndex();
+    for (const waiter of this.#waiters) this.#wake(waiter);
+  }
+
+  #wake(waiter: Waiter): void {
+    this.#waiters.delete(waiter);
+    waiter.done();
+  }
+
+  #mark(path: string, look: number, afterMs: number): void {
+    this.#marks.add(path, look);
+    if (this.#noticedMs.next === Infinity) this.#noticedMs.next = performance.now();
+    if (!this.#failure) this.#schedule(afterMs);
+    else if (this.#dueMs === Infinity) this.#schedule(AFTER_FAILURE.firstMs);
+  }
+
+  #schedule(afterMs: number): void {
+    const dueMs = performance.now() + afterMs;
+    if (dueMs >= this.#dueMs || this.#stopping.signal.aborted) return;
+    this.#dueMs = dueMs;
+    if (this.#running === undefined) this.#arm();
+  }
+
+  #arm(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#dueMs = Infinity;
+      this.#running = Promise.resolve().then(() => this.#run());
+    }, Math.max(0, this.#dueMs - performance.now()));
+  }
+
+  async #run(): Promise<void> {
+    const startMs = performance.now();
+    for (const waiter of this.#waiters) waiter.rounds++;
+    [this.#noticedMs.running, this.#noticedMs.next] = [this.#noticedMs.next, Infinity];
+    try {
+      await this.#round().catch((thrown) => {
+        if (!BaseIndex.isDamage(thrown)) throw thrown;
+        this.#closeIndex();
+        removeIndexFile(this.#options.indexFile);
+        return this.#round();
+      });
+      this.#failure = undefined;
+    } catch (error) {
+      this.#failure = { error, count: (this.#failure?.count ?? 0) + 1 };
+      if (!(error instanceof Missing)) this.#closeIndex();
+      this.#backlog.clear();
+      this.#marks.add("", Look.ALL);
+    }
+    this.#running = undefined;
+    this.#noticedMs.running = Infinity;
+    if (this.#marks.isEmpty) this.#noticedMs.next = Infinity;
+    if (this.#stopping.signal.aborted) return;
+    const nowMs = performance.now();
+    this.#restedMs = nowMs + Math.min(3 * (nowMs - startMs), 60_000);
+    const retryMs = Math.min(this.#backlog.dueMs(true), Math.max(this.#backlog.dueMs(), this.#restedMs));
+    this.#dueMs = this.#failure
+      ? nowMs + Math.max(backOffMs(AFTER_FAILURE, this.#failure.count), this.#restedMs - nowMs)
+      : Math.min(this.#dueMs, retryMs, this.#deletionsDueMs, this.#scanDueMs);
+    if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
+    this.#arm();
+    const trouble = this.#troubled()?.reason;
+    if (trouble !== this.#trouble) this.#onTrouble(this.#trouble = trouble);
+    // A folder that programs change all the time never settles.
+    const isOver = this.#failure !== undefined || this.#isSettled();
+    for (const waiter of this.#waiters) {
+      if (waiter.rounds > 0 && (isOver || waiter.rounds >= ROUNDS_MAX)) this.#wake(waiter);
+    }
+  }
+
+  async #round(): Promise<void> {
+    const index = this.#index ??= new BaseIndex(this.#options.indexFile);
+    const opened = await this.#sides.open(index);
+    using disk = opened.disk;
+    this.#replacer.author = opened.author;
+    if (opened.needsScan) {
+      this.#backlog.clear();
+      this.#marks.add("", Look.ALL);
+    }
+    for (const order of this.#orders.splice(0)) await order(index);
+    if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
+    const isScan = (this.#marks.look & Look.FOLDER_BELOW) !== 0;
+    if (isScan) this.#isUnwatched = disk.isShared;
+    const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
+    const wasUnwatched = this.#isUnwatched;
+    await this.#pass(disk, index, new Map());
+    if (isFull) noteJournalsSeen(index);
+    if (isFull || this.#isUnwatched && !wasUnwatched) {
+      this.#scanDueMs = performance.now() + (this.#isUnwatched ? UNWATCHED_SCAN_MS : SCAN_MS);
+    }
+    const deleting = await this.#dueDeletions(index);
+    if (deleting.size === 0) return;
+    await this.#pass(disk, index, deleting);
+    if (this.#backlog.pathsOf("deletion").length > 0) this.#deletionsDueMs = performance.now() + DELETION_MS;
+  }
+
+  async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
+    const { direction = "both", hasAdmit } = this.#options;
+    const root = realPath(this.#root);
+    const excluded = this.#options.excluded.flatMap((one) =>
+      one.startsWith(`${root}/`) ? [one.slice(root.length + 1)] : []
+    );
+    const nowMs = performance.now();
+    const marks = this.#marks;
+    this.#marks = new Marks();
+    this.#backlog.begin(
+      marks,
+      (path, item) => deleting.has(path) || item.kind === "retry" && item.dueMs <= nowMs + 1,
+    );
+    const pass = new Pass({
+      ...{ disk, index, direction, hasAdmit, excluded, deleting },
+      ...{ tree: this.#tree, backlog: this.#backlog, replacer: this.#replacer, only: this.#only },
+      signal: this.#stopping.signal,
+      mark: (path, look) => this.#mark(path, look, 0),
+      onStep: () => void this.#steps++,
+      laterMarks: () => (this.#watches.read(), this.#marks),
+      unwatch: (dir) => this.#watches.remove(this, dir),
+      watch: (dir) =>
+        void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
+    });
+    try {
+      try {
+        if (!marks.isEmpty) await walk(pass, marks);
+      } catch (thrown) {
+        // A stop keeps the work that is done.
+        if (thrown === this.#stopping.signal.reason) await pass.commit();
+        throw thrown;
+      }
+      await pass.commit();
+    } finally {
+      await pass.abandon();
+      this.#backlog.end();
+    }
+  }
+
+  /** The deletions that may be made now. Notes those that are held, and when the others are due. */
+  async #dueDeletions(index: BaseIndex): Promise<Map<string, Deletion>> {
+    const due = new Map<string, Deletion>();
+    this.#deletionsDueMs = Infinity;
+    for (const side of SIDES) {
+      const waiting = this.#backlog.deletions(side);
+      if (waiting.size === 0) {
+        this.#held[side] = 0;
+        continue;
+      }
+      if (side === "folder") await this.#learnConfirmed(index);
+      const all = [...waiting];
+      const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
+      const [nowMs, total] = [performance.now(), index.totals().files];
+      const isHeld = this.#guards[side].holds(files, total, nowMs) &&
+        (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
+      this.#held[side] = isHeld ? files : 0;
+      const passing = isHeld ? all.filter(([, item]) => item.isRoutine) : all;
+      const dueMs = dueMsOf(passing);
+      if (dueMs > nowMs) this.#deletionsDueMs = Math.min(this.#deletionsDueMs, dueMs);
+      else {
+        if (!isHeld) this.#guards[side].passed(files, total, nowMs);
+        for (const [path, item] of passing) due.set(path, item);
+      }
+    }
+    return due;
+  }
+
+  /** A deletion that was confirmed on another node needs no second confirmation here. */
+  async #learnConfirmed(index: BaseIndex): Promise<void> {
+    const [known, count] = [Number(index.meta("confirmed")), await this.#tree.confirmed()];
+    if (count > known) this.#guards.folder.allow(count - known, performance.now());
+    index.setMeta("confirmed", String(count));
+  }
+
+  #closeIndex(): void {
+    try {
+      this.#index?.[Symbol.dispose]();
+    } finally {
+      this.#index = undefined;
+    }
+  }
+}
+
+function dueMsOf(deletions: readonly (readonly [string, Deletion])[]): number {
+  let [firstMs, lastMs] = [Infinity, -Infinity];
+  for (const [, { sinceMs }] of deletions) {
+    [firstMs, lastMs] = [Math.min(firstMs, sinceMs), Math.max(lastMs, sinceMs)];
+  }
+  return Math.min(lastMs + DELETION_MS, firstMs + DELETION_MS_MAX);
+}
+
+function realPath(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path;
+  }
+}

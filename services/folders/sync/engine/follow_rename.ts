@@ -1,0 +1,78 @@
+import { Errno } from "../../../../os/mod.ts";
+import { lostName } from "../../../../state/entries/mod.ts";
+import { COMPANIONS } from "../../../../state/store/sqlite_files.ts";
+import { attempt } from "../disk/disk.ts";
+import { move } from "../disk/replacer.ts";
+import { BLOCK_BYTES, split } from "../entry.ts";
+import type { Entry, Side } from "../types.ts";
+import { Look } from "./marks.ts";
+import type { Pass } from "./pass.ts";
+import type { Name } from "./seen.ts";
+
+/** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
+export async function followRename(pass: Pass, name: Name, side: Side): Promise<boolean> {
+  const { path } = name;
+  const { index, disk, backlog, direction } = pass.is;
+  const entry = name[side]!;
+  if (direction === (side === "folder" ? "receive-only" : "send-only")) return false;
+  // A conflict file has left its name to the other version.
+  if (lostName(split(path)[1]) !== undefined) return false;
+  for (const from of index.pathsOf(side, entry.id)) {
+    if (index.get(from)?.kind !== entry.kind || path.startsWith(`${from}/`)) continue;
+    if (side === "folder" && !disk.keepsNames && !resembles(pass, name, from)) continue;
+    // A database must not leave its journal behind, so both are copied and deleted instead.
+    if (COMPANIONS.some((suffix) => index.stamps(from + suffix) ?? attempt(() => disk.find(from + suffix)))) {
+      continue;
+    }
+    await pass.drainSends();
+    const sides = { folder: disk.find(from), tree: await findInTree(pass, from) };
+    if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
+    if (side === "folder") await pass.sendNow({ op: "rename", from, path });
+    else {
+      if (!await pass.mayReceive(path, "rename", entry.stamp)) return true;
+      await pass.drainStaged();
+      // On other file systems the name may be refused only after the move, so the file is copied instead.
+      if (!disk.keepsNames && /[^\w]$/.test(path)) return false;
+      try {
+        move(disk, from, path);
+      } catch {
+        return false;
+      }
+      disk.release();
+      pass.touched.add(split(from)[0]).add(split(path)[0]);
+    }
+    const base = index.get(from)!;
+    index.move(from, path);
+    const now = disk.find(path);
+    // The rename has changed the stamp. Reading a large file again for that would make renames slow.
+    if (now?.kind === "file" && now.size > BLOCK_BYTES && isOnlyRenamed(now, base.folder.stamp)) {
+      index.set(path, { ...base, folder: { ...base.folder, stamp: now.stamp } });
+    }
+    backlog.resolved(from);
+    for (const one of [from, path]) pass.is.mark(one, Look.ALL);
+    return true;
+  }
+  return false;
+}
+
+/** FAT and FUSE number their files anew at each mount, so an equal number alone shows no rename. */
+function resembles({ is: { index, disk } }: Pass, { path, folder }: Name, from: string): boolean {
+  const base = index.get(from)!;
+  if (base.kind !== "directory") return folder!.size === base.size && folder!.mtime === base.folder.mtime;
+  const names = disk.list(path);
+  return index.children(from).every(([name]) => names.has(name));
+}
+
+/** Whether the stamps differ only in their last part, the ctime. */
+function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
+  return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
+}
+
+export async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
+  const [dir, name] = split(path);
+  try {
+    return (await tree.stat(dir, [name]))[0];
+  } catch (thrown) {
+    if ((thrown as { errno?: number }).errno !== Errno.ESTALE) throw thrown;
+  }
+}

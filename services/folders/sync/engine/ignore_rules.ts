@@ -1,0 +1,78 @@
+import { Buffer } from "node:buffer";
+import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../../../lib/glob.ts";
+import { lostName } from "../../../../state/entries/mod.ts";
+import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
+
+export const IGNORE_FILE = ".lux9ignore";
+
+/** Rules that lose a conflict hold until it is resolved, since the files that they leave out may be private. */
+export function holdsRules(name: string): boolean {
+  return name.startsWith(IGNORE_FILE) && (lostName(name) ?? name) === IGNORE_FILE;
+}
+
+interface Rule {
+  /** Matches the names from the rule's directory on. */
+  readonly tokens: readonly GlobToken[];
+  readonly isNegated: boolean;
+  readonly isForDirectories: boolean;
+}
+
+/** A longer conflict name may have lost the end of the original name. */
+const WHOLE_NAME_BYTES_MAX = 243;
+
+/** The ignore file of one directory, as gitignore(5) describes it, before those of the directories above. */
+export class IgnoreRules {
+  readonly #rules: readonly Rule[];
+  readonly #depth: number;
+  readonly #above: IgnoreRules | undefined;
+
+  constructor(text: string, dir: string, above?: IgnoreRules) {
+    this.#rules = text.split(/\r?\n/).flatMap(parseRule).reverse();
+    this.#depth = dir === "" ? 0 : dir.split("/").length;
+    this.#above = above;
+  }
+
+  /** The caller has checked the directories that lead to the path. A conflict file is ignored only with its original. */
+  ignores(path: string, isDirectory: boolean): boolean {
+    const names = path.split("/");
+    if (!this.#matches(names, isDirectory)) return false;
+    if (!path.includes(".conflict-")) return true;
+    const last = names.at(-1)!;
+    if (lostName(last) !== undefined && Buffer.byteLength(last) > WHOLE_NAME_BYTES_MAX) return false;
+    return this.#matches(names.map(originalName), isDirectory);
+  }
+
+  #matches(path: readonly string[], isDirectory: boolean): boolean {
+    const names = path.slice(this.#depth);
+    const rule = this.#rules.find(({ tokens, isForDirectories }) =>
+      (isDirectory || !isForDirectories) && matchesGlob(tokens, names)
+    );
+    return rule ? !rule.isNegated : this.#above !== undefined && this.#above.#matches(path, isDirectory);
+  }
+}
+
+/** The journal of a database in conflict counts as that database. */
+function originalName(name: string): string {
+  return lostName(splitCompanion(name).database) ?? name;
+}
+
+function parseRule(line: string): Rule[] {
+  let end = line.length;
+  while (line[end - 1] === " " && line[end - 2] !== "\\") end--;
+  if (end === 0 || line.startsWith("#")) return [];
+  const isNegated = line.startsWith("!");
+  const isForDirectories = line[end - 1] === "/";
+  const pattern = line.slice(Number(isNegated), end - Number(isForDirectories));
+  const parts = pattern.replace(/^\//, "").split("/");
+  const tokens = parts.flatMap((part, i): GlobToken[] => {
+    // At the end, `**` needs at least one name.
+    if (part === "**") return i === parts.length - 1 ? [() => true, STAR] : [STAR];
+    const glob = parseGlob(part, { escape: { atEnd: "\0" }, sets: "git" });
+    return [
+      glob.every((token) => typeof token === "string")
+        ? glob.join("")
+        : (name) => matchesGlob(glob, [...name]),
+    ];
+  });
+  return [{ tokens: pattern.includes("/") ? tokens : [STAR, ...tokens], isNegated, isForDirectories }];
+}

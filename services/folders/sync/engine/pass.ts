@@ -1,0 +1,220 @@
+import { setImmediate } from "node:timers/promises";
+import { Errno, NineError, withoutStack } from "../../../../os/mod.ts";
+import { killPoint } from "../../../../supervisor/mod.ts";
+import type { Disk } from "../disk/disk.ts";
+import type { Replacer } from "../disk/replacer.ts";
+import type { Failure, TreeCalls } from "../tree/tree_side.ts";
+import type { TreeChange } from "../tree/tree_writer.ts";
+import type { Direction, Entry, IncomingChange } from "../types.ts";
+import type { Backlog, Deletion } from "./backlog.ts";
+import type { BaseIndex } from "./base_index.ts";
+import type { Marks } from "./marks.ts";
+
+export interface PassOptions {
+  readonly disk: Disk;
+  readonly tree: TreeCalls;
+  readonly index: BaseIndex;
+  readonly backlog: Backlog;
+  readonly replacer: Replacer;
+  readonly direction: Direction;
+  readonly hasAdmit: boolean;
+  /** The only name to sync, of a single file. */
+  readonly only: string | undefined;
+  /** Relative paths that are never synced, such as the node's home. */
+  readonly excluded: readonly string[];
+  /** The deletions that may be made now. */
+  readonly deleting: ReadonlyMap<string, Deletion>;
+  readonly signal: AbortSignal;
+  /** Has a later pass look at a path. */
+  mark(path: string, look: number): void;
+  /** The paths that have changed since this pass began. */
+  laterMarks(): Marks;
+  watch(dir: string): void;
+  unwatch(dir: string): void;
+  /** Called for each block of work. */
+  onStep(): void;
+}
+
+/** A file that waits under a temporary name until its contents are durable. */
+export interface Staged {
+  readonly path: string;
+  readonly staged: string;
+  place(): void;
+}
+
+const BATCH_FILES = 512;
+const BATCH_BYTES = 4 << 20;
+/** Each batch of staged files costs a sync of the disk. */
+const STAGED_FILES = 4096;
+const STAGED_BYTES = 64 << 20;
+const COMMIT_MS = 2000;
+const SLICE_MS = 10;
+
+/** One run over the marked paths: its tools, and the batches of changes that it has not finished. */
+export class Pass {
+  /** Directories of the folder whose changes are not durable yet. */
+  readonly touched = new Set<string>();
+  /** The time of the newest pack of each git repository that was looked at, by side and directory. */
+  readonly lastPacks = new Map<string, Promise<number | undefined>>();
+  #sends: {
+    readonly change: TreeChange;
+    done(entry: Entry | undefined): void;
+    failed?(error: NineError): void;
+  }[] = [];
+  #sendBytes = 0;
+  /** The main isolate applies one batch while the next is read. */
+  #sending: Promise<void> | undefined;
+  #staged: Staged[] = [];
+  #stagedBytes = 0;
+  #room = 0;
+  #commitDueMs = performance.now() + COMMIT_MS;
+  #breathedMs = performance.now();
+
+  constructor(readonly is: PassOptions) {}
+
+  /** Queues a change of the tree. `done` runs when it has been made. */
+  send(
+    change: TreeChange,
+    done: (entry: Entry | undefined) => void,
+    failed?: (error: NineError) => void,
+  ): void {
+    this.#sends.push({ change, done, failed });
+    if (change.op === "put" && "bytes" in change.source) this.#sendBytes += change.source.bytes.length;
+  }
+
+  /** Changes the tree at once, after the queued changes. */
+  async sendNow(change: TreeChange): Promise<Entry | undefined> {
+    await this.drainSends();
+    return checked((await this.is.tree.apply([change]))[0]);
+  }
+
+  stage(staged: Staged, bytes: number): void {
+    this.#staged.push(staged);
+    this.#stagedBytes += bytes;
+  }
+
+  /** Throws ENOSPC unless a file of this size fits. */
+  reserve(bytes: number): void {
+    const needed = bytes + 4096;
+    if (needed > this.#room) this.#room = Math.min(this.is.disk.room(), Math.max(needed, BATCH_BYTES));
+    if (needed > this.#room) throw withoutStack(Errno.ENOSPC, "The folder's disk is full");
+    this.#room -= needed;
+  }
+
+  /** False, with a note, if the change must not reach the tree. */
+  maySend(path: string): boolean {
+    if (this.is.direction !== "receive-only") return true;
+    this.is.backlog.note(path, "unsynced", "changed in the folder, which is receive-only");
+    return false;
+  }
+
+  /** False, with a note, if the change must not reach the folder. */
+  async mayReceive(path: string, change: IncomingChange["change"], stamp = ""): Promise<boolean> {
+    const { direction, hasAdmit, tree, backlog } = this.is;
+    if (direction === "send-only") {
+      backlog.note(path, "unsynced", "changed in the tree, and the folder is send-only");
+    } else if (!hasAdmit || await tree.admit({ path, change, stamp })) return true;
+    else backlog.note(path, "unsynced", "changed in the tree, and waits for approval");
+    return false;
+  }
+
+  /** Notes the failure of one path. Any other error, such as one of the index, ends the pass. */
+  failed(path: string, thrown: unknown): void {
+    if (!(thrown instanceof NineError)) throw thrown;
+    this.is.backlog.failed(path, thrown);
+  }
+
+  /** Call between blocks of work. Other folders and inotify have their turn here. */
+  breathe(): Promise<void> | undefined {
+    this.is.signal.throwIfAborted();
+    this.is.onStep();
+    if (performance.now() < this.#breathedMs + SLICE_MS) return undefined;
+    killPoint();
+    return setImmediate().then(() => void (this.#breathedMs = performance.now()));
+  }
+
+  /** Call between names. Finishes the batches that are full. */
+  async pace(): Promise<void> {
+    await this.breathe();
+    if (this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES) await this.#startSends();
+    if (this.#staged.length >= STAGED_FILES || this.#stagedBytes >= STAGED_BYTES) await this.drainStaged();
+    if (performance.now() > this.#commitDueMs) await this.commit();
+  }
+
+  async #startSends(): Promise<void> {
+    await this.#sending;
+    const sends = this.#sends;
+    [this.#sends, this.#sendBytes, this.#sending] = [[], 0, undefined];
+    if (sends.length === 0) return;
+    this.#sending = this.is.tree.apply(sends.map(({ change }) => change)).then((results) => {
+      for (const [i, { change, done, failed }] of sends.entries()) {
+        const result = results[i];
+        if (!isFailure(result)) done(result);
+        else {(failed ?? ((error) => this.failed(change.path, error)))(
+            withoutStack(result.errno, result.message),
+          );}
+      }
+    });
+    // The next wait for it throws the error.
+    this.#sending.catch(() => {});
+  }
+
+  async drainSends(): Promise<void> {
+    await this.#startSends();
+    await this.#sending;
+  }
+
+  /** Moves the staged files to their names. Renamed before they are durable, they could be empty after a power loss. */
+  async drainStaged(): Promise<void> {
+    const { disk, replacer } = this.is;
+    if (this.#staged.length === 0) return;
+    await disk.sync(new Set(this.#staged.map(({ staged }) => staged)));
+    disk.release();
+    for (const { path, staged, place } of this.#staged) {
+      try {
+        place();
+      } catch (thrown) {
+        replacer.discard(disk, staged);
+        this.failed(path, thrown);
+      }
+      killPoint();
+    }
+    [this.#staged, this.#stagedBytes] = [[], 0];
+  }
+
+  /** Finishes all batches, and makes both sides durable before the index. */
+  async commit(): Promise<void> {
+    const { disk, tree, index } = this.is;
+    const startMs = performance.now();
+    await this.drainSends();
+    await this.drainStaged();
+    if (index.hasChanges) {
+      const synced = tree.sync().then((position) => index.setMeta("position", position));
+      await Promise.all([synced, disk.sync(this.touched)].map(settledFirst));
+    }
+    this.touched.clear();
+    index.commit();
+    // On a slow disk, commits must not take most of a long pass.
+    this.#commitDueMs = performance.now() + Math.max(COMMIT_MS, 10 * (performance.now() - startMs));
+  }
+
+  /** After a failure: waits for what is under way, and removes the temporary files. */
+  async abandon(): Promise<void> {
+    await this.#sending?.catch(() => {});
+    for (const { staged } of this.#staged.splice(0)) this.is.replacer.discard(this.is.disk, staged);
+  }
+}
+
+/** Fails only when all have ended, since the caller then closes their descriptors. */
+function settledFirst<T>(one: Promise<T>, _i: number, all: Promise<T>[]): Promise<T> {
+  return Promise.allSettled(all).then(() => one);
+}
+
+function isFailure(result: object | undefined): result is Failure {
+  return result !== undefined && "errno" in result;
+}
+
+export function checked<T extends object | undefined>(result: T | Failure): T {
+  if (isFailure(result)) throw withoutStack(result.errno, result.message);
+  return result;
+}

@@ -1,0 +1,150 @@
+import { Slice } from "../../../../lib/turns.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
+import { attempt, Disk } from "../disk/disk.ts";
+import { split } from "../entry.ts";
+import { indexFilesIn, isRetired, removeIndexFile, retiredFile } from "../index_files.ts";
+import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
+import type { FolderSpec } from "../types.ts";
+import { BaseIndex } from "./base_index.ts";
+import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
+
+const SLICE_MS = 10;
+
+/** The folder or the path is not there. */
+export class Missing extends NineError {
+  constructor(message: string) {
+    super("ENOENT", message);
+  }
+}
+
+export interface SidesOptions extends Pick<FolderSpec, "folder" | "path" | "isSingle"> {
+  /** The directory on the machine. */
+  readonly root: string;
+  readonly tree: TreeCalls;
+  readonly signal: AbortSignal;
+  /** Returns the number of the directory's watch. */
+  watch(disk: Disk): number | undefined;
+  onStep(): void;
+}
+
+/** Opens the two sides of a folder, and checks that they are those of its index. */
+export class Sides {
+  /** The user has confirmed another directory at the folder's path. */
+  acceptsOther = false;
+  readonly #options: SidesOptions;
+  /** While the directory has this watch, it is the one that was recognised, whatever has become of its files. */
+  #watch: number | undefined;
+
+  constructor(options: SidesOptions) {
+    this.#options = options;
+  }
+
+  /** `needsScan`: a side may have changed without events. */
+  async open(index: BaseIndex): Promise<{ disk: Disk; author: TreeRoot["author"]; needsScan: boolean }> {
+    const { tree, path, isSingle } = this.#options;
+    const isNew = index.meta("folder") === undefined;
+    const { identity, author } = await tree.open(isNew).catch((thrown) => {
+      if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
+      throw new Missing(
+        `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back`,
+      );
+    });
+    await this.#checkPosition(index);
+    using stack = new DisposableStack();
+    const disk = stack.use(this.#openDisk(isNew));
+    const earlier = isNew && !isSingle ? inheritIndex(index, disk, identity) : undefined;
+    if (earlier) await this.#checkPosition(index);
+    const watch = this.#options.watch(disk);
+    let needsScan = watch !== this.#watch;
+    if (isNew || needsScan || watch === undefined) {
+      if (index.meta("folder") !== undefined && !await this.#isSame(disk, index)) needsScan = true;
+      noteSigns(disk, index);
+    }
+    if (index.meta("tree") !== identity) {
+      // Without bases, each side gets the other's files.
+      index.forgetAll();
+      index.setMeta("confirmed", String(await tree.confirmed()));
+      index.setMeta("tree", identity);
+      needsScan = true;
+    }
+    index.commit();
+    if (earlier && isRetired(earlier)) removeIndexFile(earlier);
+    [this.#watch, this.acceptsOther] = [watch, false];
+    stack.move();
+    return { disk, author, needsScan };
+  }
+
+  async #checkPosition(index: BaseIndex): Promise<void> {
+    const position = index.meta("position");
+    if (!position || !await this.#options.tree.isBehind(position)) return;
+    // Stored at once: the folder may be missing until the volume has passed that position again.
+    index.setMeta("tree", "");
+    index.setMeta("position", "");
+    index.commit();
+  }
+
+  /** Otherwise it fits the index to the directory, or throws. */
+  async #isSame(disk: Disk, index: BaseIndex): Promise<boolean> {
+    const { root, folder, isSingle, signal, onStep } = this.#options;
+    const verdict = recognise(disk, index, isSingle);
+    if (verdict === "same") return true;
+    const slice = new Slice(SLICE_MS);
+    if (this.acceptsOther) index.setMeta("tree", "");
+    else if (verdict === "copy") {
+      await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.breathe()));
+    } else {
+      throw new Missing(
+        `${root} is not the folder that was synced: is its disk mounted? Nothing is deleted. ` +
+          `lux9 folder confirm ${folder} fills this one from the volume, and sends its files`,
+      );
+    }
+    return false;
+  }
+
+  #openDisk(mayCreate: boolean): Disk {
+    const { root, isSingle } = this.#options;
+    try {
+      if (mayCreate || this.acceptsOther) Deno.mkdirSync(root, { recursive: isSingle });
+    } catch {
+      // It is there already, or the open says why not.
+    }
+    try {
+      return new Disk(root);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      const advice = isSingle
+        ? ""
+        : ". If you moved it, lux9 folder rm and then add with its new place go on where it was";
+      throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
+    }
+  }
+}
+
+/** Fills a new index from the one that the directory had before it was moved, and returns that one's file. */
+function inheritIndex(index: BaseIndex, disk: Disk, tree: string): string | undefined {
+  // At the same place it would pass on the deletions of the time in which the user did not want it synced.
+  removeIndexFile(retiredFile(index.file));
+  const fits = (earlier: BaseIndex) => {
+    if (earlier.meta("tree") !== tree) return false;
+    const root = earlier.meta("root");
+    using before = root === undefined || root === disk.root ? undefined : attempt(() => new Disk(root));
+    const isLinkHere = root === disk.root && !isRetired(earlier.file);
+    const isStillThere = before !== undefined &&
+      Deno.realPathSync(before.root) !== Deno.realPathSync(disk.root) &&
+      recognise(before, earlier) === "same";
+    if (isLinkHere || isStillThere) return false;
+    const verdict = recognise(disk, earlier);
+    // A folder that is only missing may be on another stick.
+    return verdict === "same" || verdict === "copy" && root !== undefined && isRetired(earlier.file);
+  };
+  const file = indexFilesIn(split(index.file)[0]).find((file) => {
+    try {
+      return file !== index.file && BaseIndex.read(file, fits);
+    } catch {
+      // Another folder's damaged index is no reason for this one to fail.
+      return false;
+    }
+  });
+  if (file !== undefined) BaseIndex.read(file, (earlier) => index.copyFrom(earlier));
+  return file;
+}

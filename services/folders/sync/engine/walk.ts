@@ -1,0 +1,343 @@
+import { textOf } from "../../../../lib/text/saved_text.ts";
+import { NineError } from "../../../../os/mod.ts";
+import {
+  COMPANIONS,
+  HEAD_BYTES,
+  journalModeOf,
+  splitCompanion,
+} from "../../../../state/store/sqlite_files.ts";
+import { attempt } from "../disk/disk.ts";
+import { isTemporary } from "../disk/replacer.ts";
+import { BLOCK_BYTES, childOf } from "../entry.ts";
+import type { Entry } from "../types.ts";
+import type { Stamps } from "./base_index.ts";
+import { isGitScratch, isIgnoredByChance } from "./git.ts";
+import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
+import { Look, type Marks } from "./marks.ts";
+import { ObjectsFirst } from "./objects_first.ts";
+import type { Pass } from "./pass.ts";
+import { type Descent, reconcile } from "./reconcile.ts";
+import { reconcileDatabase } from "./reconcile_database.ts";
+import { type Name, REST_MS } from "./seen.ts";
+
+const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
+/** The names that are asked about, and the bytes that are read ahead, in one message. */
+const BATCH_NAMES = 256;
+const BATCH_BYTES = 4 << 20;
+const DEPTH_MAX = 512;
+const SQLITE_PAGE_BYTES_MIN = 512;
+
+interface Directory extends Partial<Descent> {
+  readonly path: string;
+  readonly depth: number;
+  readonly marks: Marks | undefined;
+  readonly look: number;
+  readonly rules: IgnoreRules | undefined;
+}
+
+/** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
+export async function walk(pass: Pass, marks: Marks): Promise<void> {
+  const { disk } = pass.is;
+  const objectsFirst = new ObjectsFirst(pass);
+  const made: Directory[] = [];
+  const waiting: Directory[] = [{ path: "", depth: 0, marks, look: marks.look, rules: undefined }];
+  for (let dir = waiting.pop(); dir !== undefined; dir = waiting.pop()) {
+    try {
+      if (dir.depth > DEPTH_MAX) {
+        throw new NineError("ENAMETOOLONG", `It is more than ${DEPTH_MAX} directories deep`);
+      }
+      if (dir.madeIn) made.push(dir);
+      await new Visit(pass, dir, waiting, objectsFirst).run();
+    } catch (thrown) {
+      if (dir.path === "") throw thrown;
+      pass.failed(dir.path, thrown);
+    }
+  }
+  await objectsFirst.finish();
+  await pass.drainStaged();
+  for (const { path, madeIn, mtime } of made) {
+    if (madeIn === "tree") pass.send({ op: "attributes", path, attributes: { mtime } }, () => {}, () => {});
+    else {
+      using directory = attempt(() => disk.open(path));
+      if (directory?.entry.kind === "directory") directory.setAttributes({ mtime });
+    }
+    await pass.pace();
+  }
+}
+
+/** The names of one directory. */
+class Visit {
+  readonly #pass: Pass;
+  readonly #dir: Directory;
+  readonly #waiting: Directory[];
+  readonly #objectsFirst: ObjectsFirst;
+  /** The names that were tried as databases, and whether they were reconciled as such. */
+  readonly #databases = new Map<string, boolean>();
+  #look: number;
+  #rules: IgnoreRules | undefined;
+  #local = new Set<string>();
+  /** Set if the tree was listed. Otherwise it is asked only about names that may have changed. */
+  #listed: Map<string, Entry> | undefined;
+  #stamps: Map<string, Stamps> | undefined;
+
+  constructor(pass: Pass, dir: Directory, waiting: Directory[], objectsFirst: ObjectsFirst) {
+    this.#objectsFirst = objectsFirst;
+    this.#pass = pass;
+    this.#dir = dir;
+    this.#waiting = waiting;
+    this.#look = dir.look;
+    this.#rules = dir.rules;
+  }
+
+  async run(): Promise<void> {
+    const { disk, tree, index, only, watch, replacer } = this.#pass.is;
+    const { path, marks, madeIn } = this.#dir;
+    const single = path === "" ? only : undefined;
+    if (marks?.children.keys().some(holdsRules) && single === undefined) this.#look |= BELOW;
+    disk.release();
+    // Before the listing, so that no change falls between the two.
+    watch(path);
+    this.#list();
+    if (this.#look & Look.TREE_BELOW && single === undefined) {
+      this.#listed = madeIn === "tree" ? new Map() : await tree.list(path);
+    }
+    if (this.#look & BELOW) this.#stamps = new Map(index.children(path).map((stamps) => [stamps[0], stamps]));
+    const names = new Set(marks?.children.keys());
+    if (this.#stamps) {
+      for (const all of [this.#local, this.#stamps.keys(), this.#listed?.keys() ?? []]) {
+        for (const name of all) {
+          names.add(name);
+        }
+      }
+    }
+    for (const name of names) {
+      if (!isTemporary(name)) continue;
+      names.delete(name);
+      if (this.#local.has(name)) attempt(() => replacer.recover(disk, childOf(path, name)));
+    }
+    if (single !== undefined) {
+      try {
+        if (await reconcileDatabase(this.#pass, single, () => false)) return;
+      } catch (thrown) {
+        return this.#pass.failed(single, thrown);
+      }
+      this.#databases.set(splitCompanion(single).database, false);
+      return await this.#batch([single]);
+    }
+    // The rules come first, so that a new folder does not send what they exclude.
+    await this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
+    // A journal comes before its database, which could otherwise be copied alone.
+    const all = [
+      ...names.values().filter(isCompanion),
+      ...names.values().filter((name) => !holdsRules(name) && !isCompanion(name)),
+    ];
+    for (let at = 0; at < all.length; at += BATCH_NAMES) await this.#batch(all.slice(at, at + BATCH_NAMES));
+  }
+
+  #list(): void {
+    const { disk, backlog } = this.#pass.is;
+    const { path } = this.#dir;
+    const unnamed = () =>
+      backlog.note(childOf(path, "?"), "skipped", "A long name that is not UTF-8: rename it", {
+        isFailure: true,
+      });
+    this.#local = disk.list(path, unnamed);
+  }
+
+  /** Reconciles these ignore files, and returns all that the folder's directory has then. */
+  async #syncRules(names: readonly string[]): Promise<string[]> {
+    if (names.length === 0) return [...this.#local].filter(holdsRules);
+    const { disk } = this.#pass.is;
+    await this.#batch(names);
+    // A conflict has freed the name, and the tree's rules are needed in this pass.
+    const path = childOf(this.#dir.path, IGNORE_FILE);
+    if (this.#listed?.has(IGNORE_FILE) && !disk.stat(path) && this.#local.delete(IGNORE_FILE)) {
+      await this.#batch([IGNORE_FILE]);
+    }
+    await this.#pass.drainStaged();
+    return [...disk.list(this.#dir.path)].filter(holdsRules);
+  }
+
+  async #readRules(names: readonly string[]): Promise<void> {
+    const { disk } = this.#pass.is;
+    const all: (Uint8Array | undefined)[] = [];
+    let isAtRest = false;
+    for (const name of names.toSorted()) {
+      const path = childOf(this.#dir.path, name);
+      if (disk.stat(path)?.kind !== "file") continue;
+      using file = disk.open(path);
+      if (file.entry.size > BLOCK_BYTES) {
+        throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
+      }
+      if (name === IGNORE_FILE) isAtRest = !file.isOpenForWriting();
+      all.push(file.readBlock(0, file.entry.size));
+    }
+    // An editor that saves the rules moves them away, or empties them, for a moment.
+    if (!isAtRest) all.push(await this.#syncedRules());
+    // Later rules decide first.
+    for (const bytes of all.reverse()) {
+      if (!bytes) continue;
+      // Read as UTF-8, a file from PowerShell would match nothing, and private files would be sent.
+      const text = textOf(bytes)?.text ?? new TextDecoder().decode(bytes);
+      this.#rules = new IgnoreRules(text, this.#dir.path, this.#rules);
+    }
+  }
+
+  /** The tree's ignore file, if the folder has had it and its deletion has not been made. */
+  async #syncedRules(): Promise<Uint8Array | undefined> {
+    const { index, tree } = this.#pass.is;
+    if (!index.stamps(childOf(this.#dir.path, IGNORE_FILE))) return undefined;
+    await this.#pass.drainSends();
+    const [loaded] = await tree.load(this.#dir.path, [IGNORE_FILE]);
+    return "entry" in loaded && loaded.entry.kind === "file" ? loaded.bytes : undefined;
+  }
+
+  async #batch(names: readonly string[]): Promise<void> {
+    const pass = this.#pass;
+    const { disk, tree, index, excluded, backlog } = pass.is;
+    const { path: dir, marks } = this.#dir;
+    let open: { name: string; path: string; folder?: Entry; stamps?: Stamps }[] = [];
+    for (const name of names) {
+      const path = childOf(dir, name);
+      try {
+        const folder = this.#local.has(name) ? disk.stat(path) : undefined;
+        const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
+        const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
+        if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) pass.is.unwatch(path);
+        // A lock that an earlier release has copied is followed until it is deleted.
+        if (!stamps && isGitScratch(pass, path)) continue;
+        // A rule for a journal holds only if it turns out to be no database's, or if the database is ignored too.
+        const isJudged = (folder || this.#listed) &&
+          (isDirectory || !isCompanion(name) || this.#ignores(splitCompanion(path).database, false));
+        if (excluded.includes(path) || isJudged && this.#ignores(path, isDirectory)) {
+          pass.is.unwatch(path);
+          // Without a base, the name is not taken for deleted when the rule goes.
+          if (stamps) index.forget(path);
+          continue;
+        }
+        const isTreeAsBase = this.#listed
+          ? this.#listed.get(name)?.stamp === stamps?.[2]
+          : stamps?.[2] !== "" && !((marks?.children.get(name)?.look ?? 0) & Look.TREE) &&
+            !(this.#look & Look.TREE_BELOW);
+        if (!stamps || folder?.stamp !== stamps[1] || !isTreeAsBase) {
+          open.push({ name, path, folder, stamps });
+        } else if (isDirectory) {
+          backlog.resolved(path);
+          this.#descend(name, { isDeep: false });
+        }
+      } catch (thrown) {
+        pass.failed(path, thrown);
+      }
+    }
+    await pass.breathe();
+    if (open.length === 0) return;
+    const found = this.#listed ? [] : await tree.stat(dir, open.map(({ name }) => name));
+    const entries: ReadonlyMap<string, Entry | undefined> = this.#listed ??
+      new Map(open.map(({ name }, i) => [name, found[i]]));
+    open = open.filter(({ name, path, folder, stamps }) => {
+      const remote = entries.get(name);
+      if (folder || !remote || isCompanion(name) || !this.#ignores(path, remote.kind === "directory")) {
+        return folder || remote || stamps;
+      }
+      if (stamps) index.forget(path);
+    });
+    const ahead = new Map<string, Name["ahead"]>();
+    for (const [i, { name, path, folder, stamps }] of open.entries()) {
+      if (this.#isWorthReading(entries.get(name), stamps) && !ahead.has(name)) {
+        await this.#readAhead(open.slice(i), entries, ahead);
+      }
+      try {
+        const base = stamps && index.get(path);
+        await this.#reconcile(name, { path, folder, tree: entries.get(name), base, ahead: ahead.get(name) });
+      } catch (thrown) {
+        pass.failed(path, thrown);
+      }
+      ahead.delete(name);
+      await pass.pace();
+    }
+  }
+
+  async #reconcile(name: string, found: Name): Promise<void> {
+    const pass = this.#pass;
+    const { path, folder, tree, base } = found;
+    const { database, suffix } = splitCompanion(name);
+    if (!this.#databases.has(database) && (suffix !== "" || this.#mayBeDatabase(name, found))) {
+      const at = childOf(this.#dir.path, database);
+      try {
+        this.#databases.set(database, await reconcileDatabase(pass, at, (one) => this.#ignores(one, false)));
+      } catch (thrown) {
+        // The retry must not copy one file alone.
+        pass.is.backlog.databases.add(at);
+        throw thrown;
+      }
+    }
+    if (this.#databases.get(database)) return;
+    if (suffix !== "" && this.#ignores(path, (folder ?? tree)?.kind === "directory")) {
+      if (base) pass.is.index.forget(path);
+      return;
+    }
+    const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
+      tree?.stamp === base.tree.stamp;
+    if (isAsBase || this.#objectsFirst.defers(found)) return;
+    const descent = await reconcile(pass, found);
+    if (descent) this.#descend(name, descent);
+  }
+
+  #mayBeDatabase(name: string, { path, folder, tree, base }: Name): boolean {
+    const { backlog, disk } = this.#pass.is;
+    if (backlog.databases.has(path) || COMPANIONS.some((suffix) => this.#local.has(name + suffix))) {
+      return true;
+    }
+    if (folder?.kind !== "file" || folder.size % SQLITE_PAGE_BYTES_MIN !== 0) return false;
+    // A journal may appear on either side at any moment. Only a new file at rest is spared the look.
+    if (!tree && !base && backlog.waitedMs(path) < REST_MS) return false;
+    return journalModeOf(disk.head(path, HEAD_BYTES)) !== undefined;
+  }
+
+  #isWorthReading(remote: Entry | undefined, stamps: Stamps | undefined): boolean {
+    return remote !== undefined && remote.stamp !== stamps?.[2] && this.#pass.is.direction !== "send-only";
+  }
+
+  async #readAhead(
+    open: readonly { name: string; stamps?: Stamps }[],
+    entries: ReadonlyMap<string, Entry | undefined>,
+    into: Map<string, Name["ahead"]>,
+  ): Promise<void> {
+    const names: string[] = [];
+    let bytes = 0;
+    for (const { name, stamps } of open) {
+      const remote = entries.get(name);
+      if (!this.#isWorthReading(remote, stamps)) continue;
+      names.push(name);
+      if (remote!.size <= BLOCK_BYTES && (bytes += remote!.size) > BATCH_BYTES) break;
+    }
+    for (const [i, loaded] of (await this.#pass.is.tree.load(this.#dir.path, names)).entries()) {
+      into.set(names[i], loaded);
+    }
+  }
+
+  #ignores(path: string, isDirectory: boolean): boolean {
+    const rules = this.#rules;
+    return rules !== undefined && rules.ignores(path, isDirectory) &&
+      !isIgnoredByChance(this.#pass, rules, path, isDirectory);
+  }
+
+  #descend(name: string, descent: Descent): void {
+    const { path, depth } = this.#dir;
+    const marks = this.#dir.marks?.children.get(name);
+    const look = descent.isDeep ? BELOW : (this.#look | (marks?.look ?? 0)) & BELOW;
+    if (look === 0 && !marks?.children.size) return;
+    this.#waiting.push({
+      ...descent,
+      path: childOf(path, name),
+      depth: depth + 1,
+      marks,
+      look,
+      rules: this.#rules,
+    });
+  }
+}
+
+function isCompanion(name: string): boolean {
+  return splitCompanion(name).suffix !== "";
+}

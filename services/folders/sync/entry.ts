@@ -1,0 +1,64 @@
+import { hash } from "node:crypto";
+import { S } from "../../../9p/qid.ts";
+import { NineError } from "../../../os/mod.ts";
+import type { Entry } from "./types.ts";
+
+/** Large files are compared and moved in blocks of this size. */
+export const BLOCK_BYTES = 1 << 20;
+/** 132 bits of SHA-256, in base64. */
+export const HASH_LENGTH = 22;
+
+export function hashOf(bytes: Uint8Array | string): string {
+  return hash("sha256", bytes, "base64url").slice(0, HASH_LENGTH);
+}
+
+/** The hashes of a file are those of its blocks, joined. */
+export function hashAt(hashes: string, block: number): string {
+  return hashes.slice(block * HASH_LENGTH, (block + 1) * HASH_LENGTH);
+}
+
+export function blockCount(size: number): number {
+  return Math.max(1, Math.ceil(size / BLOCK_BYTES));
+}
+
+let zeros: string | undefined;
+
+/** Whether a block can be left as a hole. */
+export function isHashOfZeros(hash: string): boolean {
+  return hash === (zeros ??= hashOf(new Uint8Array(BLOCK_BYTES)));
+}
+
+export function kindOf(mode: number): Entry["kind"] {
+  const type = mode & S.IFMT;
+  return type === S.IFREG
+    ? "file"
+    : type === S.IFDIR
+    ? "directory"
+    : type === S.IFLNK
+    ? "symlink"
+    : "special";
+}
+
+/** The bits of a mode that are copied. Setuid and setgid never are. */
+export function copiedBits(mode: number): number {
+  return mode & ((mode & S.IFMT) === S.IFDIR ? 0o1777 : 0o777);
+}
+
+export function parseTime(time: string): { sec: number; nsec: number } {
+  const [sec, nsec] = time.split(".");
+  return { sec: Number(sec), nsec: Number(nsec) };
+}
+
+export function childOf(dir: string, name: string): string {
+  return dir === "" ? name : `${dir}/${name}`;
+}
+
+export function split(path: string): [dir: string, name: string] {
+  const slash = path.lastIndexOf("/");
+  return [path.slice(0, Math.max(slash, 0)), path.slice(slash + 1)];
+}
+
+/** The file changed between two steps. The engine looks at it again. */
+export function changedMeanwhile(path: string): NineError {
+  return new NineError("ESTALE", `${path} keeps changing while it is copied`);
+}

@@ -1,0 +1,194 @@
+import { basename } from "node:path";
+import { within } from "../../../lib/pause.ts";
+import { NineError, Subscribers } from "../../../os/mod.ts";
+import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../supervisor/mod.ts";
+import { type CallMessage, Calls, type Remote } from "./calls.ts";
+import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
+import { indexFilesIn, isRetired, removeIndexFile, retireIndexFile } from "./index_files.ts";
+import type { TreeAccess } from "./tree/tree_access.ts";
+import { TreeSide } from "./tree/tree_side.ts";
+import type { FolderProgress, FolderSpec, FolderStatus } from "./types.ts";
+import type { WorkerCalls } from "./worker.ts";
+
+/** A folder that is being synced. The promises resolve when nothing is left that can be done now. */
+export interface RunningFolder {
+  /** Why it is not in sync, if that needs attention. */
+  readonly trouble: string | undefined;
+  status(): Promise<FolderStatus>;
+  /** Cheaper than `status`. It does not answer while the Worker waits for a disk. */
+  progress(): Promise<FolderProgress>;
+  /** Waits for the changes that have been noticed. */
+  settled(): Promise<void>;
+  /** Compares the folder with the index, and unless `withTree` is false, the tree too. */
+  scan(withTree?: boolean): Promise<void>;
+  /** Lets held deletions go, or accepts another directory at the folder's path. */
+  confirm(): Promise<void>;
+  /** Undoes held deletions, and the changes that the direction keeps back. */
+  revert(): Promise<void>;
+  stop(): Promise<void>;
+  /** Stops, and deletes the index. Both sides keep their files. */
+  remove(): Promise<void>;
+}
+
+export interface MainCalls {
+  troubled(name: string, trouble: string | undefined): void;
+}
+
+interface Started {
+  readonly options: SyncOptions;
+  readonly tree: TreeSide;
+  trouble?: string;
+}
+
+/** More changes of the tree than this in one turn are reported as one for everything. */
+const CHANGES_MAX = 50_000;
+/** A Worker that takes longer to tell a status is waiting for a disk. */
+const STATUS_MS = 5000;
+const NONE = { count: 0, first: [] };
+
+export function idleStatus(state: FolderStatus["state"], reason?: string): FolderStatus {
+  return {
+    state,
+    reason,
+    files: 0,
+    bytes: 0,
+    deletions: { folder: 0, tree: 0 },
+    problems: NONE,
+    unsynced: NONE,
+    failures: 0,
+  };
+}
+
+/** Runs a node's folders in one supervised Worker, which exists only while there are any. */
+export class Folders {
+  readonly troubled = new Subscribers<[spec: SyncOptions, trouble: string]>();
+  readonly #indexFolder: string;
+  readonly #excluded: readonly string[];
+  readonly #started = new Map<string, Started>();
+  #child: Child | undefined;
+  #calls: Calls | undefined;
+
+  /** `excluded`: real paths that no folder syncs. */
+  constructor(indexFolder: string, excluded: readonly string[]) {
+    this.#indexFolder = indexFolder;
+    this.#excluded = excluded;
+  }
+
+  start(spec: FolderSpec, access: TreeAccess): RunningFolder {
+    const { admit, ...rest } = spec;
+    const { name } = spec;
+    if (this.#started.has(name)) throw new NineError("EEXIST", `${spec.folder} is being synced already`);
+    Deno.mkdirSync(this.#indexFolder, { recursive: true, mode: 0o700 });
+    const indexFile = `${this.#indexFolder}/${name}.sqlite`;
+    const options = { ...rest, hasAdmit: admit !== undefined, indexFile, excluded: this.#excluded };
+    const started: Started = { options, tree: new TreeSide(spec, access) };
+    this.#started.set(name, started);
+    if (this.#child === undefined) {
+      this.#child = new Child({ spawn: (run) => this.#spawn(run) });
+      this.#child.list("folders");
+      this.#child.send("start");
+    } else this.#calls?.remote<WorkerCalls>("").start(options).catch(() => {});
+
+    const sync = (): Remote<FolderSync> => {
+      if (this.#calls === undefined) throw new NineError("EIO", this.#workerTrouble());
+      return this.#calls.remote<FolderSync>(name);
+    };
+    let changes: [string, boolean][] = [];
+    const tell = () => {
+      const all = changes.length > CHANGES_MAX ? [["", true] as const] : changes;
+      changes = [];
+      // A new Worker begins with a scan.
+      if (all.length > 0) this.#calls?.remote<FolderSync>(name).changed(all).catch(() => {});
+    };
+    const unwatch = started.tree.watch((path, isDeep) => {
+      if (changes.length <= CHANGES_MAX && changes.push([path, isDeep]) === 1) setTimeout(tell);
+    });
+    const stop = async () => {
+      if (this.#started.get(name) !== started) return;
+      unwatch();
+      await within(STOP_MS, Promise.resolve(this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {})));
+      this.#started.delete(name);
+      await started.tree.close();
+      if (this.#started.size === 0) await this.close();
+    };
+    const troubleOf = () => this.#calls === undefined ? this.#workerTrouble() : started.trouble;
+    return {
+      get trouble() {
+        return troubleOf();
+      },
+      status: async () => {
+        tell();
+        return await within(STATUS_MS, Promise.try(() => sync().status()).catch(() => undefined)) ??
+          idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
+      },
+      progress: async () => (tell(), await sync().progress()),
+      settled: async () => (tell(), await sync().settled()),
+      scan: async (withTree = true) => (tell(), await sync().scan(withTree)),
+      confirm: async () => await sync().confirm(),
+      revert: async () => await sync().revert(),
+      stop,
+      remove: async () => {
+        await stop();
+        this.removeIndex(name);
+      },
+    };
+  }
+
+  removeIndex(name: string): void {
+    removeIndexFile(`${this.#indexFolder}/${name}.sqlite`);
+  }
+
+  /** Sets indexes aside. Only a folder that has moved goes on from such an index. */
+  retireIndexes(isOver: (name: string) => boolean): void {
+    for (const file of indexFilesIn(this.#indexFolder)) {
+      if (!isRetired(file) && isOver(basename(file, ".sqlite"))) retireIndexFile(file);
+    }
+  }
+
+  #workerTrouble(): string {
+    return `The Worker for folders is not running: ${this.#child?.trouble ?? "see lux9 ps"}`;
+  }
+
+  #spawn(run: Run): Instance {
+    const main: MainCalls = {
+      troubled: (name, trouble) => {
+        const started = this.#started.get(name);
+        if (started) started.trouble = trouble;
+        if (started && trouble !== undefined) this.troubled.emit(started.options, trouble);
+      },
+    };
+    const calls = new Calls(
+      (message, transfer) => thread.post(message, transfer),
+      (name) => name === "" ? main : this.#started.get(name)?.tree,
+    );
+    const thread = new WorkerThread<CallMessage, CallMessage>(new URL("./worker.ts", import.meta.url), {
+      name: "folders",
+      onMessage: (message) => void calls.take(message),
+      onExit: (reason) => {
+        if (this.#calls === calls) this.#calls = undefined;
+        calls.fail(new NineError("EIO", `The Worker for folders has ended: ${reason ?? "it was stopped"}`));
+        run.exited(reason);
+      },
+    });
+    this.#calls = calls;
+    const worker = calls.remote<WorkerCalls>("");
+    worker.ready().then(run.ready, () => {});
+    for (const started of this.#started.values()) {
+      started.trouble = undefined;
+      worker.start(started.options).catch(() => {});
+    }
+    return {
+      stop: () => void worker.close().then(() => thread.kill(), () => {}),
+      kill: (reason) => thread.kill(reason),
+      memory: () => thread.memory(),
+    };
+  }
+
+  async close(): Promise<void> {
+    const child = this.#child;
+    this.#child = undefined;
+    const left = [...this.#started.values()];
+    await child?.close();
+    for (const { tree } of left) await tree.close();
+  }
+}

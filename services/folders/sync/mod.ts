@@ -1,0 +1,11 @@
+/**
+ * Plain folders: keeps a folder of the machine and a path of the tree equal, in both directions. `engine` decides, in a
+ * Worker; `disk` is the folder's side, and `tree` the other one, in the main isolate.
+ *
+ * @module
+ */
+export { Folders, idleStatus, type RunningFolder } from "./folders.ts";
+export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
+export type { Direction, FolderProgress, FolderSpec, FolderStatus, IncomingChange, Notes } from "./types.ts";
+export { IGNORE_FILE, IgnoreRules } from "./engine/ignore_rules.ts";
+export { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";

@@ -1,0 +1,40 @@
+import type { Call, FileServer } from "../../../../9p/mod.ts";
+import type { Author } from "../../../../state/entries/mod.ts";
+
+/** The node's tree, as one folder needs it. */
+export interface TreeAccess {
+  readonly server: FileServer<object, unknown>;
+  readonly call: Call;
+  /** The volume that holds a directory. Throws ENOENT if it is in none. */
+  volumeOf(directory: object): Promise<VolumeAccess>;
+  /** Reports changes of the absolute paths that begin with `path`. `isDeep`: everything below may have changed. Returns the function that ends it. */
+  watch(path: string, onChange: (path: string, isDeep: boolean) => void): () => void;
+}
+
+/** The parts of a volume that its files do not show. An `id` is a qid.path. */
+export interface VolumeAccess {
+  /** The same for all copies of the volume. */
+  readonly id: string;
+  /** This copy, as conflict names have it. */
+  readonly author: Author;
+  readonly isClosed: boolean;
+  /** A random name for the time since the volume was opened, and the number of the last operation before it. */
+  readonly opening: { readonly id: string; readonly after: number };
+  readonly lastOperation: number;
+  /** False for a mount or a local folder. Their files have no history, and may vanish without being deleted. */
+  holds(node: object): boolean;
+  /** Undefined if a change that is made in this turn of the event loop takes effect at once. */
+  ready(): Promise<void> | undefined;
+  /** Resolves when history has the changes so far, or the volume is stuck. */
+  recorded(): Promise<void> | undefined;
+  /** Whether the file has writes that are in no version yet. */
+  isBeingWritten(node: object): boolean;
+  /** Names the stored contents of this version, if it is still the current one. */
+  contentOf(id: number, version: number): Promise<Uint8Array | undefined>;
+  /** For each block of `after`, 1 if `before` is known to have the same bytes there. */
+  sameBlocks(before: Uint8Array, after: Uint8Array, blockBytes: number): Promise<Uint8Array>;
+  /** The file's latest kept versions that have this size. */
+  pastVersions(id: number, size: number): Promise<Iterable<Uint8Array>>;
+  /** Undefined if the file is not one that merges, or if the edits overlap. */
+  merge(node: object, base: Uint8Array, sides: readonly Uint8Array[]): Uint8Array | undefined;
+}

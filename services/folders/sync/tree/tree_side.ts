@@ -1,0 +1,281 @@
+import { type Attr, Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../../../9p/mod.ts";
+import { Slice } from "../../../../lib/turns.ts";
+import type { Author } from "../../../../state/entries/mod.ts";
+import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
+import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
+import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
+import type { TreeAccess } from "./tree_access.ts";
+import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
+import { type TreeChange, TreeWriter } from "./tree_writer.ts";
+
+/** The error for one file of a batch. */
+export interface Failure {
+  readonly errno: number;
+  readonly message: string;
+}
+
+export interface TreeRoot {
+  /**
+   * Differs for another directory of the same name, for another volume, and for another copy of it, as from a backup. An
+   * older copy would otherwise look like newer changes, and its history would not have the folder's files.
+   */
+  readonly identity: string;
+  readonly author: Author;
+}
+
+/** The methods that the engine calls, from its Worker. */
+export type TreeCalls = Omit<TreeSide, "watch" | "close">;
+
+const LISTED_MAX = 256;
+/** Each pause costs a switch of threads, which takes milliseconds where the cores are busy. */
+const SLICE_MS = 5;
+
+/** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
+export class TreeSide {
+  readonly #spec: FolderSpec;
+  readonly #files: TreeFiles;
+  readonly #writer: TreeWriter;
+
+  constructor(spec: FolderSpec, access: TreeAccess) {
+    this.#spec = spec;
+    this.#files = new TreeFiles(spec, access);
+    this.#writer = new TreeWriter(spec.name, this.#files);
+  }
+
+  /** Reports the changes that others make. Returns the function that ends it. */
+  watch(onChange: (path: string, isDeep: boolean) => void): () => void {
+    const { path: top, folder, isSingle } = this.#spec;
+    const name = isSingle ? split(folder)[1] : "";
+    return this.#files.access.watch(top, (path, isDeep) => {
+      if (this.#writer.isActing) return;
+      if (path.startsWith(`${top}/`)) onChange(childOf(name, path.slice(top.length + 1)), isDeep);
+      else if (path === top || isDeep && (path === "/" || top.startsWith(`${path}/`))) onChange(name, isDeep);
+      else if (isSingle && splitCompanion(path).database === top) {
+        onChange(name + path.slice(top.length), false);
+      }
+    });
+  }
+
+  /** Finds the directory anew. Throws ENOENT if it is missing, unless it `mayCreate` it. */
+  async open(mayCreate: boolean): Promise<TreeRoot> {
+    await this.#writer.dropParts();
+    const id = await this.#files.openRoot(mayCreate);
+    const { volume } = this.#files;
+    return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author };
+  }
+
+  /** Removes the temporary files of an interrupted run on its way. */
+  async list(dir: string): Promise<Map<string, Entry>> {
+    const { server, call } = this.#files;
+    const entries = new Map<string, Entry>();
+    const slice = new Slice(SLICE_MS);
+    using held = await this.#files.directory(dir);
+    const handle = await server.open!(held.node, O.RDONLY, call);
+    try {
+      let page = await server.list!(held.node, handle, 0, LISTED_MAX, true, call);
+      while (page.length > 0) {
+        for (const { name, attr } of page) {
+          if (attr && !(attr.qid.type & Qt.DIR)) entries.set(name, entryOf(attr));
+          else {
+            const found = await this.#files.find(held.node, name);
+            if (found) entries.set(name, this.#files.entryOf(found));
+          }
+        }
+        await slice.breathe();
+        page = await server.list!(held.node, handle, page.at(-1)!.cookie, LISTED_MAX, true, call);
+      }
+    } finally {
+      await server.close!(held.node, handle, call);
+    }
+    for (const name of entries.keys()) {
+      if (this.#writer.isLeftPart(name)) await this.apply([{ op: "remove", path: childOf(dir, name) }]);
+    }
+    return entries;
+  }
+
+  async stat(dir: string, names: readonly string[]): Promise<(Entry | undefined)[]> {
+    const entries: (Entry | undefined)[] = [];
+    const slice = new Slice(SLICE_MS);
+    using held = await this.#files.directory(dir);
+    for (const name of names) {
+      const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
+      entries.push(found && this.#files.entryOf(found));
+      await slice.breathe();
+    }
+    return entries;
+  }
+
+  /** Reads attributes, and contents of at most one block. */
+  async load(dir: string, names: readonly string[]): Promise<(Loaded | Failure)[]> {
+    const all: (Loaded | Failure)[] = [];
+    const slice = new Slice(SLICE_MS);
+    using held = await this.#files.directory(dir);
+    for (const name of names) {
+      const path = childOf(dir, name);
+      all.push(
+        await this.#files.using(held.node, path, (node, attr) => this.#load(path, node, attr)).catch(
+          failureOf,
+        ),
+      );
+      await slice.breathe();
+    }
+    return all;
+  }
+
+  async #load(path: string, node: object, attr: Attr): Promise<Loaded> {
+    const { server, call } = this.#files;
+    const type = attr.mode & S.IFMT;
+    const xattrs = type === S.IFLNK ? [] : await this.#files.xattrs(node);
+    const bytes = type === S.IFLNK
+      ? new TextEncoder().encode(await server.readlink!(node, call))
+      : type === S.IFREG && attr.size <= BLOCK_BYTES
+      ? await this.#files.read(path, node, attr, 0)
+      : undefined;
+    return { entry: entryOf(attr), xattrs, bytes };
+  }
+
+  /** Throws ESTALE unless the file still has the contents of `entry`. It reads `into` an earlier block of that length. */
+  readBlock(path: string, entry: Entry, block: number, into?: Uint8Array): Promise<Uint8Array> {
+    return this.#files.at(path, (node, attr) => {
+      const { id, version } = entryOf(attr);
+      if (id !== entry.id || version !== entry.version) throw changedMeanwhile(path);
+      return this.#files.read(path, node, attr, block * BLOCK_BYTES, into);
+    });
+  }
+
+  /** Names the contents of `entry`, for a later `sameBlocks`. */
+  contentOf(entry: Entry): Promise<Uint8Array | undefined> {
+    return this.#files.volume.contentOf(Number(entry.id), entry.version!);
+  }
+
+  sameBlocks(before: Uint8Array, after: Uint8Array): Promise<Uint8Array> {
+    return this.#files.volume.sameBlocks(before, after, BLOCK_BYTES);
+  }
+
+  /** Merges two edits of a version that history has. */
+  merge(
+    path: string,
+    base: { id: string; size: number; hashes: string },
+    sides: readonly Uint8Array[],
+  ): Promise<Uint8Array | undefined> {
+    const { volume } = this.#files;
+    return this.#files.at(path, async (node) => {
+      for (const bytes of await volume.pastVersions(Number(base.id), base.size)) {
+        if (hashOf(bytes) === base.hashes) return volume.merge(node, bytes, sides);
+      }
+    });
+  }
+
+  /** Makes the changes in order. Each result is the entry that is at the path afterwards. */
+  async apply(changes: readonly TreeChange[]): Promise<(Entry | undefined | Failure)[]> {
+    // History has no trace of a file that is made and removed within one record.
+    const dropsFile = ({ op, expected }: TreeChange) =>
+      expected !== undefined && (op === "put" || op === "remove");
+    if (changes.some(dropsFile)) await this.#files.volume.recorded();
+    const results: (Entry | undefined | Failure)[] = [];
+    const slice = new Slice(SLICE_MS);
+    let last: { path: string; held: Held } | undefined;
+    try {
+      for (const change of changes) {
+        const [path] = split(change.path);
+        try {
+          if (last?.path !== path) {
+            const held = await this.#files.directory(path);
+            last?.held[Symbol.dispose]();
+            last = { path, held };
+          }
+          results.push(await this.#writer.apply(last.held.node, change));
+        } catch (thrown) {
+          results.push(failureOf(thrown));
+        }
+        await slice.breathe();
+      }
+    } finally {
+      last?.held[Symbol.dispose]();
+    }
+    return results;
+  }
+
+  /**
+   * Makes changes in one directory without a pause, if its names still have the `expected` stamps. The first failure
+   * ends them.
+   */
+  async applyTogether(
+    dir: string,
+    expected: ReadonlyMap<string, string | undefined>,
+    changes: readonly TreeChange[],
+  ): Promise<(Entry | undefined)[]> {
+    const { volume } = this.#files;
+    await volume.recorded();
+    using held = await this.#files.directory(dir);
+    await volume.ready();
+    for (const [name, stamp] of expected) {
+      const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
+      if ((found && entryOf(found.attr).stamp) !== stamp) throw changedMeanwhile(childOf(dir, name));
+    }
+    const results: (Entry | undefined)[] = [];
+    for (const change of changes) results.push(await this.#writer.apply(held.node, change));
+    return results;
+  }
+
+  /** Begins a hidden file beside `path`, which a `put` with `isPart` moves there. */
+  beginPart(path: string): Promise<void> {
+    return this.#writer.beginPart(path);
+  }
+
+  /** Hands the buffer back, since the page faults of a new one cost more than the copy. */
+  async writePart(block: number, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
+    await this.#writer.writePart(block * BLOCK_BYTES, bytes);
+    return bytes;
+  }
+
+  /** Keeps the filled file for the `put` of `path`. */
+  endPart(path: string): Promise<void> {
+    return Promise.resolve(this.#writer.endPart(path));
+  }
+
+  dropParts(): Promise<void> {
+    return this.#writer.dropParts();
+  }
+
+  /** Resolves when everything that the tree shows would survive a power loss, with that position in the volume's log. */
+  async sync(): Promise<string> {
+    const { server, call, root, volume } = this.#files;
+    const position = `${volume.opening.id} ${volume.lastOperation}`;
+    await server.fsync!(root, undefined, false, call);
+    return position;
+  }
+
+  /** Whether the volume was opened without operations that `sync` had made durable, as after a backup was copied over it. */
+  isBehind(position: string): Promise<boolean> {
+    const { opening } = this.#files.volume;
+    const [id, operation] = position.split(" ");
+    return Promise.resolve(id !== opening.id && opening.after < Number(operation));
+  }
+
+  /** The number of deletions that users have confirmed, on any node. */
+  async confirmed(): Promise<number> {
+    const { server, call, root } = this.#files;
+    if (!(await server.listxattr!(root, call)).includes(CONFIRMED_XATTR)) return 0;
+    const count = Number(new TextDecoder().decode(await server.getxattr!(root, CONFIRMED_XATTR, call)));
+    return Number.isSafeInteger(count) ? count : 0;
+  }
+
+  async setConfirmed(count: number): Promise<void> {
+    const { server, call, root } = this.#files;
+    await server.setxattr!(root, CONFIRMED_XATTR, new TextEncoder().encode(String(count)), 0, call);
+  }
+
+  async admit(change: IncomingChange): Promise<boolean> {
+    return await this.#spec.admit?.(change) ?? true;
+  }
+
+  async close(): Promise<void> {
+    await this.#writer.dropParts();
+    this.#files.close();
+  }
+}
+
+function failureOf(thrown: unknown): Failure {
+  return { errno: thrown instanceof NineError ? errnoOf(thrown) : Errno.EIO, message: reasonOf(thrown) };
+}

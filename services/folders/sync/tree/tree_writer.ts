@@ -1,0 +1,304 @@
+import { hash } from "node:crypto";
+import { type Later, NineError, O, S, then } from "../../../../9p/mod.ts";
+import { BLOCK_BYTES, changedMeanwhile, parseTime, split } from "../entry.ts";
+import type { Attributes, Entry } from "../types.ts";
+import { entryOf, type Found, type Held, type TreeFiles } from "./tree_files.ts";
+
+/** Where the contents of a `put` come from. */
+export type Source =
+  /** `earlier` becomes a version before them. */
+  | { readonly bytes: Uint8Array; readonly earlier?: Uint8Array }
+  | { readonly target: string }
+  | { readonly isPart: true; readonly size: number }
+  /** Another name of the same file. */
+  | { readonly link: string; readonly stamp: string };
+
+/** A change fails with ESTALE unless the path has the stamp `expected`. `put` and `mkdir` without one need a free name. */
+export type TreeChange =
+  & { readonly path: string; readonly expected?: string }
+  & (
+    | { readonly op: "mkdir" | "attributes"; readonly attributes: Attributes }
+    | { readonly op: "put"; readonly source: Source; readonly attributes: Attributes }
+    | {
+      readonly op: "patch";
+      readonly blocks: ReadonlyMap<number, Uint8Array>;
+      readonly size: number;
+      readonly attributes: Attributes;
+    }
+    | { readonly op: "rename"; readonly from: string }
+    | { readonly op: "remove" }
+  );
+
+type Change<Op> = TreeChange & { readonly op: Op };
+
+interface Part extends Held {
+  handle: unknown;
+}
+
+/** Changes the tree on behalf of a folder. A file is replaced by a rename, so readers and crashes see all of it or nothing. */
+export class TreeWriter {
+  /** True while the server is being called, so that the events of these changes can be told from others. */
+  isActing = false;
+  readonly #name: string;
+  readonly #files: TreeFiles;
+  #part: Part | undefined;
+  /** Filled parts that wait for their `put`, by its path. */
+  readonly #filled = new Map<string, Part>();
+
+  constructor(name: string, files: TreeFiles) {
+    this.#name = name;
+    this.#files = files;
+  }
+
+  /** `dir` is the directory of the change's path. */
+  async apply(dir: object, change: TreeChange): Promise<Entry | undefined> {
+    const [dirPath, given] = split(change.path);
+    const { server, call } = this.#files;
+    const name = this.#files.nameOf(dirPath, given);
+    let node: object;
+    switch (change.op) {
+      case "remove":
+        await this.#ifUnchanged(dir, name, change, (found) => server.remove!(found.node, call));
+        return undefined;
+      case "mkdir":
+        node = await this.#act(() =>
+          server.make!(dir, name, this.#creation(S.IFDIR, change.attributes), call)
+        );
+        await this.#set(node, { xattrs: change.attributes.xattrs }, true);
+        break;
+      case "attributes": {
+        using held = await this.#ifUnchanged(dir, name, change, ({ node }) => this.#files.hold(node));
+        const { version } = server.qid(held.node);
+        await this.#set(held.node, change.attributes, false);
+        return await this.#result(dir, name, held.node, version);
+      }
+      case "rename":
+        node = await this.#files.at(change.from, async (node) => {
+          await this.#act(() => server.rename!(node, dir, name, true, call));
+          return node;
+        });
+        break;
+      case "patch":
+        return await this.#patch(dir, name, change);
+      case "put":
+        return await this.#put(dir, name, change).finally(() => this.#dropPart());
+    }
+    return await this.#result(dir, name, node, server.qid(node).version);
+  }
+
+  async #put(dir: object, name: string, change: Change<"put">): Promise<Entry | undefined> {
+    const { server, call } = this.#files;
+    const { source, attributes, expected, path } = change;
+    // One write fills a new small file. A crash can leave it empty, and an empty file never wins against the folder's.
+    const isDirect = expected === undefined && "bytes" in source;
+    if ("bytes" in source) {
+      await this.#create(dir, isDirect ? name : this.#partName(), attributes);
+      if (source.earlier) await this.#writeVersion(source.earlier);
+      await this.writePart(0, source.bytes);
+    } else if ("target" in source) {
+      const what = { ...this.#creation(S.IFLNK, {}), target: source.target };
+      this.#adopt(await this.#act(() => server.make!(dir, this.#partName(), what, call)));
+    } else if ("link" in source) {
+      const partName = this.#partName();
+      await this.#files.at(source.link, (node, attr) => {
+        if (entryOf(attr).stamp !== source.stamp) throw changedMeanwhile(path);
+        return this.#act(() => server.link!(node, dir, partName, call));
+      });
+      this.#adopt(await server.walk(dir, partName, call));
+    } else {
+      this.#part = this.#filled.get(path);
+      this.#filled.delete(path);
+      const { node, handle } = this.#currentPart();
+      await this.#act(() => server.setattr!(node, { size: source.size }, handle, call));
+    }
+    const part = this.#currentPart();
+    const { version } = server.qid(part.node);
+    const mode = "isPart" in source ? attributes.mode : undefined;
+    if (!("link" in source)) await this.#set(part.node, { ...attributes, mode }, true);
+    await this.#closePart(part);
+    const rename = (noReplace: boolean) => server.rename!(part.node, dir, name, noReplace, call);
+    if (expected !== undefined) await this.#ifUnchanged(dir, name, change, () => rename(false));
+    else if (!isDirect) await this.#act(() => rename(true));
+    using _part = part;
+    this.#part = undefined;
+    return await this.#result(dir, name, part.node, version);
+  }
+
+  /** Writes a few blocks in place, which spares the volume from reading the rest again. */
+  async #patch(dir: object, name: string, change: Change<"patch">): Promise<Entry | undefined> {
+    const { server, call } = this.#files;
+    const { bavail, bsize } = await server.statfs!(dir, call);
+    // A write that fails halfway would leave a mixed version.
+    if (bavail * bsize < 2 * change.blocks.size * BLOCK_BYTES) {
+      throw new NineError("ENOSPC", "The volume's disk or quota is full");
+    }
+    const { node, handle } = await this.#ifUnchanged(
+      dir,
+      name,
+      change,
+      ({ node }) => then(server.open!(node, O.WRONLY, call), (handle) => ({ node, handle })),
+    );
+    using _held = this.#files.hold(node);
+    let version: number;
+    try {
+      // The open may have waited.
+      if (entryOf(await server.getattr(node, handle, call)).stamp !== change.expected) {
+        throw changedMeanwhile(change.path);
+      }
+      for (const [block, bytes] of change.blocks) await this.#write(node, handle, block * BLOCK_BYTES, bytes);
+      await this.#act(() => server.setattr!(node, { size: change.size }, handle, call));
+      version = server.qid(node).version;
+      await this.#set(node, change.attributes, false);
+    } finally {
+      await this.#act(() => server.close!(node, handle, call));
+    }
+    return await this.#result(dir, name, node, version);
+  }
+
+  /** Checks the stamp and acts in one turn of the event loop, so that no merge of another copy's changes comes between. */
+  async #ifUnchanged<T>(
+    dir: object,
+    name: string,
+    { path, expected }: TreeChange,
+    act: (found: Found) => Later<T>,
+  ): Promise<T> {
+    const { volume } = this.#files;
+    for (let ready = volume.ready(); ready !== undefined; ready = volume.ready()) await ready;
+    return await then(this.#files.find(dir, name), (found) => {
+      if (!found || expected !== undefined && entryOf(found.attr).stamp !== expected) {
+        throw changedMeanwhile(path);
+      }
+      if (volume.isBeingWritten(found.node)) {
+        throw new NineError("EAGAIN", `${path} is being written in the tree`);
+      }
+      return this.#act(() => act(found));
+    });
+  }
+
+  /** If somebody else has changed the file already, its stamp is left out, so that the engine reads it. */
+  async #result(dir: object, name: string, node: object, version: number): Promise<Entry> {
+    const { server, call } = this.#files;
+    const found = await this.#files.find(dir, name);
+    const entry = entryOf(found?.attr ?? await server.getattr(node, undefined, call));
+    const isOurs = found?.attr.qid.path === server.qid(node).path && entry.version === version;
+    return isOurs ? entry : { ...entry, stamp: "", version: undefined };
+  }
+
+  async #set(node: object, { mode, mtime, xattrs }: Attributes, isNew: boolean): Promise<void> {
+    const { server, call } = this.#files;
+    if (xattrs !== undefined) {
+      const old = isNew ? [] : await this.#files.xattrNames(node);
+      for (const [name, value] of new Map([...old.map((name) => [name, null] as const), ...xattrs])) {
+        await this.#act(() => server.setxattr!(node, name, value, 0, call));
+      }
+    }
+    if (mode === undefined && mtime === undefined) return;
+    const change = { mode, mtime: mtime === undefined ? undefined : parseTime(mtime) };
+    await this.#act(() => server.setattr!(node, change, undefined, call));
+  }
+
+  async beginPart(path: string): Promise<void> {
+    await this.#dropPart();
+    using dir = await this.#files.directory(split(path)[0]);
+    await this.#create(dir.node, this.#partName(), { mode: 0o600 });
+  }
+
+  async writePart(offset: number, bytes: Uint8Array): Promise<void> {
+    const { node, handle } = this.#currentPart();
+    await this.#write(node, handle, offset, bytes);
+  }
+
+  endPart(path: string): void {
+    this.#filled.set(path, this.#currentPart());
+    this.#part = undefined;
+  }
+
+  async dropParts(): Promise<void> {
+    await this.#dropPart();
+    for (const [path, part] of this.#filled) {
+      this.#filled.delete(path);
+      this.#part = part;
+      await this.#dropPart();
+    }
+  }
+
+  /** Removes an unfinished file. If that fails, a later listing does it. */
+  async #dropPart(): Promise<void> {
+    const { server, call } = this.#files;
+    using part = this.#part;
+    this.#part = undefined;
+    if (part === undefined) return;
+    // Without a name, its contents get no version.
+    for (
+      const step of [() => this.#act(() => server.remove!(part.node, call)), () => this.#closePart(part)]
+    ) {
+      await Promise.try(step).catch(() => {});
+    }
+  }
+
+  /** Whether this folder on this node made the temporary file, and does not use it now. */
+  isLeftPart(name: string): boolean {
+    return name.startsWith(".lux9-part-") && this.#part === undefined && this.#filled.size === 0 &&
+      name.startsWith(this.#partPrefix());
+  }
+
+  #partPrefix(): string {
+    return `.lux9-part-${hash("sha256", `${this.#files.volume.author} ${this.#name}`, "hex").slice(0, 16)}`;
+  }
+
+  #partName(): string {
+    return this.#partPrefix() + crypto.randomUUID().slice(0, 8);
+  }
+
+  async #create(dir: object, name: string, attributes: Attributes): Promise<void> {
+    const { server, call } = this.#files;
+    const what = this.#creation(S.IFREG, attributes);
+    const { node, handle } = await this.#act(() => server.create!(dir, name, what, O.WRONLY, call));
+    this.#adopt(node, handle);
+  }
+
+  /** Gives the part a version with these bytes, and empties it again. */
+  async #writeVersion(bytes: Uint8Array): Promise<void> {
+    const { server, call } = this.#files;
+    const part = this.#currentPart();
+    await this.writePart(0, bytes);
+    await this.#closePart(part);
+    part.handle = await this.#act(() => server.open!(part.node, O.WRONLY | O.TRUNC, call));
+  }
+
+  #adopt(node: object, handle?: unknown): void {
+    this.#part = { ...this.#files.hold(node), handle };
+  }
+
+  #currentPart(): Part {
+    if (this.#part === undefined) throw new NineError("ESTALE", "The copy into the tree was interrupted");
+    return this.#part;
+  }
+
+  async #closePart(part: Part): Promise<void> {
+    const { server, call } = this.#files;
+    const { node, handle } = part;
+    part.handle = undefined;
+    if (handle !== undefined) await this.#act(() => server.close!(node, handle, call));
+  }
+
+  async #write(node: object, handle: unknown, offset: number, bytes: Uint8Array): Promise<void> {
+    const { server, call } = this.#files;
+    for (let done = 0; done < bytes.length;) {
+      done += await this.#act(() => server.write!(node, handle, offset + done, bytes.subarray(done), call));
+    }
+  }
+
+  #creation(type: number, { mode = 0o777 }: Attributes) {
+    return { mode: type | mode, uid: this.#files.call.user.name };
+  }
+
+  #act<T>(act: () => T): T {
+    this.isActing = true;
+    try {
+      return act();
+    } finally {
+      this.isActing = false;
+    }
+  }
+}

@@ -1,0 +1,41 @@
+/** The Worker that syncs all folders of a node. It does their disk work, and reaches the tree through the main isolate. */
+import { supervised } from "../../../supervisor/mod.ts";
+import type { WorkerScope } from "../../../os/mod.ts";
+import { type CallMessage, Calls } from "./calls.ts";
+import { Watches } from "./disk/watches.ts";
+import { FolderSync, type SyncOptions } from "./engine/folder_sync.ts";
+import type { MainCalls } from "./folders.ts";
+import type { TreeCalls } from "./tree/tree_side.ts";
+
+supervised();
+
+const scope = self as unknown as WorkerScope<CallMessage, CallMessage>;
+const syncs = new Map<string, FolderSync>();
+const watches = new Watches();
+
+const worker = {
+  ready(): void {},
+  start(options: SyncOptions): void {
+    const { name } = options;
+    const onTrouble = (trouble: string | undefined) => void main.troubled(name, trouble).catch(() => {});
+    syncs.set(name, new FolderSync(options, calls.remote<TreeCalls>(name), watches, onTrouble));
+  },
+  async stop(name: string): Promise<void> {
+    const sync = syncs.get(name);
+    syncs.delete(name);
+    await sync?.stop();
+  },
+  async close(): Promise<void> {
+    await Promise.all([...syncs.keys()].map(worker.stop));
+    await watches.close();
+  },
+};
+
+export type WorkerCalls = typeof worker;
+
+const calls: Calls = new Calls(
+  (message, transfer) => scope.postMessage(message, transfer),
+  (name) => name === "" ? worker : syncs.get(name),
+);
+const main = calls.remote<MainCalls>("");
+scope.onmessage = ({ data }) => void calls.take(data);

@@ -1,0 +1,175 @@
+import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
+import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
+import { Slice } from "../../lib/turns.ts";
+import { namesOf, type Namespace } from "../../namespace/mod.ts";
+import { Place } from "../../servers/volume/mod.ts";
+import { type Content, decodeDescriptor } from "../../state/chunks/mod.ts";
+import { ownAuthor } from "../../state/store/mod.ts";
+import { mergeText } from "../../state/text/mod.ts";
+import { MERGE_BYTES_MAX, MergeRules } from "../../state/tree/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import { volumeStore } from "../../node/policies/origins.ts";
+import type { Volumes } from "../../node/volumes/volumes.ts";
+
+type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
+
+export interface FolderHost {
+  readonly namespace: Namespace;
+  readonly call: Call;
+  readonly volumes: Volumes;
+  /** `merge` of lux9.yaml. */
+  mergeGlobs(): readonly string[] | undefined;
+}
+
+/** The base of a merge is looked for among so many rows of history. */
+const ROWS_MAX = 500;
+/** A crafted list of chunks can have 2^53 entries. */
+const CHUNKS_MAX = 4_000_000;
+
+const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
+
+/** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
+export function treeAccess(host: FolderHost): TreeAccess {
+  const { namespace, call, volumes } = host;
+  return {
+    server: namespace.server as unknown as FileServer<object, unknown>,
+    call,
+    async volumeOf(directory) {
+      const { mount } = backingOf(directory as Node) ?? {};
+      const name = volumeNameOf(volumes, directory as Node);
+      if (name === undefined) {
+        const path = namespace.path(directory as Node);
+        throw new NineError("ENOENT", `${path} is not in a volume, such as /data or /vol/NAME`);
+      }
+      // The namespace salts a qid by XOR, so the same step takes the salt away.
+      return volumeAccess(host, await volumes.store(name), (id) => mount!.source.path(id) % 2 ** 52);
+    },
+    watch(path, onChange) {
+      let aliases: { of: unknown; paths: string[] } | undefined;
+      return namespace.events.listen(({ event, path: changed, from }) => {
+        const of = namespace.aliases;
+        if (aliases?.of !== of) {
+          aliases = {
+            of,
+            paths: of.ofPath(namesOf(path)).map((names) => `/${names.join("/")}`),
+          };
+        }
+        const isDeep = event !== "write" && event !== "setattr";
+        for (const one of from === undefined ? [changed] : [changed, from]) {
+          for (const alias of aliases.paths) {
+            if (one.startsWith(alias) && one !== alias) onChange(path + one.slice(alias.length), isDeep);
+            else if (one === alias || isDeep && (one === "/" || alias.startsWith(`${one}/`))) {
+              onChange(path, isDeep);
+            }
+          }
+        }
+      });
+    },
+  };
+}
+
+/** The volume that has the path, or would get it. */
+export async function volumeAt(
+  { namespace, call, volumes }: FolderHost,
+  path: string,
+): Promise<string | undefined> {
+  for (let at = path; at !== ""; at = at.slice(0, at.lastIndexOf("/"))) {
+    const node = await namespace.walkPath(at, call).catch(() => undefined);
+    const name = node && volumeNameOf(volumes, node);
+    if (name !== undefined) return name;
+  }
+  // A volume that is not mounted still has its folders, which are missing.
+  return /^\/(?:vol\/([^/]+)|(data))(?:\/|$)/.exec(path)?.slice(1).find(Boolean);
+}
+
+function volumeNameOf(volumes: Volumes, node: Node): string | undefined {
+  const origin = backingOf(node)?.mount?.source.origin;
+  return volumes.served().find((name) => origin?.kind === "store" && origin.store === volumeStore(name));
+}
+
+function backingOf(node: Node) {
+  const backings = node.point?.backings ?? [node];
+  return backings.length === 1 ? backings[0] : undefined;
+}
+
+function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) => number): VolumeAccess {
+  const placeOf = (node: object) => {
+    const inner = backingOf(node as Node)?.inner;
+    return inner instanceof Place ? inner : undefined;
+  };
+  const opening = openings.get(store) ?? { id: crypto.randomUUID(), isClosed: false };
+  if (!openings.has(store)) {
+    openings.set(store, opening);
+    store.events.closing.subscribe(() => void (opening.isClosed = true));
+  }
+  const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
+  return {
+    id: String(store.index.meta("volume")),
+    author: ownAuthor(store.index),
+    get isClosed() {
+      return opening.isClosed;
+    },
+    opening: { id: opening.id, after: store.openedAfter },
+    get lastOperation() {
+      return store.log.last;
+    },
+    holds: (node) => !(node as Node).point?.members.length && placeOf(node) !== undefined,
+    ready: () => store.behind(),
+    recorded: () => store.lag(),
+    isBeingWritten: (node) => placeOf(node)?.inode.contents?.isBeingWritten ?? false,
+    async contentOf(id, version) {
+      await store.caughtUp();
+      const { index } = store;
+      const row = index.unsettledFrom(inoOf(id)) === undefined ? index.node(inoOf(id)) : undefined;
+      return row && row.version % 0xffff_ffff + 1 === version ? row.content?.slice() : undefined;
+    },
+    // History may have dropped the older contents.
+    sameBlocks: (before, after, blockBytes) =>
+      sameBlocks(open(before), open(after), blockBytes).catch(() => new Uint8Array()),
+    async pastVersions(id, size) {
+      if (size > MERGE_BYTES_MAX) return [];
+      await store.lag();
+      const rows = store.index.past.history(inoOf(id), ROWS_MAX).filter(({ node }) => node.size === size);
+      return rows.values().flatMap(({ node: { content } }) => {
+        const bytes = new Uint8Array(size);
+        try {
+          if (content) open(content).read(0, bytes);
+          return [bytes];
+        } catch {
+          // Absent or damaged: the two edits become a conflict.
+          return [];
+        }
+      });
+    },
+    merge(node, base, sides) {
+      const path = placeOf(node)?.path;
+      return path !== undefined && new MergeRules(host.mergeGlobs()).allows(path)
+        ? mergeText(base, sides)
+        : undefined;
+    },
+  };
+}
+
+/** A block is the same if both contents have the same chunks at the same offsets there. No chunk is read. */
+async function sameBlocks(before: Content, after: Content, blockBytes: number): Promise<Uint8Array> {
+  const [oldSize, size] = [before.descriptor.size, after.descriptor.size];
+  if (size / blockBytes > CHUNKS_MAX) return new Uint8Array();
+  const same = new Uint8Array(Math.ceil(size / blockBytes)).fill(1);
+  const differ = (start: number, end: number) =>
+    same.fill(0, Math.floor(start / blockBytes), Math.ceil(end / blockBytes));
+  const slice = new Slice();
+  const olds = before.entries().take(CHUNKS_MAX);
+  let [old, oldStart, start] = [olds.next().value, 0, 0];
+  for (const { length, id } of after.entries().take(CHUNKS_MAX)) {
+    for (; old !== undefined && oldStart < start; old = olds.next().value) oldStart += old.length;
+    if (oldStart !== start || old?.length !== length || old.id?.toHex() !== id?.toHex()) {
+      differ(start, start + length);
+    }
+    start += length;
+    await slice.breathe();
+  }
+  if (start < size) differ(start, size);
+  // The last block of the shorter one has another length, and so another hash.
+  if (oldSize !== size) differ(Math.min(oldSize, size), size + blockBytes);
+  return same;
+}
