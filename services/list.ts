@@ -8,7 +8,7 @@ import { exported } from "../node/services/exported.ts";
 import { folders } from "./folders/service.ts";
 import { machine } from "../node/services/fleet/machine.ts";
 import { http } from "./http/service.ts";
-import { links } from "../node/services/os/links.ts";
+import { links } from "./links/service.ts";
 import { listeners } from "./listeners/service.ts";
 import { log } from "../node/services/log.ts";
 import { mesh } from "../node/services/mesh.ts";

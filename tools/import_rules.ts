@@ -27,7 +27,7 @@ export const SIDE_DOORS: readonly string[] = [
   "services/advice/disk_samples.ts",
   "services/folders/settings.ts",
   "node/home/folder.ts",
-  "node/links/settings.ts",
+  "services/links/settings.ts",
   "node/quotas/settings.ts",
   "services/update/settings.ts",
   "releases/versions/program.ts",
@@ -746,7 +746,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the index reads the tree as a client, and asks the namespace who may see a hit",
   },
   {
-    part: "node/links",
+    part: "services/links",
     mayImport: ["9p", "folders", "namespace", "state/text", "node/config", "node/users"],
     reason: "links are a client of the tree and of the engine of folders; a service hands them both",
   },

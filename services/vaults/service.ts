@@ -7,7 +7,7 @@ import type { NodeVaults } from "./mod.ts";
 import { log } from "../../node/services/log.ts";
 import { mesh } from "../../node/services/mesh.ts";
 import { folders } from "../folders/service.ts";
-import { links } from "../../node/services/os/links.ts";
+import { links } from "../links/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 

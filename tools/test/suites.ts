@@ -226,7 +226,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/docs/cpu_test.ts": 12,
   "tests/docs/dotfiles_test.ts": 20,
   "tests/scenarios/links_test.ts": 7,
-  "node/links/links_test.ts": 7,
+  "services/links/links_test.ts": 7,
   "tests/docs/encryption_test.ts": 6,
   "tests/scenarios/encrypted_home_test.ts": 28,
   "tests/docs/exec_test.ts": 9,

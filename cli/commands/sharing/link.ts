@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { ask, order, volumesOf } from "../../../faces/client/control/mod.ts";
-import type { LinkStatus, Review } from "../../../node/links/mod.ts";
-import { DOTFILES } from "../../../node/links/settings.ts";
+import type { LinkStatus, Review } from "../../../services/links/mod.ts";
+import { DOTFILES } from "../../../services/links/settings.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { isWithin, NineError, resolvePath, unless } from "../../../os/mod.ts";
 import { addSubcommands, subcommand } from "../../command_line/subcommands.ts";

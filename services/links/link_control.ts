@@ -1,8 +1,8 @@
 /** The lines of `/links.ctl`. Each is answered with JSON. */
 import { isWithin, NineError } from "../../os/mod.ts";
 import { splitWords } from "../../lib/words.ts";
-import { type Configuration, EditedList } from "../config/mod.ts";
-import { userFolder, withUserFolder } from "../users/mod.ts";
+import { type Configuration, EditedList } from "../../node/config/mod.ts";
+import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import type { Link } from "./link.ts";
 import { pathsOf } from "./link_paths.ts";
 import type { Links } from "./links.ts";

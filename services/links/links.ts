@@ -2,7 +2,7 @@ import { Client, type Duplex, Tree } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/duplex_pair.ts";
 import type { Events } from "../../namespace/mod.ts";
 import { isWithin, NineError, unless } from "../../os/mod.ts";
-import { type Change, type Config, refusal } from "../config/mod.ts";
+import { type Change, type Config, refusal } from "../../node/config/mod.ts";
 import { filesInTheWay } from "./in_the_way.ts";
 import { Link, type LinkHost } from "./link.ts";
 import { checkApart, HISTORY, pathsOf } from "./link_paths.ts";

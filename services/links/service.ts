@@ -1,16 +1,15 @@
-import { errnoName, errnoOf, exists, NineError, reasonOf } from "../../../os/mod.ts";
-import type { Call } from "../../../9p/mod.ts";
-import type { Links } from "../../links/mod.ts";
-import { LINKS } from "../../links/settings.ts";
-import { jsonText, statusText } from "../../status_text.ts";
-import { log } from "../log.ts";
-import { mesh } from "../mesh.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
-import { folders } from "../../../services/folders/service.ts";
+import { errnoName, errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts";
+import type { Call } from "../../9p/mod.ts";
+import type { Links } from "./mod.ts";
+import { LINKS } from "./settings.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
+import { log } from "../../node/services/log.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
+import { folders } from "../folders/service.ts";
 
-const load = (): Promise<typeof import("../../links/mod.ts")> =>
-  import(import.meta.resolve("../../links/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** The key `links`: dotfiles that follow a volume. `/links` shows them, and `/links.ctl` changes them. */
 export const links = declareService({

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import { isWithin, NineError } from "../../os/mod.ts";
-import { withUserFolder } from "../users/mod.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
 import { DOTFILES, type LinkConfig } from "./settings.ts";
 
 /** A volume of this node alone, so that replaced files and outputs for this machine reach no other node. */
