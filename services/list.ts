@@ -3,7 +3,7 @@ import { advice } from "./advice/service.ts";
 import { agreed } from "../node/services/agreed.ts";
 import { borrows } from "../node/services/access/borrows.ts";
 import { configuration } from "../node/services/configuration.ts";
-import { cpu } from "../node/services/os/cpu.ts";
+import { cpu } from "./cpu/service.ts";
 import { exported } from "../node/services/exported.ts";
 import { folders } from "./folders/service.ts";
 import { machine } from "../node/services/fleet/machine.ts";

@@ -8,7 +8,7 @@ export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "../node/load_mesh.ts";
 export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "../node/mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "../node/policies/mod.ts";
-export type { OfferLine } from "../node/cpu/mod.ts";
+export type { OfferLine } from "./cpu/mod.ts";
 export type { DeviceRow } from "../node/servers/mod.ts";
 export { SERVICE_KEYS } from "./list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";

@@ -1,7 +1,7 @@
 import { O, type RemoteFile } from "../../9p/client_only.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import type { Ending } from "../../sandbox/cpu/mod.ts";
+import type { Ending } from "../../services/cpu/server/mod.ts";
 import { SIGPIPE_EXIT, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { Escapes } from "./escapes.ts";

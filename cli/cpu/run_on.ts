@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/client_only.ts";
 import { reasonOf } from "../../os/mod.ts";
-import type { JobBind, JobRequest } from "../../sandbox/cpu/mod.ts";
+import type { JobBind, JobRequest } from "../../services/cpu/server/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, visible, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";

@@ -1,17 +1,17 @@
 import { z } from "zod";
-import type { RunningMesh } from "../../../mesh/membership/mod.ts";
-import { exists, NineError } from "../../../os/mod.ts";
-import { LIMITS } from "../../../supervisor/confine/schema.ts";
-import { type Config, partServers } from "../../config/mod.ts";
-import type { CpuHost, JobDesk, Offers } from "../../cpu/mod.ts";
-import { valueChanges } from "../changes.ts";
-import { exported } from "../exported.ts";
-import { mesh } from "../mesh.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
+import { LIMITS } from "../../supervisor/confine/schema.ts";
+import { type Config, partServers } from "../../node/config/mod.ts";
+import type { CpuHost, JobDesk, Offers } from "./mod.ts";
+import { valueChanges } from "../../node/services/changes.ts";
+import { exported } from "../../node/services/exported.ts";
+import { mesh } from "../../node/services/mesh.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-type Module = typeof import("../../cpu/mod.ts");
-const load = (): Promise<Module> => import(import.meta.resolve("../../cpu/mod.ts"));
+type Module = typeof import("./mod.ts");
+const load = (): Promise<Module> => import(import.meta.resolve("./mod.ts"));
 
 const SETTINGS = z.lazy(() =>
   z.strictObject({ jobs: z.int().min(1).max(256).optional(), limits: LIMITS.optional() })

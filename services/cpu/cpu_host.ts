@@ -2,11 +2,11 @@ import type { Call, Duplex, Export, Listener, User } from "../../9p/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import type { Limits } from "../../supervisor/confine/mod.ts";
-import type { AuditLog } from "../audit/mod.ts";
-import type { Config } from "../config/mod.ts";
-import type { FileServers } from "../mounts/mod.ts";
-import type { NodePolicies } from "../policies/node_policies.ts";
-import type { Users } from "../users/mod.ts";
+import type { AuditLog } from "../../node/audit/mod.ts";
+import type { Config } from "../../node/config/mod.ts";
+import type { FileServers } from "../../node/mounts/mod.ts";
+import type { NodePolicies } from "../../node/policies/node_policies.ts";
+import type { Users } from "../../node/users/mod.ts";
 
 /** The key `cpu` of lux9.yaml. */
 export interface CpuSettings {

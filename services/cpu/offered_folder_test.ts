@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Client, O, S, Tree } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/duplex_pair.ts";
-import { FileServers } from "../mounts/mod.ts";
-import { parseConfig } from "../config/mod.ts";
-import { loadUsers } from "../users/mod.ts";
+import { FileServers } from "../../node/mounts/mod.ts";
+import { parseConfig } from "../../node/config/mod.ts";
+import { loadUsers } from "../../node/users/mod.ts";
 import { SERVICE_KEYS } from "../../services/list.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { offeredFolder } from "./offered_folder.ts";

@@ -13,9 +13,9 @@ import {
   READS_XATTR,
   S,
 } from "lux9";
-import { checkRootAname } from "../../lib/aname.ts";
-import { escapeJson, escapeText } from "../../lib/escape.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { checkRootAname } from "../../../lib/aname.ts";
+import { escapeJson, escapeText } from "../../../lib/escape.ts";
+import { orAborted } from "../../../lib/or_aborted.ts";
 import { Control } from "./control.ts";
 import type { Job } from "./job.ts";
 import type { Jobs } from "./jobs.ts";

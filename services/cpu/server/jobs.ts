@@ -1,5 +1,5 @@
 import { NineError, type User } from "lux9";
-import { replaceFileSync } from "../../os/mod.ts";
+import { replaceFileSync } from "../../../os/mod.ts";
 import { Job } from "./job.ts";
 import type { CpuStatus } from "./messages.ts";
 import type { NodeLink } from "./node_link.ts";

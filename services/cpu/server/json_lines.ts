@@ -1,4 +1,4 @@
-import { type Duplex, NineError } from "../../9p/mod.ts";
+import { type Duplex, NineError } from "../../../9p/mod.ts";
 
 const LINE_BYTES_MAX = 16 * 1024;
 const NEWLINE = 10;

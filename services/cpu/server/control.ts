@@ -1,5 +1,5 @@
 import { type Call, NineError } from "lux9";
-import { concatenate } from "../../lib/concatenate.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
 import type { Job } from "./job.ts";
 import type { Jobs } from "./jobs.ts";
 import { sizeOf } from "./parse_request.ts";

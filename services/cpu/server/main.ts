@@ -1,6 +1,6 @@
 /** The server of `/cpu`. It runs unconfined, since it mounts and starts sandboxes; the jobs end with its process. */
 import type { Context, FileServer } from "lux9";
-import { Poller } from "../../faces/fuse/mod.ts";
+import { Poller } from "../../../faces/fuse/mod.ts";
 import { cpuFiles } from "./files.ts";
 import { Jobs } from "./jobs.ts";
 import { NodeLink } from "./node_link.ts";

@@ -12,9 +12,9 @@ import {
   NODE_SOCKET,
   type NodeRequest,
   type Refusal,
-} from "../../sandbox/cpu/mod.ts";
-import { principalOf } from "../config/mod.ts";
-import { procJobs } from "../proc/mod.ts";
+} from "./server/mod.ts";
+import { principalOf } from "../../node/config/mod.ts";
+import { procJobs } from "../../node/proc/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { nearData } from "./near_data.ts";
 import type { Offers } from "./offers.ts";
