@@ -11,7 +11,7 @@ import { http } from "./http/service.ts";
 import { links } from "./links/service.ts";
 import { listeners } from "./listeners/service.ts";
 import { log } from "../node/services/log.ts";
-import { mesh } from "../node/services/mesh.ts";
+import { mesh } from "./mesh/service.ts";
 import { mounts } from "../node/services/mounts.ts";
 import { namespaceControl } from "../node/services/namespace_control.ts";
 import { packages } from "../node/services/packages.ts";

@@ -5,8 +5,8 @@
  */
 export { returnLargeBuffers, returnMemory } from "../node/free_memory.ts";
 export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
-export { loadMesh } from "../node/load_mesh.ts";
-export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "../node/mesh/mod.ts";
+export { loadMesh } from "./mesh/load_mesh.ts";
+export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "../node/policies/mod.ts";
 export type { OfferLine } from "./cpu/mod.ts";
 export type { DeviceRow } from "../node/servers/mod.ts";

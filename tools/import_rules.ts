@@ -163,7 +163,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "mesh/attest",
     mayImport: ["9p", "mesh/member", "mesh/membership", "mesh/tpm"],
-    reason: "it carries and judges reports; node/attest measures the node",
+    reason: "it carries and judges reports; services/mesh/attest measures the node",
   },
   {
     part: "mesh/membership",
@@ -198,7 +198,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "stages",
       "state/*",
     ],
-    reason: "it decides which volumes are replicated with whom; node/mesh stores and mounts them",
+    reason: "it decides which volumes are replicated with whom; services/mesh stores and mounts them",
   },
   {
     part: "mesh/exports",
@@ -221,7 +221,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "mesh/control",
     mayImport: ["9p", "servers/ctl", "servers/log", "mesh/*"],
-    reason: "it makes the files of /mesh; node/mesh mounts them",
+    reason: "it makes the files of /mesh; services/mesh mounts them",
   },
   {
     part: "mesh/*",

@@ -5,7 +5,7 @@ import type { adviceFiles } from "./mod.ts";
 import { jsonText } from "../../node/status_text.ts";
 import { agreed } from "../../node/services/agreed.ts";
 import { vaults } from "../vaults/service.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { servers } from "../../node/services/servers.ts";
 import { declareService } from "../../node/services/service.ts";

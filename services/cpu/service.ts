@@ -6,7 +6,7 @@ import { type Config, partServers } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
 import { valueChanges } from "../../node/services/changes.ts";
 import { exported } from "../../node/services/exported.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 

@@ -8,7 +8,7 @@ import { type FolderEntry, FOLDERS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 import { listChanges } from "../../node/services/changes.ts";
 import { log } from "../../node/services/log.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";

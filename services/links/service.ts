@@ -4,7 +4,7 @@ import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 import { log } from "../../node/services/log.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 import { folders } from "../folders/service.ts";

@@ -7,7 +7,7 @@ import type { Updater } from "./mod.ts";
 import { agreed } from "../../node/services/agreed.ts";
 import { valueChanges } from "../../node/services/changes.ts";
 import { log } from "../../node/services/log.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 

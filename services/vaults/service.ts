@@ -5,7 +5,7 @@ import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
 import { log } from "../../node/services/log.ts";
-import { mesh } from "../../node/services/mesh.ts";
+import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";
 import { declareService } from "../../node/services/service.ts";

@@ -1,6 +1,6 @@
 /** Real nodes, each on a host of its own, with the commands as people type them. */
 import assert from "node:assert/strict";
-import type { MeshStatus } from "../../node/mesh/mod.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { run } from "../interop/command.ts";
 import { LAUNCHER, type Said } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";

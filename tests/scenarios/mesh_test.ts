@@ -1,6 +1,6 @@
 /** Three nodes on one machine that become one mesh, as people type it. */
 import assert from "node:assert/strict";
-import type { MeshStatus } from "../../node/mesh/mod.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { until } from "../slowness.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";

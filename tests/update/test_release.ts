@@ -16,7 +16,7 @@ export const FAULTS = {
   "crashes": afterStart(`setTimeout(() => { throw new Error("broken at work"); }, 100);`),
   "hangs": afterStart("setTimeout(() => { for (;;); }, 100);"),
   "loses the network": {
-    "node/mesh/node_mesh.ts": (source) => replaced(source, /^ *mesh\.start\(\)\.catch.*$/m, ""),
+    "services/mesh/node_mesh.ts": (source) => replaced(source, /^ *mesh\.start\(\)\.catch.*$/m, ""),
   },
 } as const satisfies Record<string, Patches>;
 

@@ -459,7 +459,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/in_place/"],
   "tests/mcp/": ["faces/mcp/", "faces/files/", "cli/commands/mcp/"],
-  "tests/mesh/": ["mesh/", "node/mesh/"],
+  "tests/mesh/": ["mesh/", "services/mesh/"],
   "tests/page/": ["faces/page/", "faces/api/", "translators/wasi/", "translators/pipeline/", "state/text/"],
   "tests/policies/": ["policies/", "namespace/", "node/audit/"],
   "tests/scenarios/": ["cli/", "node/"],

@@ -1,7 +1,7 @@
-import { escapeJson } from "../../lib/escape.ts";
-import { splitWords } from "../../lib/words.ts";
-import type { StoredMembership } from "../../mesh/membership/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { escapeJson } from "../../../lib/escape.ts";
+import { splitWords } from "../../../lib/words.ts";
+import type { StoredMembership } from "../../../mesh/membership/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { AttestedMembers } from "./attested_members.ts";
 
 /** Answers a line of `/mesh/attest` with an `Attestation` as JSON. */

@@ -1,10 +1,10 @@
 import { readdir } from "node:fs/promises";
-import type { Measurements } from "../../mesh/attest/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { PROGRAM_ROOT, statIfThere } from "../../os/mod.ts";
-import { hashFile, sha256 } from "../../releases/manifest/mod.ts";
-import type { Config, Configuration } from "../config/mod.ts";
-import { modulesFolder } from "../home/mod.ts";
+import type { Measurements } from "../../../mesh/attest/mod.ts";
+import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+import { PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
+import { hashFile, sha256 } from "../../../releases/manifest/mod.ts";
+import type { Config, Configuration } from "../../../node/config/mod.ts";
+import { modulesFolder } from "../../../node/home/mod.ts";
 import { Attester } from "./attester.ts";
 import { ProgramFiles } from "./program_files.ts";
 import { type ReleasesHost, SignedReleases } from "./signed_releases.ts";

@@ -1,19 +1,19 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { VolumeHost } from "../../mesh/volumes/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
-import { type Change, type Config, KEYS } from "../config/mod.ts";
-import { isInMesh } from "../home/mod.ts";
-import { loadMesh } from "../load_mesh.ts";
+import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { loadMesh } from "./load_mesh.ts";
 import type { NodeMesh } from "../mesh/mod.ts";
-import { agreed } from "./agreed.ts";
-import { exported } from "./exported.ts";
-import { log } from "./log.ts";
-import { mounts } from "./mounts.ts";
-import { policyFiles } from "./access/policy_files.ts";
-import { servers } from "./servers.ts";
-import { declareService } from "./service.ts";
-import { translators } from "./translators.ts";
-import { volumes } from "./volumes.ts";
+import { agreed } from "../../node/services/agreed.ts";
+import { exported } from "../../node/services/exported.ts";
+import { log } from "../../node/services/log.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { policyFiles } from "../../node/services/access/policy_files.ts";
+import { servers } from "../../node/services/servers.ts";
+import { declareService } from "../../node/services/service.ts";
+import { translators } from "../../node/services/translators.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({

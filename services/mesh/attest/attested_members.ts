@@ -1,11 +1,11 @@
-import { within } from "../../lib/pause.ts";
-import type { Attestation } from "../../mesh/attest/mod.ts";
-import type { MeshStatus } from "../../mesh/control/mod.ts";
-import { accessTo, type AttestationLevel, type Key, type Member } from "../../mesh/member/mod.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import type { PeerStream } from "../../mesh/net/mod.ts";
-import { backOffMs, Errno, errnoOf, reasonOf, Subscribers } from "../../os/mod.ts";
-import type { ExportConfig } from "../config/mod.ts";
+import { within } from "../../../lib/pause.ts";
+import type { Attestation } from "../../../mesh/attest/mod.ts";
+import type { MeshStatus } from "../../../mesh/control/mod.ts";
+import { accessTo, type AttestationLevel, type Key, type Member } from "../../../mesh/member/mod.ts";
+import type { MeshPart, RunningMesh } from "../../../mesh/membership/mod.ts";
+import type { PeerStream } from "../../../mesh/net/mod.ts";
+import { backOffMs, Errno, errnoOf, reasonOf, Subscribers } from "../../../os/mod.ts";
+import type { ExportConfig } from "../../../node/config/mod.ts";
 import type { Attester } from "./attester.ts";
 
 /** A member that must meet a level is asked again after this time, and sooner after a failure. */

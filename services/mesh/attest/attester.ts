@@ -1,4 +1,4 @@
-import type { Duplex } from "../../9p/mod.ts";
+import type { Duplex } from "../../../9p/mod.ts";
 import {
   answerChallenge,
   type Attestation,
@@ -11,10 +11,10 @@ import {
   reportOf,
   shortfall,
   type SignedRelease,
-} from "../../mesh/attest/mod.ts";
-import type { Key, Member } from "../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+} from "../../../mesh/attest/mod.ts";
+import type { Key, Member } from "../../../mesh/member/mod.ts";
+import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 
 /** The first answer of a node hashes all files of its program, which takes long on a small machine. */
 const ANSWER_MS = 120_000;

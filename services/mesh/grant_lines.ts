@@ -10,7 +10,7 @@ import {
   grantedIn,
   parseAddressRange,
   withdrawnIn,
-} from "../config/mod.ts";
+} from "../../node/config/mod.ts";
 
 /** A row of `/mesh/allowed`: all that one node may use of this one. */
 export interface AllowedNode extends Allowance {

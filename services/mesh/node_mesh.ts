@@ -23,16 +23,11 @@ import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
-import {
-  answerAttestLine,
-  type AttestedMembers,
-  attestedMembers,
-  type MeasuredParts,
-} from "../attest/mod.ts";
-import type { ComputedFiles } from "../computing/computed_files.ts";
-import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
-import { isInMesh } from "../home/mod.ts";
-import type { NodePolicies } from "../policies/node_policies.ts";
+import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
+import type { ComputedFiles } from "../../node/computing/computed_files.ts";
+import { allowedIn, type Config, type Configuration, deniedIn } from "../../node/config/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { type AdminHost, RemoteAdmin } from "./remote_admin.ts";

@@ -11,7 +11,7 @@ import type { PeerStream } from "../../mesh/net/mod.ts";
 import { splice } from "../../mesh/tls/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { Errno, errnoOf, reasonOf, removeQuietly } from "../../os/mod.ts";
-import { adminSocketOf } from "../home/mod.ts";
+import { adminSocketOf } from "../../node/home/mod.ts";
 
 const VERDICT = { allowed: 1, off: 2, noAdmin: 3 } as const;
 const CONNECT_MS = 9000;

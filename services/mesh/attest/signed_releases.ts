@@ -1,7 +1,7 @@
-import { type Call, Client, type Duplex, type Listener, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
-import type { SignedRelease } from "../../mesh/attest/mod.ts";
-import { exists, reasonOf } from "../../os/mod.ts";
+import { type Call, Client, type Duplex, type Listener, Tree } from "../../../9p/mod.ts";
+import { duplexPair } from "../../../lib/duplex_pair.ts";
+import type { SignedRelease } from "../../../mesh/attest/mod.ts";
+import { exists, reasonOf } from "../../../os/mod.ts";
 import { programOf } from "./program_files.ts";
 
 /** Attestations for requirements come in bursts, and share one reading of the repository. */
@@ -31,8 +31,8 @@ export class SignedReleases {
 
   async #read(version: string, arch: string): Promise<SignedRelease> {
     const { home, call, serve } = this.node;
-    const { meshReleases, trustFolder }: typeof import("../../releases/client/mod.ts") = await import(
-      import.meta.resolve("../../releases/client/mod.ts")
+    const { meshReleases, trustFolder }: typeof import("../../../releases/client/mod.ts") = await import(
+      import.meta.resolve("../../../releases/client/mod.ts")
     );
     try {
       const [near, far] = duplexPair();
