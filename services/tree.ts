@@ -6,7 +6,7 @@ import { Configuration } from "../node/config/mod.ts";
 import { auditFolder } from "../node/home/mod.ts";
 import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
-import { configuration as configurationService } from "../node/services/configuration.ts";
+import { configuration as configurationService } from "./configuration/service.ts";
 import { SERVICES } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
 import { pathsOf, RunningServices } from "../node/services/running_services.ts";

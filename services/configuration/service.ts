@@ -1,13 +1,12 @@
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { log } from "./log.ts";
-import { mountOnDemand } from "./mount_on_demand.ts";
-import { mounts } from "./mounts.ts";
-import { declareService } from "./service.ts";
-import { volumes } from "./volumes.ts";
+import { log } from "../../node/services/log.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-const loadFiles = (): Promise<typeof import("../reconfigure/mod.ts")> =>
-  import(import.meta.resolve("../reconfigure/mod.ts"));
+const loadFiles = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/configuration`: the files behind `lux9 plan`, `apply`, `rollback` and `serve`. */
 export const configuration = declareService({

@@ -10,9 +10,9 @@ import {
   listGenerations,
   parseRequest,
   type Request,
-} from "../config/mod.ts";
-import { fixedTree } from "../fixed_tree.ts";
-import { jsonText, statusText } from "../status_text.ts";
+} from "../../node/config/mod.ts";
+import { fixedTree } from "../../node/fixed_tree.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();
