@@ -6,7 +6,7 @@ import { configuration } from "./configuration/service.ts";
 import { cpu } from "./cpu/service.ts";
 import { exported } from "../node/services/exported.ts";
 import { folders } from "./folders/service.ts";
-import { machine } from "../node/services/fleet/machine.ts";
+import { machine } from "./machine/service.ts";
 import { http } from "./http/service.ts";
 import { links } from "./links/service.ts";
 import { listeners } from "./listeners/service.ts";

@@ -1,9 +1,8 @@
-import { mountOnDemand } from "../mount_on_demand.ts";
-import { mounts } from "../mounts.ts";
-import { declareService } from "../service.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService } from "../../node/services/service.ts";
 
-const load = (): Promise<typeof import("../../machine/mod.ts")> =>
-  import(import.meta.resolve("../../machine/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/machine`, where the node runs on an image (docs/image.md). Other nodes have no such folder. */
 export const machine = declareService({

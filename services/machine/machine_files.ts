@@ -3,9 +3,9 @@ import { type FileServer, NineError } from "../../9p/mod.ts";
 import { POWER_SIGNALS, type PowerAction } from "../../machine/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
 import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
-import type { AuditLog } from "../audit/mod.ts";
-import { checkOwner, readable } from "../proc/mod.ts";
-import { jsonText, statusText } from "../status_text.ts";
+import type { AuditLog } from "../../node/audit/mod.ts";
+import { checkOwner, readable } from "../../node/proc/mod.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
 
 const SYSLOG_ACTION_READ_ALL = 3;
 const LOG_BYTES_MAX = 256 * 1024;
