@@ -21,7 +21,7 @@ import { quota } from "../node/services/access/quota.ts";
 import { remoteChanges } from "../node/services/remote_changes.ts";
 import { keysOf } from "../node/services/running_services.ts";
 import { scheduler } from "../node/services/access/scheduler.ts";
-import { search } from "../node/services/daily/search.ts";
+import { search } from "./search/service.ts";
 import { servers } from "../node/services/servers.ts";
 import { status } from "../node/services/status.ts";
 import { sync } from "../node/services/sync.ts";

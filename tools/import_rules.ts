@@ -732,7 +732,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the observer only measures and reads; a service hands it the node",
   },
   {
-    part: "node/search",
+    part: "services/search",
     mayImport: [
       "9p",
       "faces/client/search",

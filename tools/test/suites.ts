@@ -94,7 +94,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "mesh/copies/stalls_test.ts": 2,
   "mesh/copies/state_confirmation_test.ts": 5,
   "mesh/exports/exported_tree_test.ts": 2,
-  "node/search/search_test.ts": 5,
+  "services/search/search_test.ts": 5,
   "tests/docs/search_test.ts": 11,
   "tests/http/rpc_test.ts": 5,
   "tests/http/search_test.ts": 20,

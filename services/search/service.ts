@@ -1,11 +1,10 @@
-import { socketOf } from "../../home/mod.ts";
-import type { Search } from "../../search/mod.ts";
-import { mountOnDemand } from "../mount_on_demand.ts";
-import { mounts } from "../mounts.ts";
-import { declareService } from "../service.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import type { Search } from "./mod.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService } from "../../node/services/service.ts";
 
-const load = (): Promise<typeof import("../../search/mod.ts")> =>
-  import(import.meta.resolve("../../search/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/search`: finds files by words in their names and contents. */
 export const search = declareService({

@@ -5,10 +5,10 @@ import { parseScope } from "../../faces/access/mod.ts";
 import { type Hits, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import { children } from "../../supervisor/mod.ts";
-import { socketOf } from "../home/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
 import { liveNode } from "../../services/_live_node.ts";
-import { search as service } from "../services/daily/search.ts";
-import { delegatedUname } from "../users/mod.ts";
+import { search as service } from "./service.ts";
+import { delegatedUname } from "../../node/users/mod.ts";
 import { Search } from "./search.ts";
 
 const YAML = `
