@@ -12,5 +12,5 @@ export type { OfferLine } from "./cpu/mod.ts";
 export type { DeviceRow } from "../node/servers/mod.ts";
 export { SERVICE_KEYS } from "./list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";
-export type { ProcStatus } from "../node/proc/mod.ts";
+export type { ProcStatus } from "./proc/mod.ts";
 export type { Plan as VaultPlan, RestoreRow, VaultRow } from "./vaults/mod.ts";

@@ -1,5 +1,5 @@
 import { fencesText } from "../../supervisor/confine/mod.ts";
-import { checkOwner, procDetails, readable } from "../proc/mod.ts";
+import { checkOwner, procDetails, readable } from "../../services/proc/mod.ts";
 import { jsonText } from "../status_text.ts";
 import type { HostedServer } from "./server.ts";
 

@@ -14,7 +14,7 @@ import {
   type Refusal,
 } from "./server/mod.ts";
 import { principalOf } from "../../node/config/mod.ts";
-import { procJobs } from "../../node/proc/mod.ts";
+import { procJobs } from "../proc/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { nearData } from "./near_data.ts";
 import type { Offers } from "./offers.ts";

@@ -5,7 +5,7 @@ import { Serial } from "../../lib/serial.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { joinPath, removeQuietly } from "../../os/mod.ts";
 import { type FilesAnswer, JsonLines, type Refusal } from "./server/mod.ts";
-import { procJobs } from "../../node/proc/mod.ts";
+import { procJobs } from "../proc/mod.ts";
 import { type CpuHost, type Served, servedFromTree } from "./cpu_host.ts";
 import { jobEnd } from "./job_end.ts";
 import { offeredFolder } from "./offered_folder.ts";

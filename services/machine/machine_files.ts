@@ -4,7 +4,7 @@ import { POWER_SIGNALS, type PowerAction } from "../../machine/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
 import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
-import { checkOwner, readable } from "../../node/proc/mod.ts";
+import { checkOwner, readable } from "../proc/mod.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 
 const SYSLOG_ACTION_READ_ALL = 3;

@@ -3,13 +3,13 @@ import { ctl, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { fencesText } from "../../supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../supervisor/mod.ts";
-import type { AuditLog } from "../audit/mod.ts";
-import { fixedTree } from "../fixed_tree.ts";
-import type { Dispatcher } from "../scheduler/mod.ts";
-import { jsonText, statusText } from "../status_text.ts";
-import { checkOwner, readable } from "./owner_only.ts";
-import { procDetails } from "./proc_details.ts";
-import { procNames, procStatus, type Services } from "./proc_status.ts";
+import type { AuditLog } from "../../node/audit/mod.ts";
+import { fixedTree } from "../../node/fixed_tree.ts";
+import type { Dispatcher } from "../../node/scheduler/mod.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
+import { checkOwner, readable } from "../../node/users/owner_only.ts";
+import { procDetails } from "../../node/proc/proc_details.ts";
+import { procNames, procStatus, type Services } from "../../node/proc/proc_status.ts";
 import { schedulerFiles } from "./scheduler_files.ts";
 
 interface ProcOptions {

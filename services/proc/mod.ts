@@ -1,0 +1,9 @@
+/**
+ * The files of `/proc`, which show and command the node's services and supervised children.
+ *
+ * @module
+ */
+export { procDetails, procJobs } from "../../node/proc/proc_details.ts";
+export { checkOwner, readable } from "../../node/users/owner_only.ts";
+export { procFiles, procJson } from "./proc_files.ts";
+export type { ProcStatus } from "../../node/proc/proc_status.ts";
