@@ -1,7 +1,7 @@
 import type { ConfigKeys } from "../node/config/mod.ts";
 import { advice } from "./advice/service.ts";
 import { agreed } from "../node/services/agreed.ts";
-import { borrows } from "../node/services/access/borrows.ts";
+import { borrows } from "./borrows/service.ts";
 import { configuration } from "./configuration/service.ts";
 import { cpu } from "./cpu/service.ts";
 import { exported } from "../node/services/exported.ts";

@@ -1,10 +1,9 @@
-import { mountOnDemand } from "../mount_on_demand.ts";
-import { mounts } from "../mounts.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-const load = (): Promise<typeof import("../../borrows/mod.ts")> =>
-  import(import.meta.resolve("../../borrows/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/borrows`: takes and lists borrows of files. */
 export const borrows = declareService({
