@@ -17,7 +17,7 @@ import { namespaceControl } from "../node/services/namespace_control.ts";
 import { packages } from "../node/services/packages.ts";
 import { policyFiles } from "../node/services/access/policy_files.ts";
 import { proc } from "./proc/service.ts";
-import { quota } from "../node/services/access/quota.ts";
+import { quota } from "./quotas/service.ts";
 import { remoteChanges } from "../node/services/remote_changes.ts";
 import { keysOf } from "../node/services/running_services.ts";
 import { scheduler } from "../node/services/access/scheduler.ts";

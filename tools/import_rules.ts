@@ -28,7 +28,7 @@ export const SIDE_DOORS: readonly string[] = [
   "services/folders/settings.ts",
   "node/home/folder.ts",
   "services/links/settings.ts",
-  "node/quotas/settings.ts",
+  "services/quotas/settings.ts",
   "services/update/settings.ts",
   "releases/versions/program.ts",
   "servers/computed/xattrs.ts",

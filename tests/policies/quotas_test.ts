@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type CopySide, copyTree, O, remoteSide, S, type Tree } from "../../9p/mod.ts";
-import { parseLimit } from "../../node/quotas/settings.ts";
+import { parseLimit } from "../../services/quotas/settings.ts";
 import { Random } from "../fuzz/random.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
-import { type Kind, parseSetting, type Setting, SETTINGS } from "../../../node/quotas/settings.ts";
+import { type Kind, parseSetting, type Setting, SETTINGS } from "../../../services/quotas/settings.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";

@@ -7,7 +7,7 @@ const REFUSALS_MIN = 10;
 /** A client that is refused on many paths must not bury the other findings. */
 const FINDINGS_MAX = 5;
 const PATH_LENGTH_MAX = 500;
-/** The beginning of the reason that `node/quotas` gives. */
+/** The beginning of the reason that `services/quotas` gives. */
 const QUOTA =
   /^\/quota\/(volumes|users)\/([^/]+)\/(bytes|files) allows (\d+), (\d+) are used, and this needs (\d+)/;
 

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { join, resolve } from "node:path";
 import { checkName, parseInvitation } from "../../../../mesh/member/mod.ts";
-import { parseLimit } from "../../../../node/quotas/settings.ts";
+import { parseLimit } from "../../../../services/quotas/settings.ts";
 import { exists, NineError } from "../../../../os/mod.ts";
 import { asUsage, Exit } from "../../../exit.ts";
 import { type Architecture, ARCHITECTURES } from "../../../image/architectures.ts";

@@ -1,10 +1,10 @@
 import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
-import { type Config, type Configuration, quotaIn } from "../config/mod.ts";
-import { fixedTree } from "../fixed_tree.ts";
-import { jsonText, statusText } from "../status_text.ts";
-import type { Users } from "../users/mod.ts";
+import { type Config, type Configuration, quotaIn } from "../../node/config/mod.ts";
+import { fixedTree } from "../../node/fixed_tree.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
+import type { Users } from "../../node/users/mod.ts";
 import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";
 

@@ -1,15 +1,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { declaredChanges, declaredLimits } from "../../quotas/declared.ts";
-import type { Quotas } from "../../quotas/mod.ts";
-import { mountOnDemand } from "../mount_on_demand.ts";
-import { mounts } from "../mounts.ts";
-import { scheduler } from "./scheduler.ts";
-import { declareService } from "../service.ts";
-import { volumes } from "../volumes.ts";
+import { declaredChanges, declaredLimits } from "./declared.ts";
+import type { Quotas } from "./mod.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { scheduler } from "../../node/services/access/scheduler.ts";
+import { declareService } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
-const loadQuotas = (): Promise<typeof import("../../quotas/mod.ts")> =>
-  import(import.meta.resolve("../../quotas/mod.ts"));
+const loadQuotas = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/quota`: what volumes and users take, and their limits. */
 export const quota = declareService({

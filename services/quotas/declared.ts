@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { reasonOf } from "../../os/mod.ts";
-import type { Change } from "../config/mod.ts";
+import type { Change } from "../../node/config/mod.ts";
 import { type Limit, type Limits, withSettings } from "./limits.ts";
 import { type Kind, parseSetting, type Setting, SETTINGS, type Value } from "./settings.ts";
 
