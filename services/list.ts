@@ -15,7 +15,7 @@ import { mesh } from "./mesh/service.ts";
 import { mounts } from "../node/services/mounts.ts";
 import { namespaceControl } from "../node/services/namespace_control.ts";
 import { packages } from "../node/services/packages.ts";
-import { policyFiles } from "../node/services/access/policy_files.ts";
+import { policyFiles } from "./policies/service.ts";
 import { proc } from "./proc/service.ts";
 import { quota } from "./quotas/service.ts";
 import { remoteChanges } from "../node/services/remote_changes.ts";

@@ -7,7 +7,7 @@ export { returnLargeBuffers, returnMemory } from "../node/free_memory.ts";
 export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "./mesh/load_mesh.ts";
 export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
-export type { Difference, Draft, Explanation, Report } from "../node/policies/mod.ts";
+export type { Difference, Draft, Explanation, Report } from "./policies/mod.ts";
 export type { OfferLine } from "./cpu/mod.ts";
 export type { DeviceRow } from "../node/servers/mod.ts";
 export { SERVICE_KEYS } from "./list.ts";

@@ -5,7 +5,7 @@ import { escapeText } from "../../lib/escape.ts";
 import { type Auditor, type Borrows, loadBorrows, type Loan, type Namespace } from "../../namespace/mod.ts";
 import { Errno, errnoName, errnoOf } from "../../os/mod.ts";
 import { ctl, type CtlOptions, quoteWord, splitWords, type Stream } from "../../servers/ctl/mod.ts";
-import { resolveLinks } from "../../node/policies/links.ts";
+import { resolveLinks } from "../policies/links.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { TopPaths } from "../../node/mounts/mod.ts";
 import { jsonText } from "../../node/status_text.ts";

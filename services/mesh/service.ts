@@ -9,7 +9,7 @@ import { agreed } from "../../node/services/agreed.ts";
 import { exported } from "../../node/services/exported.ts";
 import { log } from "../../node/services/log.ts";
 import { mounts } from "../../node/services/mounts.ts";
-import { policyFiles } from "../../node/services/access/policy_files.ts";
+import { policyFiles } from "../policies/service.ts";
 import { servers } from "../../node/services/servers.ts";
 import { declareService } from "../../node/services/service.ts";
 import { translators } from "../../node/services/translators.ts";

@@ -6,7 +6,7 @@ import { syncFile } from "../../os/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { isPolicyName, parsePolicy } from "../../policies/text/mod.ts";
 import type { Adviser } from "./adviser.ts";
-import type { NodePolicies, PolicyFiles } from "./node_policies.ts";
+import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
 
 const RULES_MAX = 10_000;
 

@@ -1,13 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { exported } from "../exported.ts";
-import { log } from "../log.ts";
-import { mountOnDemand } from "../mount_on_demand.ts";
-import { mounts } from "../mounts.ts";
-import { declareService, type Server } from "../service.ts";
+import { exported } from "../../node/services/exported.ts";
+import { log } from "../../node/services/log.ts";
+import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mounts } from "../../node/services/mounts.ts";
+import { declareService, type Server } from "../../node/services/service.ts";
 
-const loadPolicies = (): Promise<typeof import("../../policies/mod.ts")> =>
-  import(import.meta.resolve("../../policies/mod.ts"));
+const loadPolicies = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** The most warnings that are logged for one file. `lux9 policy test` lists all. */
 const WARNINGS_MAX = 20;

@@ -35,9 +35,9 @@ import {
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../../mesh/exports/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
-import type { Users, UsersConfig } from "../users/mod.ts";
+import type { Users, UsersConfig } from "../../node/users/mod.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
-import type { NodePolicies, PolicyFiles } from "./node_policies.ts";
+import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
 
 /** A text that would replace the policy file of its name. */
 export interface Draft {
