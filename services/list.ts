@@ -22,7 +22,7 @@ import { remoteChanges } from "../node/services/remote_changes.ts";
 import { keysOf } from "../node/services/running_services.ts";
 import { scheduler } from "../node/services/access/scheduler.ts";
 import { search } from "./search/service.ts";
-import { servers } from "../node/services/servers.ts";
+import { servers } from "./hosting/service.ts";
 import { status } from "../node/services/status.ts";
 import { sync } from "../node/services/sync.ts";
 import { translators } from "../node/services/translators.ts";

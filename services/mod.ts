@@ -9,7 +9,7 @@ export { loadMesh } from "./mesh/load_mesh.ts";
 export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "./policies/mod.ts";
 export type { OfferLine } from "./cpu/mod.ts";
-export type { DeviceRow } from "../node/servers/mod.ts";
+export type { DeviceRow } from "./hosting/mod.ts";
 export { SERVICE_KEYS } from "./list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";
 export type { ProcStatus } from "./proc/mod.ts";

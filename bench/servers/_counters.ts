@@ -1,6 +1,6 @@
 import { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { counterSource } from "../../node/servers/swap/_counter.ts";
+import { counterSource } from "../../services/hosting/swap/_counter.ts";
 import { TestNode } from "../../tests/scenarios/node.ts";
 
 export interface Counters extends AsyncDisposable {

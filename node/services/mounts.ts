@@ -3,7 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { isBelow, MountPlan } from "../mounts/mod.ts";
 import { agreed } from "./agreed.ts";
-import { servers } from "./servers.ts";
+import { servers } from "../../services/hosting/service.ts";
 import { declareService, type TopPath } from "./service.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";

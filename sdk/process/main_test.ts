@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readErrors } from "../../faces/client/control/mod.ts";
-import { type HostingNode, hostingNode } from "../../node/servers/_hosting.ts";
+import { type HostingNode, hostingNode } from "../../services/hosting/_hosting.ts";
 import { run } from "../../tests/scenarios/lux9_command.ts";
 import { until } from "../../tests/slowness.ts";
 

@@ -7,7 +7,7 @@ import { agreed } from "../../node/services/agreed.ts";
 import { vaults } from "../vaults/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
-import { servers } from "../../node/services/servers.ts";
+import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 

@@ -10,7 +10,7 @@ import { exported } from "../../node/services/exported.ts";
 import { log } from "../../node/services/log.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { policyFiles } from "../policies/service.ts";
-import { servers } from "../../node/services/servers.ts";
+import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { translators } from "../../node/services/translators.ts";
 import { volumes } from "../../node/services/volumes.ts";

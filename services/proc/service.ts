@@ -2,7 +2,7 @@ import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { scheduler } from "../../node/services/access/scheduler.ts";
-import { servers } from "../../node/services/servers.ts";
+import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
 
 const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.resolve("../proc/mod.ts"));

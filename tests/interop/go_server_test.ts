@@ -1,6 +1,6 @@
 /** A server on 9fans.net/go under a node's supervision: examples/counter. */
 import assert from "node:assert/strict";
-import { hostingNode } from "../../node/servers/_hosting.ts";
+import { hostingNode } from "../../services/hosting/_hosting.ts";
 import { until } from "../slowness.ts";
 import { mustRun, which } from "./command.ts";
 import { interopTest } from "./interop_test_case.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { hostingNode } from "../../node/servers/_hosting.ts";
+import { hostingNode } from "../../services/hosting/_hosting.ts";
 import { delegatedUname, machinePrincipals } from "../../node/users/mod.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 

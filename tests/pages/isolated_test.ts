@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { O, Tree } from "../../9p/mod.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { hostingNode } from "../../node/servers/_hosting.ts";
+import { hostingNode } from "../../services/hosting/_hosting.ts";
 import { until } from "../slowness.ts";
 import { pattern } from "./rig.ts";
 

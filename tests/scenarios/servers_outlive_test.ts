@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isAlive, until } from "../../node/servers/_hosting.ts";
+import { isAlive, until } from "../../services/hosting/_hosting.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";
 
 Deno.test("no server outlives a killed node, and the next node runs the code that was added", () =>

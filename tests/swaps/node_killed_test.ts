@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { counterSource } from "../../node/servers/swap/_counter.ts";
+import { counterSource } from "../../services/hosting/swap/_counter.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { until } from "../slowness.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { hostingNode } from "../../../node/servers/_hosting.ts";
+import { hostingNode } from "../../../services/hosting/_hosting.ts";
 import { LAUNCHER, lux9, ok } from "../../../tests/scenarios/lux9_command.ts";
 import { until } from "../../../tests/slowness.ts";
 

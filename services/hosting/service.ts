@@ -1,10 +1,9 @@
 import { NineError, Subscribers } from "../../os/mod.ts";
-import { type Config, KEYS, wantedServers } from "../config/mod.ts";
-import type { HostedServers } from "../servers/mod.ts";
-import { declareService } from "./service.ts";
+import { type Config, KEYS, wantedServers } from "../../node/config/mod.ts";
+import type { HostedServers } from "./mod.ts";
+import { declareService } from "../../node/services/service.ts";
 
-const load = (): Promise<typeof import("../servers/mod.ts")> =>
-  import(import.meta.resolve("../servers/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** File servers in processes of their own, and `/servers.ctl`, which commands them. The service `mounts` mounts them, also in `/srv`. */
 export const servers = declareService({

@@ -1,7 +1,7 @@
 /** The lines of `/servers.ctl` that add, list and remove the drivers of `/dev`. */
 import { rm } from "node:fs/promises";
 import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { type DeviceEntry, deviceIn, partServers, pathOfDevice, withdrawnIn } from "../config/mod.ts";
+import { type DeviceEntry, deviceIn, partServers, pathOfDevice, withdrawnIn } from "../../node/config/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf } from "./server_home.ts";

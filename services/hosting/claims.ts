@@ -1,6 +1,6 @@
 import type { Principals, User } from "../../9p/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import type { WantedServer } from "../../node/config/mod.ts";
 
 /** Whether the server is `host` or `mem`. They are Lux9's own code, and show files exactly as they do in the node's process. */
 export function isPlainStore({ builtin }: WantedServer): boolean {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import type { RemoteFile } from "../../../9p/mod.ts";
 import { until } from "../../../tests/slowness.ts";
-import { KEYS, startingConfig } from "../../config/mod.ts";
+import { KEYS, startingConfig } from "../../../node/config/mod.ts";
 import { type HostingNode, hostingNode } from "../_hosting.ts";
 import { counterSource } from "./_counter.ts";
 import { StateCopy } from "./state_copy.ts";

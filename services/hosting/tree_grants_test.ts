@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Config } from "../config/mod.ts";
+import type { Config } from "../../node/config/mod.ts";
 import { grantRules } from "./tree_grants.ts";
 
 Deno.test("grantRules: a server borrows what it may write, and only with a grant of /borrows", () => {

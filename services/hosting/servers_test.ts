@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Errno, O, Tree } from "../../9p/mod.ts";
-import { socketOf } from "../home/mod.ts";
-import { exported } from "../services/exported.ts";
-import { delegatedUname } from "../users/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import { exported } from "../../node/services/exported.ts";
+import { delegatedUname } from "../../node/users/mod.ts";
 import { type HostingNode, hostingNode, isAlive, until } from "./_hosting.ts";
 
 const source = (version: string) => `

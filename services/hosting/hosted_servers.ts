@@ -8,7 +8,7 @@ import {
   refusal,
   type WantedServer,
   wantedServers,
-} from "../config/mod.ts";
+} from "../../node/config/mod.ts";
 import type { Hosting } from "./hosting.ts";
 import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";

@@ -10,7 +10,7 @@ import {
   type SwapState,
   swapStep,
 } from "../../../supervisor/swap_step.ts";
-import type { WantedServer } from "../../config/mod.ts";
+import type { WantedServer } from "../../../node/config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";
 import { foldersOf } from "../server_home.ts";

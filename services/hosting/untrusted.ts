@@ -12,7 +12,7 @@ import {
   READS_XATTR,
   S,
 } from "../../9p/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import type { WantedServer } from "../../node/config/mod.ts";
 import type { Server } from "./hosting.ts";
 import { isPlainStore } from "./claims.ts";
 

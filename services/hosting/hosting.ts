@@ -1,9 +1,9 @@
 import type { Duplex, FileServer, Listener, Principal } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
-import type { AuditLog } from "../audit/mod.ts";
-import type { Config, Configuration } from "../config/mod.ts";
-import type { NodePolicies } from "../policies/node_policies.ts";
-import type { Users } from "../users/mod.ts";
+import type { AuditLog } from "../../node/audit/mod.ts";
+import type { Config, Configuration } from "../../node/config/mod.ts";
+import type { NodePolicies } from "../../node/policies/node_policies.ts";
+import type { Users } from "../../node/users/mod.ts";
 
 export type Server = FileServer<object>;
 

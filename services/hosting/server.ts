@@ -4,7 +4,7 @@ import { Handover } from "../../servers/remote/handover/mod.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
 import { Child, type Instance, type Run } from "../../supervisor/mod.ts";
 import { PagePools } from "../../supervisor/pages/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { claimOf } from "./claims.ts";

@@ -8,8 +8,8 @@ import { basename, join, relative, resolve } from "node:path";
 import { errnoOf, exists, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
-import { codeIndex, Generations, packageFolder, pinIn, type WantedServer } from "../config/mod.ts";
-import { withUserFolder } from "../users/mod.ts";
+import { codeIndex, Generations, packageFolder, pinIn, type WantedServer } from "../../node/config/mod.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
 import { foldersOf } from "./server_home.ts";
 
 export interface Version {

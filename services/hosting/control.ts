@@ -9,9 +9,9 @@ import {
   SERVER_NAME,
   serverIn,
   serverRemovedIn,
-} from "../config/mod.ts";
-import { VOLUME_NAME } from "../home/mod.ts";
-import { jsonText } from "../status_text.ts";
+} from "../../node/config/mod.ts";
+import { VOLUME_NAME } from "../../node/home/mod.ts";
+import { jsonText } from "../../node/status_text.ts";
 import { addDevice, listDevices, removeDevice } from "./device_control.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";

@@ -12,7 +12,7 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
-import { type Allow, grantedPaths, principalOf } from "../config/mod.ts";
+import { type Allow, grantedPaths, principalOf } from "../../node/config/mod.ts";
 import type { Hosting, Server } from "./hosting.ts";
 
 /** A request that may wait, or an open file, of a user whose grant can be withdrawn. */

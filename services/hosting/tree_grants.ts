@@ -1,5 +1,5 @@
 import type { Action, Rule } from "../../policies/mod.ts";
-import type { Config } from "../config/mod.ts";
+import type { Config } from "../../node/config/mod.ts";
 
 const READING: readonly Action[] = ["read", "compute"];
 const WRITING: readonly Action[] = [...READING, "write", "create", "remove", "setattr"];

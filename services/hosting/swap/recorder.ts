@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { type ServerEntry, serverIn } from "../../config/mod.ts";
+import { type ServerEntry, serverIn } from "../../../node/config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import { type Code, codeOf } from "./version.ts";
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { WantedServer } from "../../config/mod.ts";
+import type { WantedServer } from "../../../node/config/mod.ts";
 
 /** The keys of a server's entry that a swap replaces. Grants, limits and options stay as lux9.yaml has them. */
 export type Code = Pick<WantedServer, "module" | "exec" | "builtin" | "version">;

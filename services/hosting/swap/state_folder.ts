@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Errno, errnoOf } from "../../../os/mod.ts";
-import type { WantedServer } from "../../config/mod.ts";
+import type { WantedServer } from "../../../node/config/mod.ts";
 
 /** File times come from a clock that lags by up to one tick of the kernel. */
 const TICK_MS = 20;

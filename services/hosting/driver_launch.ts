@@ -2,7 +2,7 @@
 import { NineError, unless } from "../../os/mod.ts";
 import { sensorFolders } from "../../servers/dev/mod.ts";
 import type { Grants } from "../../supervisor/confine/mod.ts";
-import { type DeviceEntry, pathOfDevice } from "../config/mod.ts";
+import { type DeviceEntry, pathOfDevice } from "../../node/config/mod.ts";
 
 export interface DriverLaunch {
   readonly grants: Grants;

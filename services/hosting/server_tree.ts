@@ -1,5 +1,5 @@
 import { type Attr, type Call, type Later, pathOfText, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { untrusted } from "./untrusted.ts";
