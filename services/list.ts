@@ -14,7 +14,7 @@ import { log } from "../node/services/log.ts";
 import { mesh } from "./mesh/service.ts";
 import { mounts } from "../node/services/mounts.ts";
 import { namespaceControl } from "../node/services/namespace_control.ts";
-import { packages } from "../node/services/packages.ts";
+import { packages } from "./packages/service.ts";
 import { policyFiles } from "./policies/service.ts";
 import { proc } from "./proc/service.ts";
 import { quota } from "./quotas/service.ts";

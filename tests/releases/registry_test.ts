@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
 import { listFiles } from "../../releases/manifest/mod.ts";
-import { publishPackage } from "../../releases/registry/mod.ts";
+import { publishPackage } from "../../services/packages/registry/mod.ts";
 import { folderStore, Publisher } from "../../releases/repository/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";

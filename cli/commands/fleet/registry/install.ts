@@ -14,7 +14,7 @@ import {
   rightLines,
   type Rights,
   updatedRights,
-} from "../../../../releases/registry/mod.ts";
+} from "../../../../services/packages/registry/mod.ts";
 import type { Verified } from "../../../../releases/repository/mod.ts";
 import { Exit } from "../../../exit.ts";
 import { checkForInstall } from "../../../modules/installed.ts";

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { askServers } from "../../../../faces/client/control/mod.ts";
 import { REGISTRY_NAME } from "../../../../node/config/mod.ts";
 import { reasonOf, resolvePath } from "../../../../os/mod.ts";
-import { findPackage, packagesIn } from "../../../../releases/registry/mod.ts";
+import { findPackage, packagesIn } from "../../../../services/packages/registry/mod.ts";
 import { Exit } from "../../../exit.ts";
 import { print, printJson, printTable, visible, warn } from "../../../output.ts";
 import { fingerprintOf } from "../../../signing/mod.ts";

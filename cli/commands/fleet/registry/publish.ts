@@ -8,7 +8,7 @@ import {
   publishPackage,
   SERVER_PACKAGE,
   withdrawPackage,
-} from "../../../../releases/registry/mod.ts";
+} from "../../../../services/packages/registry/mod.ts";
 import { sourceFiles } from "../../../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../../../yaml/mod.ts";
 import { checkForInstall } from "../../../modules/installed.ts";

@@ -3,7 +3,7 @@ import { isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../os/mod.ts";
 import { parseJson } from "../../releases/manifest/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../config/mod.ts";
+import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../../node/config/mod.ts";
 import { keepVersion } from "../../services/hosting/versions.ts";
 
 const USAGE =

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError, unless } from "../../os/mod.ts";
-import { FILE_LIST, FILE_PATH, parseJson, sha256, VERSION_TEXT } from "../manifest/mod.ts";
+import { NineError, unless } from "../../../os/mod.ts";
+import { FILE_LIST, FILE_PATH, parseJson, sha256, VERSION_TEXT } from "../../../releases/manifest/mod.ts";
 import { RIGHTS } from "./rights.ts";
 
 /** A fetched package has its manifest under this name. */
