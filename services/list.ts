@@ -25,7 +25,7 @@ import { search } from "./search/service.ts";
 import { servers } from "./hosting/service.ts";
 import { status } from "../node/services/status.ts";
 import { sync } from "../node/services/sync.ts";
-import { translators } from "../node/services/translators.ts";
+import { translators } from "./translators/service.ts";
 import { update } from "./update/service.ts";
 import { users } from "../node/services/access/users.ts";
 import { vaults } from "./vaults/service.ts";

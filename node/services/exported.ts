@@ -4,7 +4,7 @@ import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../mounts/mod.ts";
 import { listChanges } from "./changes.ts";
 import { declareService, type Service } from "./service.ts";
-import { translators } from "./translators.ts";
+import { translators } from "../../services/translators/service.ts";
 
 const VERBS: [string, string] = ["allow", "no longer allow"];
 

@@ -6,7 +6,7 @@ import { agreed } from "./agreed.ts";
 import { servers } from "../../services/hosting/service.ts";
 import { declareService, type TopPath } from "./service.ts";
 import { sync } from "./sync.ts";
-import { translators } from "./translators.ts";
+import { translators } from "../../services/translators/service.ts";
 import { volumes } from "./volumes.ts";
 
 const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };

@@ -24,7 +24,7 @@ import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
-import type { ComputedFiles } from "../../node/computing/computed_files.ts";
+import type { ComputedFiles } from "../translators/computed_files.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";

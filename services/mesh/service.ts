@@ -12,7 +12,7 @@ import { mounts } from "../../node/services/mounts.ts";
 import { policyFiles } from "../policies/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { translators } from "../../node/services/translators.ts";
+import { translators } from "../translators/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */

@@ -14,7 +14,7 @@ import { recipeName } from "../../servers/computed/mod.ts";
 import { type Module, MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
 import { NAME } from "../../translators/manifest/mod.ts";
 import { parseRecipe, RECIPE_BYTES_MAX } from "../../translators/recipe/mod.ts";
-import type { Offer } from "../../node/computing/missing_modules.ts";
+import type { Offer } from "../translators/missing_modules.ts";
 
 const FRAME = { ask: 1, offer: 2, piece: 3 } as const;
 const PIECE_BYTES = 256 * 1024;

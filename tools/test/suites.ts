@@ -465,7 +465,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/scenarios/": ["cli/", "node/"],
   "tests/simulated_mesh/": ["mesh/member/", "mesh/copies/", "state/"],
   "tests/gallery/": ["translators/gallery/"],
-  "tests/translators/": ["translators/", "servers/computed/", "node/computing/"],
+  "tests/translators/": ["translators/", "servers/computed/", "services/translators/"],
   "tests/wasi/": ["translators/wasi/", "translators/engine/"],
   "tests/webdav/": ["faces/webdav/", "faces/files/", "faces/http/"],
   "translators/": ["translators/"],

@@ -17,7 +17,7 @@ import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
 import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
-import { modulesFolder } from "../home/mod.ts";
+import { modulesFolder } from "../../node/home/mod.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
 
 type Server = FileServer<object, unknown>;

@@ -1,11 +1,11 @@
 import { dirname } from "node:path";
-import { BUILT_IN_FOLDER } from "../computing/built_in_modules.ts";
-import { computedFiles } from "../computing/computed_files.ts";
-import { modulesFolder } from "../home/mod.ts";
-import { log } from "./log.ts";
-import { scheduler } from "./access/scheduler.ts";
-import { declareService, DESCRIPTION, type Server } from "./service.ts";
-import { volumes } from "./volumes.ts";
+import { BUILT_IN_FOLDER } from "./built_in_modules.ts";
+import { computedFiles } from "./computed_files.ts";
+import { modulesFolder } from "../../node/home/mod.ts";
+import { log } from "../../node/services/log.ts";
+import { scheduler } from "../../node/services/access/scheduler.ts";
+import { declareService, DESCRIPTION, type Server } from "../../node/services/service.ts";
+import { volumes } from "../../node/services/volumes.ts";
 
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
