@@ -20,7 +20,7 @@ import { proc } from "./proc/service.ts";
 import { quota } from "./quotas/service.ts";
 import { remoteChanges } from "../node/services/remote_changes.ts";
 import { keysOf } from "../node/services/running_services.ts";
-import { scheduler } from "../node/services/access/scheduler.ts";
+import { scheduler } from "./scheduler/service.ts";
 import { search } from "./search/service.ts";
 import { servers } from "./hosting/service.ts";
 import { status } from "../node/services/status.ts";

@@ -5,7 +5,7 @@ import { fillDemo } from "./demo.ts";
 import { prepareSocketFolder, socketOf } from "../../node/home/mod.ts";
 import { delegatedUser } from "../../node/users/mod.ts";
 import { listChanges, runAll, without } from "../../node/services/changes.ts";
-import { scheduler } from "../../node/services/access/scheduler.ts";
+import { scheduler } from "../scheduler/service.ts";
 import { declareService } from "../../node/services/service.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */

@@ -5,7 +5,7 @@ import { fencesText } from "../../supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../supervisor/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
 import { fixedTree } from "../../node/fixed_tree.ts";
-import type { Dispatcher } from "../../node/scheduler/mod.ts";
+import type { Dispatcher } from "../scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 import { checkOwner, readable } from "../../node/users/owner_only.ts";
 import { procDetails } from "../../node/proc/proc_details.ts";

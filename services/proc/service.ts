@@ -1,7 +1,7 @@
 import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
 import { mounts } from "../../node/services/mounts.ts";
-import { scheduler } from "../../node/services/access/scheduler.ts";
+import { scheduler } from "../scheduler/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
 

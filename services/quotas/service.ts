@@ -4,7 +4,7 @@ import { declaredChanges, declaredLimits } from "./declared.ts";
 import type { Quotas } from "./mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
 import { mounts } from "../../node/services/mounts.ts";
-import { scheduler } from "../../node/services/access/scheduler.ts";
+import { scheduler } from "../scheduler/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../../node/services/volumes.ts";
 

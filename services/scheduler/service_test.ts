@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { directSession, Errno, O, Tree } from "../../../9p/mod.ts";
-import { socketOf } from "../../home/mod.ts";
-import { delegatedUname, loadUsers } from "../../users/mod.ts";
-import { type LiveNode, liveNode } from "../../../services/_live_node.ts";
-import { listeners } from "../../../services/listeners/service.ts";
+import { directSession, Errno, O, Tree } from "../../9p/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
+import { type LiveNode, liveNode } from "../_live_node.ts";
+import { listeners } from "../listeners/service.ts";
 
 const CONFIG = `
 mounts: [{ at: /m, mem: {} }]

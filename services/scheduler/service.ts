@@ -1,10 +1,9 @@
-import { BORROWS_CTL_PATH } from "../../../9p/client_only.ts";
-import { Accounts, type Job, reasonOf } from "../../../9p/mod.ts";
-import type { Dispatcher } from "../../scheduler/mod.ts";
-import { declareService } from "../service.ts";
+import { BORROWS_CTL_PATH } from "../../9p/client_only.ts";
+import { Accounts, type Job, reasonOf } from "../../9p/mod.ts";
+import type { Dispatcher } from "./mod.ts";
+import { declareService } from "../../node/services/service.ts";
 
-const load = (): Promise<typeof import("../../scheduler/mod.ts")> =>
-  import(import.meta.resolve("../../scheduler/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** The node's own files in which a read may wait. `/n` and `/sync` carry the contents of files, so limits hold there. */
 const OWN_STREAMS = ["borrows", "log", "mesh"];
