@@ -29,7 +29,7 @@ import { translators } from "./translators/service.ts";
 import { update } from "./update/service.ts";
 import { users } from "../node/services/access/users.ts";
 import { vaults } from "./vaults/service.ts";
-import { volumes } from "../node/services/volumes.ts";
+import { volumes } from "./volumes/service.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */
 export const SERVICES = [

@@ -751,7 +751,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "links are a client of the tree and of the engine of folders; a service hands them both",
   },
   {
-    part: "node/local_folders",
+    part: "services/volumes/annexes",
     mayImport: ["9p", "servers/host", "servers/volume", "state/tree", "state/volume"],
     reason: "local folders join a volume and a folder of the machine, and know no mesh",
   },

@@ -15,7 +15,7 @@ import {
 } from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";
 import { withUserFolder } from "../users/mod.ts";
-import type { Volumes } from "../volumes/volumes.ts";
+import type { Volumes } from "../../services/volumes/volumes.ts";
 import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
 import { bindsIntoServer, ServerMounts, serverPlaces } from "./server_mounts.ts";

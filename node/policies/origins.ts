@@ -1,5 +1,5 @@
 import { namesOf, type Origin } from "../../namespace/mod.ts";
-import type { Volumes } from "../volumes/volumes.ts";
+import type { Volumes } from "../../services/volumes/volumes.ts";
 
 export const volumeStore = (volume: string): string => `volume ${volume}`;
 

@@ -7,7 +7,7 @@ import { servers } from "../../services/hosting/service.ts";
 import { declareService, type TopPath } from "./service.ts";
 import { sync } from "./sync.ts";
 import { translators } from "../../services/translators/service.ts";
-import { volumes } from "./volumes.ts";
+import { volumes } from "../../services/volumes/service.ts";
 
 const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };
 

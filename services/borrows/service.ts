@@ -1,7 +1,7 @@
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -4,7 +4,7 @@ import { log } from "../../node/services/log.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 const loadFiles = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -1,5 +1,5 @@
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { Volumes } from "../../node/volumes/volumes.ts";
+import type { Volumes } from "../volumes/volumes.ts";
 
 /** How many of these snapshots a volume keeps: each keeps the contents of its moment from being collected. */
 const SNAPSHOTS_MAX = 10;

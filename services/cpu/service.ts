@@ -8,7 +8,7 @@ import { valueChanges } from "../../node/services/changes.ts";
 import { exported } from "../../node/services/exported.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 type Module = typeof import("./mod.ts");
 const load = (): Promise<Module> => import(import.meta.resolve("./mod.ts"));

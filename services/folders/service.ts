@@ -11,7 +11,7 @@ import { log } from "../../node/services/log.ts";
 import { mesh } from "../mesh/service.ts";
 import { mounts } from "../../node/services/mounts.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

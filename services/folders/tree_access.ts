@@ -9,7 +9,7 @@ import { mergeText } from "../../state/text/mod.ts";
 import { MERGE_BYTES_MAX, MergeRules } from "../../state/tree/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
-import type { Volumes } from "../../node/volumes/volumes.ts";
+import type { Volumes } from "../volumes/volumes.ts";
 
 type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
 

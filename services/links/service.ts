@@ -6,7 +6,7 @@ import { jsonText, statusText } from "../../node/status_text.ts";
 import { log } from "../../node/services/log.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 import { folders } from "../folders/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

@@ -13,7 +13,7 @@ import { policyFiles } from "../policies/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { translators } from "../translators/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({

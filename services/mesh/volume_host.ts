@@ -11,7 +11,7 @@ import {
 } from "../../node/config/mod.ts";
 import { checkVolumeName, keyFileOf, volumeFolder } from "../../node/home/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
-import type { Volumes } from "../../node/volumes/volumes.ts";
+import type { Volumes } from "../volumes/volumes.ts";
 
 /** The part of the service `volumes` that the mesh uses. */
 export interface MountedVolumes extends Pick<VolumeHost, "placesOf" | "drop"> {

@@ -5,7 +5,7 @@ import { modulesFolder } from "../../node/home/mod.ts";
 import { log } from "../../node/services/log.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService, DESCRIPTION, type Server } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({

@@ -9,7 +9,7 @@ import { valueChanges } from "../../node/services/changes.ts";
 import { log } from "../../node/services/log.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -9,7 +9,7 @@ import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { volumes } from "../../node/services/volumes.ts";
+import { volumes } from "../volumes/service.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

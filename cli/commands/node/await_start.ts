@@ -13,7 +13,7 @@ import { VERSION } from "../../version.ts";
 export async function awaitStart(home: string): Promise<KeeperLink> {
   await Promise.all([
     import(import.meta.resolve("../../../servers/volume/mod.ts")),
-    import(import.meta.resolve("../../../node/local_folders/mod.ts")),
+    import(import.meta.resolve("../../../services/volumes/annexes/mod.ts")),
     ...isInMesh(home) ? [loadMesh(), import(import.meta.resolve("../../../mesh/agreed/mod.ts"))] : [],
   ]);
   if (Deno.env.get(HELD_FORMAT_VARIABLE)) await makeScratchVolume(`${versionsFolder(home)}/scratch`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type FileServer, Principals } from "../../../9p/mod.ts";
-import { Annexes, localRule, withLocalFolders } from "../../../node/local_folders/mod.ts";
+import { Annexes, localRule, withLocalFolders } from "../../../services/volumes/annexes/mod.ts";
 import { volume, type VolumeOptions } from "../../../servers/volume/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";

@@ -4,9 +4,9 @@ import { carry } from "../../state/simulated/carry_exchange.ts";
 import { copyFolder } from "../../state/simulated/folder_exchange.ts";
 import { Volume } from "../../state/simulated/volume_client.ts";
 import type { Exchange } from "../../state/volume/mod.ts";
-import { parseConfig } from "../config/mod.ts";
+import { parseConfig } from "../../node/config/mod.ts";
 import { buildTree } from "../../services/tree.ts";
-import { loadUsers } from "../users/mod.ts";
+import { loadUsers } from "../../node/users/mod.ts";
 import { receivedChanges } from "./received_changes.ts";
 
 Deno.test("/log/events tells what another copy changed like a change made here, each with its path", async () => {

@@ -8,7 +8,7 @@ export type LocalRule = (folder: string) => boolean;
 export async function localRule(globs: readonly string[]): Promise<LocalRule | undefined> {
   if (globs.length === 0) return undefined;
   // Most nodes have no such globs, and do without this module in their main isolate.
-  const { matcher } = await import("../../state/tree/mod.ts");
+  const { matcher } = await import("../../../state/tree/mod.ts");
   const matches = matcher(globs.map(anchored));
   return (folder) => {
     for (let end = folder.length; end > 1; end = folder.lastIndexOf("/", end - 1)) {

@@ -1,16 +1,23 @@
 import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
-import { KEYS, localIn, retentionIn, retentionOf, undeclaredIn, unsubscribedIn } from "../config/mod.ts";
-import type { VolumeMounts } from "../mounts/mod.ts";
-import { snapshotsOrigin, volumeOrigin, volumeStore } from "../policies/origins.ts";
+import {
+  KEYS,
+  localIn,
+  retentionIn,
+  retentionOf,
+  undeclaredIn,
+  unsubscribedIn,
+} from "../../node/config/mod.ts";
+import type { VolumeMounts } from "../../node/mounts/mod.ts";
+import { snapshotsOrigin, volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
 import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
 import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
 import { Volumes } from "../volumes/volumes.ts";
-import { runAll, valueChanges } from "./changes.ts";
-import { log } from "./log.ts";
-import { declareService, DESCRIPTION, type Server, type Service } from "./service.ts";
-import { jsonText, statusText } from "../status_text.ts";
+import { runAll, valueChanges } from "../../node/services/changes.ts";
+import { log } from "../../node/services/log.ts";
+import { declareService, DESCRIPTION, type Server, type Service } from "../../node/services/service.ts";
+import { jsonText, statusText } from "../../node/status_text.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
   /** Resolves when the changes that other copies have sent so far are events of the tree. */

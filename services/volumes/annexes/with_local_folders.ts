@@ -11,10 +11,10 @@ import {
   SplicedListing,
   then,
   type U64,
-} from "../../9p/mod.ts";
-import type { Place as HostPlace } from "../../servers/host/mod.ts";
-import { Place } from "../../servers/volume/mod.ts";
-import { filteredPage } from "../../lib/pages/filtered_page.ts";
+} from "../../../9p/mod.ts";
+import type { Place as HostPlace } from "../../../servers/host/mod.ts";
+import { Place } from "../../../servers/volume/mod.ts";
+import { filteredPage } from "../../../lib/pages/filtered_page.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
 

@@ -7,10 +7,10 @@ import type { VolumeStore, VolumeStoreOptions } from "../../state/volume/mod.ts"
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
-import type { RetentionConfig } from "../config/mod.ts";
-import type { Annexes, LocalRule } from "../local_folders/mod.ts";
+import type { RetentionConfig } from "../../node/config/mod.ts";
+import type { Annexes, LocalRule } from "./annexes/mod.ts";
 import { within } from "../../lib/pause.ts";
-import { openedOnDemand } from "./opened_on_demand.ts";
+import { openedOnDemand } from "../../node/service/opened_on_demand.ts";
 import {
   checkVolumeName,
   keyFileOf,
@@ -18,13 +18,13 @@ import {
   removeVolume,
   volumeFolder,
   volumesIn,
-} from "../home/mod.ts";
+} from "../../node/home/mod.ts";
 import { loadVolumeState } from "./settings.ts";
 
 type Server = FileServer<object>;
 
-const loadLocalFolders = (): Promise<typeof import("../local_folders/mod.ts")> =>
-  import(import.meta.resolve("../local_folders/mod.ts"));
+const loadLocalFolders = (): Promise<typeof import("./annexes/mod.ts")> =>
+  import(import.meta.resolve("./annexes/mod.ts"));
 
 export interface VolumesOptions {
   readonly home: string;

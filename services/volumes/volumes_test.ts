@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Call, O, S } from "../../9p/mod.ts";
 import { join } from "node:path";
 import { lockFolder } from "../../state/volume/mod.ts";
-import { removeVolume } from "../home/mod.ts";
+import { removeVolume } from "../../node/home/mod.ts";
 import { Volumes } from "./volumes.ts";
 
 Deno.test("Volumes.names: folders with other names, such as lost+found, are no volumes", async () => {

@@ -1,4 +1,4 @@
-import { type Change, type Config, retentionOf } from "../config/mod.ts";
+import { type Change, type Config, retentionOf } from "../../node/config/mod.ts";
 
 export const loadVolumeState = (): Promise<typeof import("../../state/volume/mod.ts")> =>
   import(import.meta.resolve("../../state/volume/mod.ts"));

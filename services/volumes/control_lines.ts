@@ -1,6 +1,6 @@
 import { type Call, type Later, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import type { RetentionConfig } from "../config/mod.ts";
+import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Volumes } from "./volumes.ts";
 
 export const VOLUME_USAGE =

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { type Call, type Entry, O, type Principals, type U64 } from "../../9p/mod.ts";
-import { type Handle, host, type HostServer, type Place as HostPlace } from "../../servers/host/mod.ts";
-import type { Place, VolumeServer } from "../../servers/volume/mod.ts";
-import type { VolumeStore } from "../../state/volume/mod.ts";
+import { type Call, type Entry, O, type Principals, type U64 } from "../../../9p/mod.ts";
+import { type Handle, host, type HostServer, type Place as HostPlace } from "../../../servers/host/mod.ts";
+import type { Place, VolumeServer } from "../../../servers/volume/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
 
 const ROOT_INO = 1;
 const ENTRIES_AT_ONCE = 1024;
