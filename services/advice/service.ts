@@ -3,7 +3,7 @@ import { children } from "../../supervisor/mod.ts";
 import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
 import type { adviceFiles } from "./mod.ts";
 import { jsonText } from "../../node/status_text.ts";
-import { agreed } from "../../node/services/agreed.ts";
+import { agreed } from "../agreed/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";

@@ -1,5 +1,5 @@
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";
 

@@ -1,8 +1,8 @@
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { log } from "../../node/services/log.ts";
+import { log } from "../log/service.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";
 

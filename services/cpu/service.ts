@@ -5,7 +5,7 @@ import { LIMITS } from "../../supervisor/confine/schema.ts";
 import { type Config, partServers } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
 import { valueChanges } from "../../node/services/changes.ts";
-import { exported } from "../../node/services/exported.ts";
+import { exported } from "../exported/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";

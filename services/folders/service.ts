@@ -7,9 +7,9 @@ import type { NodeFolders } from "./mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 import { listChanges } from "../../node/services/changes.ts";
-import { log } from "../../node/services/log.ts";
+import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";
 

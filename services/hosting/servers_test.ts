@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { exported } from "../../node/services/exported.ts";
+import { exported } from "../exported/service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { type HostingNode, hostingNode, isAlive, until } from "./_hosting.ts";
 

@@ -5,7 +5,7 @@ import { type RunningHttp, startHttp } from "../http/mod.ts";
 import { listChanges } from "../../node/services/changes.ts";
 import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/services/service.ts";
-import { users } from "../../node/services/access/users.ts";
+import { users } from "../users/service.ts";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of

@@ -3,7 +3,7 @@ import type { Call } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
-import { log } from "../../node/services/log.ts";
+import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";

@@ -1,6 +1,6 @@
 import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/services/service.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { declaredChanges, declaredLimits } from "./declared.ts";
 import type { Quotas } from "./mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";

@@ -1,7 +1,7 @@
 import { socketOf } from "../../node/home/mod.ts";
 import type { Search } from "./mod.ts";
 import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
-import { mounts } from "../../node/services/mounts.ts";
+import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/services/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

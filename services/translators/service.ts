@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { BUILT_IN_FOLDER } from "./built_in_modules.ts";
 import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
-import { log } from "../../node/services/log.ts";
+import { log } from "../log/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService, DESCRIPTION, type Server } from "../../node/services/service.ts";
 import { volumes } from "../volumes/service.ts";

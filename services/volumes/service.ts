@@ -15,7 +15,7 @@ import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
 import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
 import { Volumes } from "../volumes/volumes.ts";
 import { runAll, valueChanges } from "../../node/services/changes.ts";
-import { log } from "../../node/services/log.ts";
+import { log } from "../log/service.ts";
 import { declareService, DESCRIPTION, type Server, type Service } from "../../node/services/service.ts";
 import { jsonText, statusText } from "../../node/status_text.ts";
 

@@ -110,7 +110,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "services/scheduler/dispatcher_test.ts": 2,
   "services/scheduler/service_test.ts": 2,
   "services/list_test.ts": 3,
-  "node/services/mounts_test.ts": 4,
+  "services/mounts/service_test.ts": 4,
   "services/tree_test.ts": 3,
   "services/volumes/received_changes_test.ts": 3,
   "services/volumes/volumes_test.ts": 2,

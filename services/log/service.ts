@@ -2,11 +2,11 @@ import type { ChangeEvent, View } from "../../namespace/mod.ts";
 import { Errno, errnoName, NineError, Subscribers } from "../../os/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
 import { type Log, log as logServer } from "../../servers/log/mod.ts";
-import { AUDIT_FILES } from "../audit/mod.ts";
-import { KEYS } from "../config/mod.ts";
-import { ErrorReasons } from "../error_reasons.ts";
-import { valueChanges } from "./changes.ts";
-import { declareService, type Server, type Service } from "./service.ts";
+import { AUDIT_FILES } from "../../node/audit/mod.ts";
+import { KEYS } from "../../node/config/mod.ts";
+import { ErrorReasons } from "./error_reasons.ts";
+import { valueChanges } from "../../node/services/changes.ts";
+import { declareService, type Server, type Service } from "../../node/services/service.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {
   /** Each change of a file, as long as somebody reads events. */

@@ -12,10 +12,15 @@ import {
 import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
-import { isInMesh } from "../home/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { log } from "./log.ts";
-import { declareService, type Server, type Service, type ServiceContext } from "./service.ts";
+import { log } from "../log/service.ts";
+import {
+  declareService,
+  type Server,
+  type Service,
+  type ServiceContext,
+} from "../../node/services/service.ts";
 
 const PATH = "/agreed";
 /** The same trouble is logged once in this time, ms. */

@@ -1,11 +1,11 @@
-import { KEYS, refusal } from "../config/mod.ts";
+import { KEYS, refusal } from "../../node/config/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { isInMesh } from "../home/mod.ts";
-import { isBelow, MountPlan } from "../mounts/mod.ts";
-import { agreed } from "./agreed.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { isBelow, MountPlan } from "../../node/mounts/mod.ts";
+import { agreed } from "../agreed/service.ts";
 import { servers } from "../../services/hosting/service.ts";
-import { declareService, type TopPath } from "./service.ts";
-import { sync } from "./sync.ts";
+import { declareService, type TopPath } from "../../node/services/service.ts";
+import { sync } from "../sync/service.ts";
 import { translators } from "../../services/translators/service.ts";
 import { volumes } from "../../services/volumes/service.ts";
 

@@ -1,9 +1,9 @@
-import { type Allow, grantedPaths, KEYS, PART_NAMES, refusal, rightsOf } from "../config/mod.ts";
+import { type Allow, grantedPaths, KEYS, PART_NAMES, refusal, rightsOf } from "../../node/config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { isBelow } from "../mounts/mod.ts";
-import { listChanges } from "./changes.ts";
-import { declareService, type Service } from "./service.ts";
+import { isBelow } from "../../node/mounts/mod.ts";
+import { listChanges } from "../../node/services/changes.ts";
+import { declareService, type Service } from "../../node/services/service.ts";
 import { translators } from "../../services/translators/service.ts";
 
 const VERBS: [string, string] = ["allow", "no longer allow"];

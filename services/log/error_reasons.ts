@@ -1,4 +1,4 @@
-import { type Call, type ErrorReport, NineError, type Principal } from "../9p/mod.ts";
+import { type Call, type ErrorReport, NineError, type Principal } from "../../9p/mod.ts";
 
 /** `user.lux9.reason.N` of `/log/errors` is the reason behind the Nth error reply of the session that asks. */
 const REASON_XATTR = /^user\.lux9\.reason\.(\d{1,15})$/;
