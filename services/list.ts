@@ -19,7 +19,7 @@ import { policyFiles } from "./policies/service.ts";
 import { proc } from "./proc/service.ts";
 import { quota } from "./quotas/service.ts";
 import { remoteChanges } from "./remote_changes/service.ts";
-import { keysOf } from "../node/services/running_services.ts";
+import { keysOf } from "../node/service/running_services.ts";
 import { scheduler } from "./scheduler/service.ts";
 import { search } from "./search/service.ts";
 import { servers } from "./hosting/service.ts";

@@ -7,8 +7,8 @@ import { freePort } from "../tools/test/free_port.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { liveNode } from "./_live_node.ts";
 import { SERVICE_KEYS, SERVICES } from "./list.ts";
-import { pathsOf, RunningServices } from "../node/services/running_services.ts";
-import { declareService, type Server, type ServiceContext } from "../node/services/service.ts";
+import { pathsOf, RunningServices } from "../node/service/running_services.ts";
+import { declareService, type Server, type ServiceContext } from "../node/service/declaration.ts";
 
 Deno.test("services start after their needs, and all apply and stop although one fails", async () => {
   const calls: string[] = [];

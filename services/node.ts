@@ -7,7 +7,7 @@ import { http } from "./http/service.ts";
 import { SERVICE_KEYS } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
 import { mounts } from "./mounts/service.ts";
-import type { Launch } from "../node/services/service.ts";
+import type { Launch } from "../node/service/declaration.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
 

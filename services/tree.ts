@@ -9,8 +9,8 @@ import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
 import { SERVICES } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
-import { pathsOf, RunningServices } from "../node/services/running_services.ts";
-import type { Server, ServiceContext } from "../node/services/service.ts";
+import { pathsOf, RunningServices } from "../node/service/running_services.ts";
+import type { Server, ServiceContext } from "../node/service/declaration.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";
 
 export interface Tree {

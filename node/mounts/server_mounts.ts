@@ -2,7 +2,7 @@ import { type Call, type FileServer, plainAttr, type Principal, S } from "../../
 import type { Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { type Config, isolatedMounts, type MountConfig, partServers } from "../config/mod.ts";
-import { fixedTree } from "../fixed_tree.ts";
+import { fixedTree } from "./fixed_tree.ts";
 import { isBelow } from "./entries.ts";
 
 type Server = FileServer<object>;

@@ -2,13 +2,13 @@ import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../supervisor/mod.ts";
 import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
 import type { adviceFiles } from "./mod.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import { agreed } from "../agreed/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { servers } from "../hosting/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

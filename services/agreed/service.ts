@@ -20,7 +20,7 @@ import {
   type Server,
   type Service,
   type ServiceContext,
-} from "../../node/services/service.ts";
+} from "../../node/service/declaration.ts";
 
 const PATH = "/agreed";
 /** The same trouble is logged once in this time, ms. */

@@ -8,7 +8,7 @@ import { ctl, type CtlOptions, quoteWord, splitWords, type Stream } from "../../
 import { resolveLinks } from "../policies/links.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { TopPaths } from "../../node/mounts/mod.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { BORROW_USAGE, parseBorrow } from "./borrow_line.ts";
 import { Lines } from "./lines.ts";

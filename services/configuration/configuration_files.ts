@@ -11,8 +11,8 @@ import {
   parseRequest,
   type Request,
 } from "../../node/config/mod.ts";
-import { fixedTree } from "../../node/fixed_tree.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { fixedTree } from "../../node/mounts/fixed_tree.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();

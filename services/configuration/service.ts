@@ -1,9 +1,9 @@
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { log } from "../log/service.ts";
-import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const loadFiles = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

@@ -4,10 +4,10 @@ import { exists, NineError } from "../../os/mod.ts";
 import { LIMITS } from "../../supervisor/confine/schema.ts";
 import { type Config, partServers } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
-import { valueChanges } from "../../node/services/changes.ts";
+import { valueChanges } from "../../node/service/changes.ts";
 import { exported } from "../exported/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 type Module = typeof import("./mod.ts");

@@ -2,8 +2,8 @@ import { type Allow, grantedPaths, KEYS, PART_NAMES, refusal, rightsOf } from ".
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../../node/mounts/mod.ts";
-import { listChanges } from "../../node/services/changes.ts";
-import { declareService, type Service } from "../../node/services/service.ts";
+import { listChanges } from "../../node/service/changes.ts";
+import { declareService, type Service } from "../../node/service/declaration.ts";
 import { translators } from "../../services/translators/service.ts";
 
 const VERBS: [string, string] = ["allow", "no longer allow"];

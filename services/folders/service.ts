@@ -5,12 +5,12 @@ import type { FolderFacts, Gap } from "../../stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
 import type { NodeFolders } from "./mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
-import { listChanges } from "../../node/services/changes.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
+import { listChanges } from "../../node/service/changes.ts";
 import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { mounts } from "../mounts/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

@@ -11,7 +11,7 @@ import {
   serverRemovedIn,
 } from "../../node/config/mod.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import { addDevice, listDevices, removeDevice } from "./device_control.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";

@@ -1,6 +1,6 @@
 import { fencesText } from "../../supervisor/confine/mod.ts";
 import { checkOwner, procDetails, readable } from "../../services/proc/mod.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import type { HostedServer } from "./server.ts";
 
 /** Lists a server in /proc, with the files and fields that only servers have. */

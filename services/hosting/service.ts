@@ -1,7 +1,7 @@
 import { NineError, Subscribers } from "../../os/mod.ts";
 import { type Config, KEYS, wantedServers } from "../../node/config/mod.ts";
 import type { HostedServers } from "./mod.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

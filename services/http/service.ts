@@ -2,9 +2,9 @@ import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "..
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "../http/mod.ts";
-import { listChanges } from "../../node/services/changes.ts";
+import { listChanges } from "../../node/service/changes.ts";
 import { listeners } from "../listeners/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { users } from "../users/service.ts";
 
 /**

@@ -2,10 +2,10 @@ import { errnoName, errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts
 import type { Call } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { folders } from "../folders/service.ts";
 

@@ -4,9 +4,9 @@ import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } fr
 import { fillDemo } from "./demo.ts";
 import { prepareSocketFolder, socketOf } from "../../node/home/mod.ts";
 import { delegatedUser } from "../../node/users/mod.ts";
-import { listChanges, runAll, without } from "../../node/services/changes.ts";
+import { listChanges, runAll, without } from "../../node/service/changes.ts";
 import { scheduler } from "../scheduler/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */
 export const listeners = declareService({

@@ -5,8 +5,8 @@ import { type Log, log as logServer } from "../../servers/log/mod.ts";
 import { AUDIT_FILES } from "../../node/audit/mod.ts";
 import { KEYS } from "../../node/config/mod.ts";
 import { ErrorReasons } from "./error_reasons.ts";
-import { valueChanges } from "../../node/services/changes.ts";
-import { declareService, type Server, type Service } from "../../node/services/service.ts";
+import { valueChanges } from "../../node/service/changes.ts";
+import { declareService, type Server, type Service } from "../../node/service/declaration.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {
   /** Each change of a file, as long as somebody reads events. */

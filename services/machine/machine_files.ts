@@ -5,7 +5,7 @@ import { c, errno, failure } from "../../os/libc/mod.ts";
 import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
 import { checkOwner, readable } from "../proc/mod.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 
 const SYSLOG_ACTION_READ_ALL = 3;
 const LOG_BYTES_MAX = 256 * 1024;

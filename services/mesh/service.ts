@@ -11,7 +11,7 @@ import { log } from "../log/service.ts";
 import { mounts } from "../mounts/service.ts";
 import { policyFiles } from "../policies/service.ts";
 import { servers } from "../hosting/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { translators } from "../translators/service.ts";
 import { volumes } from "../volumes/service.ts";
 

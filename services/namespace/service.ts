@@ -2,8 +2,8 @@ import { type Call, NineError } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
-import { declareService, DESCRIPTION } from "../../node/services/service.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 
 const USAGE = "bind [-abc] OLD NEW, import [-abc] ADDRESS NEW [ANAME] or unmount [OLD] NEW";
 

@@ -1,6 +1,6 @@
 import { exists, NineError } from "../../os/mod.ts";
 import { type Change, PACKAGE_KEYS, pinIn, refusal } from "../../node/config/mod.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 const load = (): Promise<typeof import("../packages/mod.ts")> =>
   import(import.meta.resolve("../packages/mod.ts"));

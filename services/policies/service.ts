@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";
-import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
-import { declareService, type Server } from "../../node/services/service.ts";
+import { declareService, type Server } from "../../node/service/declaration.ts";
 
 const loadPolicies = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -1,9 +1,9 @@
 import { children } from "../../supervisor/mod.ts";
-import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { servers } from "../hosting/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.resolve("../proc/mod.ts"));
 

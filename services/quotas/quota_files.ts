@@ -2,8 +2,8 @@ import { type Call, type FileServer, type Later, NineError, then } from "../../9
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { type Config, type Configuration, quotaIn } from "../../node/config/mod.ts";
-import { fixedTree } from "../../node/fixed_tree.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { fixedTree } from "../../node/mounts/fixed_tree.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { Users } from "../../node/users/mod.ts";
 import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";

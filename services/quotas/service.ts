@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { declaredChanges, declaredLimits } from "./declared.ts";
 import type { Quotas } from "./mod.ts";
-import { mountOnDemand } from "../../node/services/mount_on_demand.ts";
+import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { scheduler } from "../scheduler/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const loadQuotas = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

@@ -1,6 +1,6 @@
 import { FollowedChanges } from "../../mesh/peers/mod.ts";
 import { log } from "../log/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 /** Reports other nodes' changes in `/log/events`, under their local paths, while it has a reader. */
 export const remoteChanges = declareService({

@@ -1,7 +1,7 @@
 import { BORROWS_CTL_PATH } from "../../9p/client_only.ts";
 import { Accounts, type Job, reasonOf } from "../../9p/mod.ts";
 import type { Dispatcher } from "./mod.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

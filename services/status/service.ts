@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { DISK_FULL, roomAt } from "../../state/disk/mod.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
-import { declareService, DESCRIPTION } from "../../node/services/service.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
+import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { volumes } from "../../services/volumes/service.ts";
 
 /** `/status`: the process, its listeners, what it holds, and whether its disk is full. */

@@ -1,5 +1,5 @@
 import { exchangeServer } from "../../servers/sync/mod.ts";
-import { declareService, type Server } from "../../node/services/service.ts";
+import { declareService, type Server } from "../../node/service/declaration.ts";
 import { volumes } from "../../services/volumes/service.ts";
 
 /** `/sync`: a file for each volume, by which its copies exchange changes. */

@@ -10,7 +10,7 @@ import { ResultCache } from "../../translators/cache/mod.ts";
 import { Compute, type Output, Outputs, Pipes, RefusedTexts, Views } from "../../translators/compute/mod.ts";
 import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
 import { Grants, Library, type Module } from "../../translators/library/mod.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 import { type FindOffers, MissingModules } from "./missing_modules.ts";
 

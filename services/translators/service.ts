@@ -4,7 +4,7 @@ import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { log } from "../log/service.ts";
 import { scheduler } from "../scheduler/service.ts";
-import { declareService, DESCRIPTION, type Server } from "../../node/services/service.ts";
+import { declareService, DESCRIPTION, type Server } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */

@@ -2,13 +2,13 @@ import { type Call, Client, errnoName, errnoOf, NineError, reasonOf, Tree } from
 import { duplexPair } from "../../lib/duplex_pair.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
-import { jsonText } from "../../node/status_text.ts";
+import { jsonText } from "../../node/service/status_text.ts";
 import type { Updater } from "./mod.ts";
 import { agreed } from "../agreed/service.ts";
-import { valueChanges } from "../../node/services/changes.ts";
+import { valueChanges } from "../../node/service/changes.ts";
 import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

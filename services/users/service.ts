@@ -1,7 +1,7 @@
 import { type Config, KEYS } from "../../node/config/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { listChanges } from "../../node/services/changes.ts";
-import { declareService } from "../../node/services/service.ts";
+import { listChanges } from "../../node/service/changes.ts";
+import { declareService } from "../../node/service/declaration.ts";
 
 /** `users` and `groups` in lux9.yaml. Applying them also reads the machine's tables again. */
 export const users = declareService({

@@ -2,13 +2,13 @@ import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { type Call, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { exists } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
 import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";
-import { declareService } from "../../node/services/service.ts";
+import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));

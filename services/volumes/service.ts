@@ -14,10 +14,10 @@ import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines
 import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
 import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
 import { Volumes } from "../volumes/volumes.ts";
-import { runAll, valueChanges } from "../../node/services/changes.ts";
+import { runAll, valueChanges } from "../../node/service/changes.ts";
 import { log } from "../log/service.ts";
-import { declareService, DESCRIPTION, type Server, type Service } from "../../node/services/service.ts";
-import { jsonText, statusText } from "../../node/status_text.ts";
+import { declareService, DESCRIPTION, type Server, type Service } from "../../node/service/declaration.ts";
+import { jsonText, statusText } from "../../node/service/status_text.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
   /** Resolves when the changes that other copies have sent so far are events of the tree. */

@@ -7,7 +7,7 @@ import { Errno, O, type RemoteFile, Tree, type User } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { liveNode } from "../../services/_live_node.ts";
 import { exported } from "../../services/exported/service.ts";
-import type { RunningServices } from "../../node/services/running_services.ts";
+import type { RunningServices } from "../../node/service/running_services.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { LIMITS } from "../../servers/net/conversations.ts";
 import { freePort } from "../../tools/test/free_port.ts";

@@ -1,5 +1,5 @@
-import { escapeJson, escapeText } from "../lib/escape.ts";
-import { quoteWord } from "../servers/ctl/mod.ts";
+import { escapeJson, escapeText } from "../../lib/escape.ts";
+import { quoteWord } from "../../servers/ctl/mod.ts";
 
 /** One line for each value, `KEY VALUE`. */
 export function statusText(status: Record<string, unknown>): string {

@@ -1,4 +1,4 @@
-import { type FileServer, NineError, plainStatfs } from "../9p/mod.ts";
+import { type FileServer, NineError, plainStatfs } from "../../9p/mod.ts";
 
 /** Completes a tree of control files, so that it can be mounted on demand. `advice` answers attempts to change its names. */
 export function fixedTree(files: FileServer<object>, advice: string): FileServer<object> {

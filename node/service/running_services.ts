@@ -9,7 +9,7 @@ import type {
   Services,
   ServiceState,
   TopPath,
-} from "./service.ts";
+} from "./declaration.ts";
 
 /** Starts services in the order of their needs, changes their configuration, and stops them in reverse. */
 export class RunningServices implements Services {
