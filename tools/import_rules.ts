@@ -30,7 +30,7 @@ export const SIDE_DOORS: readonly string[] = [
   "services/links/settings.ts",
   "services/quotas/settings.ts",
   "services/update/settings.ts",
-  "releases/versions/program.ts",
+  "node/releases/versions/program.ts",
   "servers/computed/xattrs.ts",
   "servers/host/libc/mod.ts",
   "servers/host/mounts/mount_table.ts",
@@ -619,23 +619,23 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a way in shows a tree that is handed to it",
   },
   {
-    part: "releases/manifest",
+    part: "node/releases/manifest",
     mayImport: [],
     reason: "a node reads versions and hashes without loading tuf-js",
   },
   {
-    part: "releases/repository",
-    mayImport: ["9p", "signing", "releases/manifest"],
+    part: "node/releases/repository",
+    mayImport: ["9p", "signing", "node/releases/manifest"],
     reason: "a repository signs and verifies folders, whatever they hold",
   },
   {
     part: "services/update/roll",
-    mayImport: ["releases/manifest"],
+    mayImport: ["node/releases/manifest"],
     reason: "the roll is a pure function of agreed files, so that a simulation runs it as a node does",
   },
   {
-    part: "releases/versions",
-    mayImport: ["releases/manifest", "sdk/control", "state/disk"],
+    part: "node/releases/versions",
+    mayImport: ["node/releases/manifest", "sdk/control", "state/disk"],
     reason: "a keeper outlives many versions of the node, so it knows none",
   },
   {
@@ -665,7 +665,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "machine",
-    mayImport: ["supervisor", "releases/versions"],
+    mayImport: ["supervisor", "node/releases/versions"],
     reason:
       "the first process must never fail, so it loads little, and runs the node in a process of its own",
   },

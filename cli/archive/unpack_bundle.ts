@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { NineError } from "../../os/mod.ts";
-import { BYTES_MAX, FILE_PATH, FILES_MAX } from "../../releases/manifest/mod.ts";
+import { BYTES_MAX, FILE_PATH, FILES_MAX } from "../../node/releases/manifest/mod.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 
 const PIECE_BYTES = 256 * 1024;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { c, F_SETFL, OPEN, POLLIN } from "../../os/libc/mod.ts";
-import { openTerminal, type Terminal } from "../../sandbox/mod.ts";
+import { openTerminal, type Terminal } from "../../faces/sandbox/mod.ts";
 import { writeOutput } from "../output.ts";
 
 const POLLOUT = 4;

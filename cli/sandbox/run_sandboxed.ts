@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { type FileServer, formatAddress, namesOf } from "../../9p/mod.ts";
 import { dialPolled, IO_BYTES_MAX, Poller } from "../../faces/fuse/mod.ts";
 import { delegatedUname, machinePrincipals, processUser } from "../../node/users/mod.ts";
-import { type Bind, type Ending, type SandboxOptions, startSandbox } from "../../sandbox/mod.ts";
+import { type Bind, type Ending, type SandboxOptions, startSandbox } from "../../faces/sandbox/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { homePath } from "../home.ts";
 import { containerOf } from "../home_container.ts";

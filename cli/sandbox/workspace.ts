@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
 import { exists, joinPath, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
-import { BINDS_MAX } from "../../sandbox/mod.ts";
+import { BINDS_MAX } from "../../faces/sandbox/mod.ts";
 import { LIMITS } from "../../supervisor/confine/schema.ts";
 import { checkedYaml, yamlText } from "../../yaml/mod.ts";
 import { parseReference } from "../oci/mod.ts";

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, removeQuietly, resolvePath, syncFile } from "../../os/mod.ts";
-import { Publisher } from "../../releases/repository/mod.ts";
+import { Publisher } from "../../node/releases/repository/mod.ts";
 import { newSecret, pemOf, signingKey } from "../../signing/mod.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";

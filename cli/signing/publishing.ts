@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Tree } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { isWithin, replaceFile, resolvePath, unless } from "../../os/mod.ts";
-import { parseJson, SHA256 } from "../../releases/manifest/mod.ts";
+import { parseJson, SHA256 } from "../../node/releases/manifest/mod.ts";
 import {
   folderStore,
   Publisher,
@@ -11,7 +11,7 @@ import {
   type RepositorySource,
   treeStore,
   webSource,
-} from "../../releases/repository/mod.ts";
+} from "../../node/releases/repository/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { secondsOf } from "../mesh/duration.ts";

@@ -6,7 +6,7 @@ import type { Change, ConfigKeys, Configuration, ConfigWith } from "../config/mo
 import type { FileServers, TopPath, TopPaths } from "../mounts/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { ChangingUsers } from "../users/mod.ts";
-import type { KeeperLink } from "../../releases/versions/mod.ts";
+import type { KeeperLink } from "../releases/versions/mod.ts";
 
 export type Server = FileServer<object>;
 

@@ -1,7 +1,7 @@
 /** The line `registry` of `/ctl`, by which `lux9 registry` changes lux9.yaml. */
 import { isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../os/mod.ts";
-import { parseJson } from "../../releases/manifest/mod.ts";
+import { parseJson } from "../../node/releases/manifest/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../../node/config/mod.ts";
 import { keepVersion } from "../../services/hosting/versions.ts";

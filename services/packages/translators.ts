@@ -1,7 +1,7 @@
 /** Keeps the translators that lux9.yaml pins installed. */
 import { readdir, rm } from "node:fs/promises";
 import { exists, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
-import { differences, FILE_LIST, sha256 } from "../../releases/manifest/mod.ts";
+import { differences, FILE_LIST, sha256 } from "../../node/releases/manifest/mod.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { PIN_FILE, pinIn } from "../../node/config/mod.ts";
 

@@ -1,13 +1,13 @@
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Serial } from "../../lib/serial.ts";
 import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import type { Releases } from "../../releases/client/mod.ts";
-import type { Release } from "../../releases/manifest/mod.ts";
-import type { VersionsFolder } from "../../releases/versions/mod.ts";
+import type { Releases } from "../../node/releases/client/mod.ts";
+import type { Release } from "../../node/releases/manifest/mod.ts";
+import type { VersionsFolder } from "../../node/releases/versions/mod.ts";
 import type { UpdateHost } from "./host.ts";
 
-const loadClient = (): Promise<typeof import("../../releases/client/mod.ts")> =>
-  import(import.meta.resolve("../../releases/client/mod.ts"));
+const loadClient = (): Promise<typeof import("../../node/releases/client/mod.ts")> =>
+  import(import.meta.resolve("../../node/releases/client/mod.ts"));
 
 const FRESH_MS = 60_000;
 

@@ -11,7 +11,12 @@ import {
   type UpdateStatus,
   type View,
 } from "./roll/mod.ts";
-import { type KeeperLink, rollbackRefusal, type Trial, VersionsFolder } from "../../releases/versions/mod.ts";
+import {
+  type KeeperLink,
+  rollbackRefusal,
+  type Trial,
+  VersionsFolder,
+} from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../supervisor/mod.ts";
 import { conditionsOf } from "./conditions.ts";

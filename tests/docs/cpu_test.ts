@@ -1,4 +1,4 @@
-import { sandboxMissing } from "../../sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { checkMeshPage } from "./mesh_page.ts";

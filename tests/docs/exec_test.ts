@@ -1,4 +1,4 @@
-import { sandboxMissing } from "../../sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { checkPage, ROOT } from "./page.ts";
 

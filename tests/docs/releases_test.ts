@@ -1,4 +1,4 @@
-import { writeRelease } from "../../releases/client/_releases.ts";
+import { writeRelease } from "../../node/releases/client/_releases.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { run } from "../scenarios/lux9_command.ts";
 import { checkPage, ROOT } from "./page.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sandboxMissing } from "../../sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
 

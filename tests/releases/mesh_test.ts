@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { Tree } from "../../9p/mod.ts";
-import { writeRelease } from "../../releases/client/_releases.ts";
-import { meshReleases, type Releases } from "../../releases/client/mod.ts";
+import { writeRelease } from "../../node/releases/client/_releases.ts";
+import { meshReleases, type Releases } from "../../node/releases/client/mod.ts";
 import { inFolder, lux9, ok, run } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { until } from "../slowness.ts";

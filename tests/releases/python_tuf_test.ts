@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exists } from "../../os/mod.ts";
-import { TestRepository } from "../../releases/client/_releases.ts";
-import { withdrawRelease } from "../../releases/client/mod.ts";
-import { Publisher } from "../../releases/repository/mod.ts";
+import { TestRepository } from "../../node/releases/client/_releases.ts";
+import { withdrawRelease } from "../../node/releases/client/mod.ts";
+import { Publisher } from "../../node/releases/repository/mod.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { serveFolder } from "./serve_folder.ts";
 

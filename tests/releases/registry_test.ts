@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
-import { listFiles } from "../../releases/manifest/mod.ts";
+import { listFiles } from "../../node/releases/manifest/mod.ts";
 import { publishPackage } from "../../services/packages/registry/mod.ts";
-import { folderStore, Publisher } from "../../releases/repository/mod.ts";
+import { folderStore, Publisher } from "../../node/releases/repository/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";

@@ -1,7 +1,7 @@
 import { isInMesh, versionsFolder } from "../../../node/home/mod.ts";
 import { loadMesh } from "../../../services/mod.ts";
 import { unless } from "../../../os/mod.ts";
-import { KeeperLink } from "../../../releases/versions/mod.ts";
+import { KeeperLink } from "../../../node/releases/versions/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../../state/store/mod.ts";
 import { VolumeStore } from "../../../state/volume/mod.ts";
 import { VERSION } from "../../version.ts";

@@ -8,7 +8,7 @@ import {
   versionsFolder,
 } from "../../../node/home/mod.ts";
 import { LAUNCHER, NineError } from "../../../os/mod.ts";
-import { Keeper, VersionsFolder } from "../../../releases/versions/mod.ts";
+import { Keeper, VersionsFolder } from "../../../node/releases/versions/mod.ts";
 import { homeOf } from "../../home.ts";
 import { VERSION } from "../../version.ts";
 import { detach, DETACHED } from "./detach.ts";

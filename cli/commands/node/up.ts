@@ -10,7 +10,7 @@ import { neededWith, suggestedMountPoint } from "../../mount/mount_point.ts";
 import { shellWord, warn } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
 import { VERSION } from "../../version.ts";
-import type { KeeperLink } from "../../../releases/versions/mod.ts";
+import type { KeeperLink } from "../../../node/releases/versions/mod.ts";
 import type { OwnKeeper } from "./keep.ts";
 
 export interface UpOptions {

@@ -1,6 +1,6 @@
 import { NineError, reasonOf } from "lux9";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
-import { openTerminal, type Sandbox, startSandbox, type Terminal } from "../../../sandbox/mod.ts";
+import { openTerminal, type Sandbox, startSandbox, type Terminal } from "../../../faces/sandbox/mod.ts";
 import { Input } from "./input.ts";
 import { jobFiles } from "./job_files.ts";
 import type { Ending, JobAnswer, JobRequest, JobStatus } from "./messages.ts";

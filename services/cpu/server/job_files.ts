@@ -1,6 +1,6 @@
 import { type Duplex, type FileServer, namesOf } from "lux9";
 import { IO_BYTES_MAX } from "../../../faces/fuse/mod.ts";
-import type { Bind } from "../../../sandbox/mod.ts";
+import type { Bind } from "../../../faces/sandbox/mod.ts";
 import { remote } from "../../../servers/remote/mod.ts";
 import type { FilesAnswer, JobBind } from "./messages.ts";
 import { type NodeLink, Refused } from "./node_link.ts";

@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import type { Measurements } from "../../../mesh/attest/mod.ts";
 import type { RunningMesh } from "../../../mesh/membership/mod.ts";
 import { PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
-import { hashFile, sha256 } from "../../../releases/manifest/mod.ts";
+import { hashFile, sha256 } from "../../../node/releases/manifest/mod.ts";
 import type { Config, Configuration } from "../../../node/config/mod.ts";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { Attester } from "./attester.ts";

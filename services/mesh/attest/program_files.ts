@@ -2,7 +2,7 @@ import { Serial } from "../../../lib/serial.ts";
 import { mapConcurrently } from "../../../lib/slots.ts";
 import { isRacy } from "../../../lib/time/clock_grain.ts";
 import { NineError, unless } from "../../../os/mod.ts";
-import { hashFile, MANIFEST_FILE, parseManifest, sha256 } from "../../../releases/manifest/mod.ts";
+import { hashFile, MANIFEST_FILE, parseManifest, sha256 } from "../../../node/releases/manifest/mod.ts";
 
 const PATHS_MAX = 50_000;
 const FILES_AT_ONCE = 8;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { writeRelease } from "../../../releases/client/_releases.ts";
-import { describeRelease, MANIFEST_FILE } from "../../../releases/manifest/mod.ts";
+import { writeRelease } from "../../../node/releases/client/_releases.ts";
+import { describeRelease, MANIFEST_FILE } from "../../../node/releases/manifest/mod.ts";
 import { ProgramFiles, programOf } from "./program_files.ts";
 
 Deno.test("ProgramFiles: a release has its manifest's digest, whatever the caches hold, until a file differs", async () => {

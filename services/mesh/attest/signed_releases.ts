@@ -31,8 +31,8 @@ export class SignedReleases {
 
   async #read(version: string, arch: string): Promise<SignedRelease> {
     const { home, call, serve } = this.node;
-    const { meshReleases, trustFolder }: typeof import("../../../releases/client/mod.ts") = await import(
-      import.meta.resolve("../../../releases/client/mod.ts")
+    const { meshReleases, trustFolder }: typeof import("../../../node/releases/client/mod.ts") = await import(
+      import.meta.resolve("../../../node/releases/client/mod.ts")
     );
     try {
       const [near, far] = duplexPair();

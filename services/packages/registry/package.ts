@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { NineError, unless } from "../../../os/mod.ts";
-import { FILE_LIST, FILE_PATH, parseJson, sha256, VERSION_TEXT } from "../../../releases/manifest/mod.ts";
+import {
+  FILE_LIST,
+  FILE_PATH,
+  parseJson,
+  sha256,
+  VERSION_TEXT,
+} from "../../../node/releases/manifest/mod.ts";
 import { RIGHTS } from "./rights.ts";
 
 /** A fetched package has its manifest under this name. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { NineError } from "../../../os/mod.ts";
-import { compareVersions, MANIFEST_BYTES_MAX, parseJson } from "../../../releases/manifest/mod.ts";
+import { compareVersions, MANIFEST_BYTES_MAX, parseJson } from "../../../node/releases/manifest/mod.ts";
 import {
   installFiles,
   type Publisher,
@@ -8,7 +8,7 @@ import {
   storeFiles,
   type Target,
   type Verified,
-} from "../../../releases/repository/mod.ts";
+} from "../../../node/releases/repository/mod.ts";
 import { FACTS, type Listed, PACKAGE, type Package, PACKAGE_FILE } from "./package.ts";
 
 const LISTED = FACTS.extend({ withdrawn: z.string().max(1000).optional() });

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../os/mod.ts";
 import { seeded } from "../../../state/disk/random.ts";
-import { compareVersions, type Release } from "../../../releases/manifest/mod.ts";
+import { compareVersions, type Release } from "../../../node/releases/manifest/mod.ts";
 import {
   afterTrial,
   rollbackRefusal,
   type Trial,
   type TrialEnd,
   type VersionsState,
-} from "../../../releases/versions/state.ts";
+} from "../../../node/releases/versions/state.ts";
 import { type Command, nextOrder } from "./next_order.ts";
 import { nextStep, type View } from "./next_step.ts";
 import { progressOf } from "./progress.ts";

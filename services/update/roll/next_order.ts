@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import { compareVersions, type Release, VERSION_TEXT } from "../../../releases/manifest/mod.ts";
+import { compareVersions, type Release, VERSION_TEXT } from "../../../node/releases/manifest/mod.ts";
 import type { Voters } from "./next_step.ts";
 import { progressOf } from "./progress.ts";
 import { LIST_MAX, type Order, type Shared } from "./shared.ts";

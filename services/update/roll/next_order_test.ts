@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Release } from "../../../releases/manifest/mod.ts";
+import type { Release } from "../../../node/releases/manifest/mod.ts";
 import { nextOrder, type OrderView, parseCommand } from "./next_order.ts";
 import { NO_ORDER, NO_TURN, type Report } from "./shared.ts";
 

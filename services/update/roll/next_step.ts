@@ -3,7 +3,7 @@ import {
   channelRelease,
   compareVersions,
   type Release,
-} from "../../../releases/manifest/mod.ts";
+} from "../../../node/releases/manifest/mod.ts";
 import {
   failuresIn,
   type Holder,

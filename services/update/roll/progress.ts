@@ -1,4 +1,4 @@
-import { compareVersions } from "../../../releases/manifest/mod.ts";
+import { compareVersions } from "../../../node/releases/manifest/mod.ts";
 import { type Order, type Report, type Shared, stoppedBy } from "./shared.ts";
 
 export type Progress = NonNullable<Order["goal"]> & {

@@ -3,7 +3,7 @@
  * versions may add fields.
  */
 import { z } from "zod";
-import { compareVersions, VERSION_TEXT } from "../../../releases/manifest/mod.ts";
+import { compareVersions, VERSION_TEXT } from "../../../node/releases/manifest/mod.ts";
 
 export const TEXT_LENGTH_MAX = 400;
 /** Older entries are dropped: later releases have replaced their versions. */

@@ -1,5 +1,5 @@
 import { escapeText } from "../../../lib/escape.ts";
-import { compareVersions } from "../../../releases/manifest/mod.ts";
+import { compareVersions } from "../../../node/releases/manifest/mod.ts";
 import type { Progress } from "./progress.ts";
 import type { Report } from "./shared.ts";
 

@@ -4,7 +4,7 @@ import { askServers, order } from "../../../../faces/client/control/mod.ts";
 import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../../../faces/client/modules/mod.ts";
 import { packageFolder } from "../../../../node/config/mod.ts";
 import { exists, reasonOf, resolvePath } from "../../../../os/mod.ts";
-import { compareVersions } from "../../../../releases/manifest/mod.ts";
+import { compareVersions } from "../../../../node/releases/manifest/mod.ts";
 import {
   addedRights,
   fetchPackage,
@@ -15,7 +15,7 @@ import {
   type Rights,
   updatedRights,
 } from "../../../../services/packages/registry/mod.ts";
-import type { Verified } from "../../../../releases/repository/mod.ts";
+import type { Verified } from "../../../../node/releases/repository/mod.ts";
 import { Exit } from "../../../exit.ts";
 import { checkForInstall } from "../../../modules/installed.ts";
 import { readModuleFiles } from "../../../modules/module_files.ts";

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { relative } from "node:path";
 import type { Command } from "commander";
 import { exists, isWithin, NineError } from "../../../../os/mod.ts";
-import { hashFile } from "../../../../releases/manifest/mod.ts";
+import { hashFile } from "../../../../node/releases/manifest/mod.ts";
 import {
   type Package,
   publishPackage,

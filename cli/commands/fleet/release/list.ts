@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { meshReleases, Releases } from "../../../../releases/client/mod.ts";
-import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../../../releases/manifest/mod.ts";
+import { meshReleases, Releases } from "../../../../node/releases/client/mod.ts";
+import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../../../node/releases/manifest/mod.ts";
 import { homeOf } from "../../../home.ts";
 import { print, printJson, printTable } from "../../../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../../../reach.ts";

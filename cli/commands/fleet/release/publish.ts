@@ -1,8 +1,12 @@
 import { basename } from "node:path";
 import type { Command } from "commander";
 import { errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
-import { publishRelease, releasesIn, withdrawRelease } from "../../../../releases/client/mod.ts";
-import { compareVersions, describeRelease, type ReleaseManifest } from "../../../../releases/manifest/mod.ts";
+import { publishRelease, releasesIn, withdrawRelease } from "../../../../node/releases/client/mod.ts";
+import {
+  compareVersions,
+  describeRelease,
+  type ReleaseManifest,
+} from "../../../../node/releases/manifest/mod.ts";
 import { interruptible } from "../../../interrupt.ts";
 import { plural, print, printJson, visible, warn } from "../../../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../../../signing/mod.ts";

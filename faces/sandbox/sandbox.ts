@@ -1,0 +1,227 @@
+import { Buffer } from "node:buffer";
+import { constants } from "node:os";
+import { isatty } from "node:tty";
+import { within } from "../../lib/pause.ts";
+import { c, MFD, OPEN, SEEK_SET } from "../../os/libc/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import {
+  aboveChannel,
+  bytesOf,
+  checked,
+  Launch,
+  launcherDescriptor,
+  type Limits,
+  readable,
+  type Steps,
+} from "../../supervisor/confine/for_sandbox.ts";
+import { type Bind, checkBinds } from "./bind.ts";
+import { findBubblewrap, withAdvice } from "./bubblewrap.ts";
+import { sandboxFilter } from "./filter.ts";
+import { furnish } from "./furnish.ts";
+import { layoutArguments, type Mount } from "./layout.ts";
+import { SandboxLimits } from "./limits.ts";
+import { ServedMount, type ServingOptions } from "./served_mount.ts";
+import { addBubblewrap, addStage, FD, namespaceSteps, programSteps, STAGE } from "./steps.ts";
+
+export interface SandboxOptions extends ServingOptions {
+  /** For its cgroup. */
+  readonly name: string;
+  /** The program is looked for in the sandbox's PATH. */
+  readonly command: readonly (string | Uint8Array)[];
+  /** It gets these, and defaults for PATH, USER, LOGNAME and HOME. HOME is an empty folder, unless a bind is there. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** In the sandbox; by default the first bind that is a folder, else HOME. */
+  readonly cwd?: string;
+  readonly binds: readonly Bind[];
+  /** An unpacked image, which is shown read-only instead of the machine's programs. */
+  readonly image?: string;
+  /** Folders of the machine that appear empty if a bind or the system contains them, such as the node's home. */
+  readonly hidden?: readonly string[];
+  /** Descriptors of this process. They are duplicated before `startSandbox` returns its promise. */
+  readonly stdio: readonly [number, number, number];
+  /** The standard input is the slave of a new terminal, and becomes the controlling one. */
+  readonly hasTerminal?: boolean;
+  /** It shares the machine's network. Otherwise it has only a loopback interface of its own. */
+  readonly hasNetwork?: boolean;
+  /** For all its processes together. */
+  readonly limits?: Limits;
+}
+
+export interface Sandbox {
+  /** Of bubblewrap, above all others. */
+  readonly pid: number;
+  /** Resolves when the command has ended, and no process or mount of the sandbox is left. Never rejects. */
+  readonly exited: Promise<Ending>;
+  /** Signals the command's process group. */
+  signal(name: Deno.Signal): void;
+  /** Kills every process, also one that waits for a silent tree. */
+  kill(): void;
+}
+
+export interface Ending {
+  /** As a shell has it: 128 plus the number of a signal, 127 for a missing program, 126 for one that cannot run. */
+  readonly code: number;
+  /** A sentence for the user, if the program did not start or reached a limit. */
+  readonly reason?: string;
+}
+
+const NAMESPACES = ["user", "pid", "ipc", "uts", "cgroup-try"].map((kind) => `--unshare-${kind}`);
+const EMPTY = "empty";
+/** A process outside can keep a mount, by a descriptor that it was sent. */
+const UNMOUNT_MS_MAX = 5000;
+
+/** Resolves when the command runs, or has failed to. Throws if no sandbox can be made. It dies with the calling thread. */
+export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
+  using passed = new DisposableStack();
+  const stdio = options.stdio.map((fd) => passed.adopt(aboveChannel(fd), c.close));
+  const pass = (fd: number) => passed.adopt(aboveChannel(passed.adopt(fd, c.close)), c.close);
+  const { command, binds, hasNetwork = false, hasTerminal = false, limits = {} } = options;
+  checkBinds(binds);
+  checkCommand(command);
+  const bubblewrap = findBubblewrap();
+  const furnishing = await furnish(options.env ?? {}, binds.map(({ target }) => target), hasNetwork);
+
+  using unlessStarted = new DisposableStack();
+  const served = binds.map(({ source }) =>
+    typeof source === "string" ? source : new ServedMount(source, options)
+  );
+  const trees = served.filter((one) => typeof one !== "string");
+  unlessStarted.defer(() => trees.forEach((tree) => tree.abandon()));
+  const mounts = await Promise.all(binds.map((bind, i) => mountOf(bind, served[i], `${STAGE}/tree${i}`)));
+  const cwd = options.cwd ?? mounts.find(({ isDirectory }) => isDirectory)?.target ?? furnishing.env.HOME;
+  const inside = programSteps({ command, env: { ...furnishing.env, PWD: cwd }, cwd, hasTerminal });
+  const layout = await layoutArguments({
+    image: options.image && await Deno.realPath(options.image),
+    mounts: [...furnishing.mounts, ...mounts],
+    hidden: await Promise.all((options.hidden ?? []).map((path) => Deno.realPath(path).catch(() => "-"))),
+    empty: `${STAGE}/${EMPTY}`,
+  });
+  const args = [
+    ...[...NAMESPACES, ...hasNetwork ? [] : ["--unshare-net"]],
+    ...["--die-with-parent", "--cap-drop", "ALL", "--seccomp", `${FD.filter}`, "--chdir", "/", ...layout],
+  ];
+
+  const nothing = pass(
+    checked(c.open(Buffer.from("/dev/null\0"), OPEN.RDWR | OPEN.CLOEXEC, 0), "Open /dev/null"),
+  );
+  const complaints = pass(memoryFile(new Uint8Array()));
+  using launch = await Launch.start(
+    new Map([
+      // Bubblewrap shows the terminal of its output as /dev/console, so that ttyname(3) finds it.
+      ...[nothing, hasTerminal && isatty(stdio[0]) ? stdio[0] : nothing, complaints, ...stdio].entries(),
+      [FD.arguments, pass(memoryFile(Buffer.from(`${args.join("\0")}\0`)))],
+      [FD.filter, pass(memoryFile(sandboxFilter()))],
+      [FD.launcher, launcherDescriptor()],
+    ]),
+    true,
+  );
+  unlessStarted.defer(() => launch.signal("SIGKILL"));
+  const limiter = await SandboxLimits.around(launch.pid, options.name, limits);
+  unlessStarted.defer(() => void launch.exited.then(() => limiter.end()));
+  const outside = namespaceSteps();
+  addStage(outside, {
+    bytes: limits.memory === undefined ? undefined : bytesOf(limits.memory),
+    folders: [EMPTY, ...furnishing.folders],
+    texts: furnishing.texts,
+    trees: mounts.filter(({ isOfMachine }) => !isOfMachine)
+      .map((mount) => ({ ...mount, name: mount.source.slice(STAGE.length + 1) })),
+  });
+  limiter.addSteps(outside);
+  addBubblewrap(outside, bubblewrap);
+  launch.send(outside);
+  launch.send(inside);
+
+  const receive = async (steps: Steps): Promise<number> => {
+    const fd = await launch.next(steps).catch((thrown) => Promise.reject(withAdvice(thrown)));
+    if (fd !== undefined) return fd;
+    throw new NineError(
+      "EIO",
+      `The sandbox could not be made: ${textOf(complaints) || "bubblewrap was killed"}`,
+    );
+  };
+  for (const tree of trees) tree.serve(await receive(outside));
+  const held: number[] = [];
+  unlessStarted.defer(() => held.forEach((fd) => c.close(fd)));
+  for (const steps of [outside, inside, inside]) held.push(await receive(steps));
+  const unstarted = await launch.next(inside).then(() => undefined, endingOf);
+  unlessStarted.move();
+  return running(launch, held, trees, limiter, unstarted);
+}
+
+function running(
+  launch: Launch,
+  held: readonly number[],
+  trees: readonly ServedMount[],
+  limiter: SandboxLimits,
+  unstarted: Ending | undefined,
+): Sandbox {
+  const [first, program, proc] = held;
+  let isOver = false;
+  // The kernel kills all processes of a pid namespace with its first.
+  const killAll = () => send("SIGKILL", first, 1);
+  const kill = () => {
+    if (isOver) return;
+    killAll();
+    for (const tree of trees) tree.abandon();
+  };
+  limiter.watch(`/proc/self/fd/${proc}`, kill);
+  const exited = launch.exited.then(async (end): Promise<Ending> => {
+    killAll();
+    await readable(first);
+    isOver = true;
+    const reason = await limiter.end();
+    for (const fd of held) c.close(fd);
+    await within(UNMOUNT_MS_MAX, Promise.all(trees.map(({ ended }) => ended)));
+    for (const tree of trees) tree.abandon();
+    const code = "code" in end ? end.code : 128 + numberOf(end.signal);
+    return unstarted ?? (reason === undefined ? { code } : { code, reason });
+  });
+  return {
+    pid: launch.pid,
+    exited,
+    kill,
+    signal: (name) => void (isOver || send(name, program, -1)),
+  };
+}
+
+/** Signals the process of a pidfd, or with the sign -1 its group. Does nothing once it is gone. */
+function send(signal: Deno.Signal, pidfd: number, sign: 1 | -1): void {
+  const pid = Number(/^Pid:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/self/fdinfo/${pidfd}`))?.[1]);
+  if (pid > 1) c.kill(sign * pid, numberOf(signal));
+}
+
+async function mountOf(bind: Bind, from: string | ServedMount, mountPoint: string): Promise<Mount> {
+  const { target, readOnly = false } = bind;
+  if (typeof from !== "string") {
+    return { source: mountPoint, target, readOnly, isDirectory: await from.isDirectory() };
+  }
+  const source = await Deno.realPath(from);
+  return { source, target, readOnly, isDirectory: (await Deno.stat(source)).isDirectory, isOfMachine: true };
+}
+
+function checkCommand(command: SandboxOptions["command"]): void {
+  if (!command[0]?.length) throw new NineError("EINVAL", "The command is empty");
+  if (command.some((word) => Buffer.from(word).includes(0))) {
+    throw new NineError("EINVAL", "The command has a NUL");
+  }
+}
+
+function endingOf(thrown: unknown): Ending {
+  return { code: errnoOf(thrown) === Errno.ENOENT ? 127 : 126, reason: reasonOf(thrown) };
+}
+
+function numberOf(signal: string): number {
+  return constants.signals[signal as keyof typeof constants.signals] ?? constants.signals.SIGKILL;
+}
+
+function memoryFile(bytes: Uint8Array<ArrayBuffer>): number {
+  const fd = checked(c.memfd_create(Buffer.from("lux9-sandbox\0"), MFD.CLOEXEC), "Make a memfd");
+  if (bytes.length > 0) c.write(fd, bytes, bytes.length);
+  c.lseek(fd, 0, SEEK_SET);
+  return fd;
+}
+
+function textOf(fd: number): string {
+  const bytes = Buffer.alloc(2000);
+  return bytes.toString("utf8", 0, Math.max(0, c.pread(fd, bytes, bytes.length, 0))).trim();
+}

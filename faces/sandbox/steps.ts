@@ -1,0 +1,138 @@
+/**
+ * The launcher runs twice (docs/decisions/65-sandboxes.md). Outside, it makes a user namespace, mounts the trees there, and
+ * becomes bubblewrap. Inside, it is bubblewrap's command, and becomes the program. So bubblewrap never gets the program's
+ * environment or its terminal's signals.
+ */
+import { Buffer } from "node:buffer";
+import { AT, F_SETFD, OPEN } from "../../os/libc/mod.ts";
+import { addSending, CHANNEL, Steps } from "../../supervisor/confine/for_sandbox.ts";
+import { CLONE_NEWUSER } from "./filter.ts";
+
+/** The descriptors of both launchers. The program's three streams begin at `stdio`. */
+export const FD = { stdio: 3, arguments: 6, filter: 7, launcher: 8, free: 9 } as const;
+/** A tmpfs covers this folder in the outer namespace. Every machine has it, and bubblewrap needs nothing there. */
+export const STAGE = "/sys";
+
+const CLONE_NEWNS = 0x20000;
+const [MS_RDONLY, MS_NOSUID_NODEV, MOUNT_ATTR_RDONLY] = [1, 6, 1];
+const O_WRONLY = 1;
+const TIOCSCTTY = 0x540e;
+const MAKE_NAMESPACE = "Make a user namespace";
+
+/** Files and mounts below `STAGE`, by their names there. */
+export interface Stage {
+  /** The size of the tmpfs; by default half of the machine's memory. */
+  readonly bytes?: number;
+  readonly folders: readonly string[];
+  readonly texts: Readonly<Record<string, string>>;
+  /** The launcher sends a descriptor of /dev/fuse for each, in this order. */
+  readonly trees: readonly { name: string; isDirectory: boolean; readOnly: boolean }[];
+}
+
+/** The first steps outside. Each failure means that the machine forbids user namespaces. */
+export function namespaceSteps(): Steps {
+  const steps = new Steps();
+  steps.add("Close inherited descriptors, which needs Linux 5.9", "close_range", FD.free, CHANNEL - 1, 0);
+  steps.add("Close inherited descriptors", "close_range", CHANNEL + 1, 0xffffffff, 0);
+  steps.add(MAKE_NAMESPACE, "unshare", CLONE_NEWUSER | CLONE_NEWNS);
+  const [uid, gid] = [Deno.uid(), Deno.gid()];
+  const maps = { setgroups: "deny", uid_map: `${uid} ${uid} 1`, gid_map: `${gid} ${gid} 1` };
+  for (const [file, text] of Object.entries(maps)) {
+    addWriting(steps, MAKE_NAMESPACE, `/proc/self/${file}`, text);
+  }
+  // Root owns /dev/null, and needs no capability to change its mode. Devices work on a read-only mount.
+  if (uid === 0) steps.attempt("mount_setattr", AT.FDCWD, "/dev", 0, attributes(MOUNT_ATTR_RDONLY), 32);
+  return steps;
+}
+
+export function addStage(steps: Steps, { bytes, folders, texts, trees }: Stage): void {
+  const size = bytes === undefined ? "" : `,size=${bytes}`;
+  steps.add(MAKE_NAMESPACE, "mount", "tmpfs", STAGE, "tmpfs", MS_NOSUID_NODEV, `mode=755${size}`);
+  const addFolder = (name: string) =>
+    steps.add("Make a folder", "mkdirat", AT.FDCWD, `${STAGE}/${name}`, 0o755);
+  const addFile = (name: string, text: string) => addWriting(steps, "Make a file", `${STAGE}/${name}`, text);
+  folders.forEach(addFolder);
+  for (const [name, text] of Object.entries(texts)) addFile(name, text);
+  for (const { name, isDirectory, readOnly } of trees) {
+    if (isDirectory) addFolder(name);
+    else addFile(name, "");
+    // The kernel takes only a descriptor that was opened in the mount's user namespace.
+    const opening =
+      "Open /dev/fuse, which a bind needs (modprobe fuse; a container needs --device /dev/fuse)";
+    steps.add(opening, "openat", AT.FDCWD, "/dev/fuse", OPEN.RDWR, 0);
+    const root = `rootmode=${isDirectory ? 40000 : 100000},user_id=${Deno.uid()},group_id=${Deno.gid()}`;
+    const flags = MS_NOSUID_NODEV | (readOnly ? MS_RDONLY : 0);
+    const options = `fd=${FD.free},${root},default_permissions`;
+    steps.add("Mount a bind by FUSE", "mount", "lux9", `${STAGE}/${name}`, "fuse", flags, options);
+    addHandingOver(steps);
+  }
+}
+
+/** The last step outside. */
+export function addBubblewrap(steps: Steps, program: string): void {
+  const argv = steps.placeAll(["bwrap", "--args", `${FD.arguments}`, `/proc/self/fd/${FD.launcher}`]);
+  steps.add(`Run ${program}`, "execve", program, argv, steps.placeAll([]));
+}
+
+export interface Program {
+  readonly command: readonly (string | Uint8Array)[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly cwd: string;
+  readonly hasTerminal: boolean;
+}
+
+/** The steps inside. They send a pidfd of the sandbox's first process, one of the program, and the sandbox's /proc. */
+export function programSteps({ command, env, cwd, hasTerminal }: Program): Steps {
+  const steps = new Steps();
+  // Bubblewrap has closed the descriptors below `FD.free` that it has read. They are filled, so that the next one is known.
+  for (const fd of [FD.arguments, FD.filter]) steps.add("Fill a descriptor", "dup3", 0, fd, 0);
+  steps.add("Close descriptors", "close_range", FD.free, CHANNEL - 1, 0);
+  for (const pid of [1, 2]) {
+    steps.add("Open a pidfd", "pidfd_open", pid, 0);
+    addHandingOver(steps);
+  }
+  steps.add("Open /proc", "openat", AT.FDCWD, "/proc", OPEN.PATH, 0);
+  addHandingOver(steps);
+  for (const fd of [0, 1, 2]) steps.add("Pass a standard stream", "dup3", FD.stdio + fd, fd, 0);
+  steps.add("Close descriptors", "close_range", FD.stdio, CHANNEL - 1, 0);
+  steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
+  steps.add("Start a session", "setsid");
+  if (hasTerminal) steps.add("Take the terminal", "ioctl", 0, TIOCSCTTY, 0);
+  steps.add(`Cannot enter ${cwd} in the sandbox`, "chdir", cwd);
+
+  const terminated = (...parts: (string | Uint8Array)[]) =>
+    Buffer.concat([...parts, "\0"].map((part) => Buffer.from(part)));
+  const argv = steps.placeAll(command.map((word) => terminated(word)));
+  const envp = steps.placeAll(Object.entries(env).map(([name, value]) => `${name}=${value}`));
+  const name = Buffer.from(command[0]).toString();
+  const folders = name.includes("/") ? [] : env.PATH.split(":");
+  for (const folder of folders) {
+    steps.attempt("execve", terminated(folder || ".", "/", command[0]), argv, envp);
+  }
+  // The empty path is ENOENT.
+  steps.add(
+    `Cannot run ${name} in the sandbox`,
+    "execve",
+    terminated(folders.length > 0 ? "" : command[0]),
+    argv,
+    envp,
+  );
+  return steps;
+}
+
+function addWriting(steps: Steps, purpose: string, path: string, text: string): void {
+  steps.add(purpose, "openat", AT.FDCWD, path, O_WRONLY | OPEN.CREAT, 0o644);
+  steps.add(purpose, "write", FD.free, text, Buffer.byteLength(text));
+  steps.add(purpose, "close", FD.free);
+}
+
+/** Sends the descriptor that the last step has opened, and closes it. */
+function addHandingOver(steps: Steps): void {
+  addSending(steps, FD.free);
+  steps.add("Close a descriptor", "close", FD.free);
+}
+
+/** `struct mount_attr`, which sets these flags. */
+function attributes(set: number): Uint8Array {
+  return new Uint8Array(BigUint64Array.of(BigInt(set), 0n, 0n, 0n).buffer);
+}

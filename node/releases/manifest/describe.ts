@@ -1,0 +1,52 @@
+import { NineError, unless } from "../../../os/mod.ts";
+import { listFiles } from "./files.ts";
+import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
+
+/** `e_machine` of an ELF header, which is at byte 18 (elf(5)). */
+const MACHINES: Readonly<Record<number, Arch>> = { 62: "x86_64", 183: "aarch64" };
+const SOURCE_BYTES_MAX = 1024 * 1024;
+
+/** The manifest of an unpacked bundle. `usualArch` holds for one without Deno. */
+export async function describeRelease(
+  folder: string,
+  usualArch: string = Deno.build.arch,
+): Promise<ReleaseManifest> {
+  const { version, storageFormat } = await releaseFacts(folder);
+  const files = await listFiles(folder, (path) => path === MANIFEST_FILE);
+  if (!files.some(({ path, executable }) => path === "lux9" && executable)) {
+    throw notARelease("it has no executable file lux9");
+  }
+  const deno = files.find(({ path }) => /^\.lux9\/deno-[^/]+\/deno$/.test(path));
+  const arch = deno && await archOf(`${folder}/${deno.path}`) || usualArch;
+  return parseManifest(JSON.stringify({ version, arch, storageFormat, files }), "The release");
+}
+
+/** Reads version and storage format from a release's source. None of its code runs: it may be for another machine. */
+export async function releaseFacts(folder: string): Promise<{ version: string; storageFormat: number }> {
+  return {
+    version: await constant(folder, "cli/version.ts", /^export const VERSION = "(.*)";$/m),
+    storageFormat: Number(await constant(folder, "state/store/schema.ts", /^export const FORMAT = (\d+);$/m)),
+  };
+}
+
+async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
+  const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
+  if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);
+  const value = pattern.exec(await Deno.readTextFile(`${folder}/${path}`))?.[1];
+  if (value === undefined) throw notARelease(`${path} names no version`);
+  return value;
+}
+
+async function archOf(program: string): Promise<Arch | undefined> {
+  using file = await Deno.open(program);
+  const header = new Uint8Array(20);
+  await file.read(header);
+  if (header.subarray(0, 4).toHex() !== "7f454c46") return undefined;
+  const arch = MACHINES[header[18] | header[19] << 8];
+  if (arch === undefined) throw notARelease("its Deno is neither for x86_64 nor for aarch64");
+  return arch;
+}
+
+function notARelease(reason: string): NineError {
+  return new NineError("EINVAL", `This is no release of Lux9: ${reason}. ./lux9 task bundle makes one`);
+}

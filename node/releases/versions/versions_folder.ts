@@ -1,0 +1,128 @@
+import { exists, joinPath, reasonOf, removeQuietly, replaceFile, unless } from "../../../os/mod.ts";
+import { roomAt } from "../../../state/disk/mod.ts";
+import { VERSION_TEXT } from "../manifest/mod.ts";
+import { STATE, type VersionsState } from "./state.ts";
+
+/**
+ * `versions/` of a home:
+ *
+ *     state.json      see state.ts
+ *     0.3.0/          a release, which gets this name only when it is whole and on disk
+ *     0.3.0.yaml      lux9.yaml as it was when that version was left
+ *     replaced.yaml   lux9.yaml as it was before going back last replaced it
+ *     current         a link to the version that runs, for people and scripts
+ */
+export class VersionsFolder {
+  readonly path: string;
+
+  constructor(readonly home: string) {
+    this.path = joinPath(home, "versions");
+  }
+
+  folderOf(version: string): string {
+    return joinPath(this.path, VERSION_TEXT.parse(version));
+  }
+
+  has(version: string): boolean {
+    return exists(joinPath(this.folderOf(version), "cli/main.ts"));
+  }
+
+  /** Whether the disk has room beyond the reserve of the volumes. */
+  get hasRoom(): boolean {
+    return roomAt(this.home).free > 0;
+  }
+
+  /** Throws for a damaged file. */
+  async read(): Promise<VersionsState> {
+    const text = await unless(["ENOENT"], Deno.readTextFile(this.#stateFile));
+    return text === undefined ? {} : STATE.parse(JSON.parse(text));
+  }
+
+  write(state: VersionsState): Promise<void> {
+    return replaceFile(this.#stateFile, `${JSON.stringify(state, undefined, 2)}\n`);
+  }
+
+  /** The version that the link `current` names. */
+  async linked(): Promise<string | undefined> {
+    const name = await Deno.readLink(joinPath(this.path, "current")).catch(() => undefined);
+    return VERSION_TEXT.safeParse(name).data;
+  }
+
+  async saveConfig(version: string): Promise<void> {
+    const [text, saved] = await Promise.all([
+      contentsOf(this.#configFile),
+      contentsOf(this.#savedFile(version)),
+    ]);
+    if (saved === undefined || !isSame(text, saved)) await replaceFile(this.#savedFile(version), text ?? "");
+  }
+
+  /** Gives `lux9.yaml` the text that it had when that version was left. */
+  async restoreConfig(version: string): Promise<void> {
+    const [text, saved] = await Promise.all([
+      contentsOf(this.#configFile),
+      contentsOf(this.#savedFile(version)),
+    ]);
+    if (saved === undefined || isSame(text, saved)) return;
+    if (text !== undefined) await replaceFile(joinPath(this.path, "replaced.yaml"), text);
+    await replaceFile(this.#configFile, saved);
+  }
+
+  /** Sets the link `current`, and removes the versions that neither the state nor a process needs. Returns what went wrong. */
+  async tidy({ current, previous }: VersionsState, currentFolder: string): Promise<string | undefined> {
+    try {
+      const link = joinPath(this.path, "current");
+      removeQuietly(`${link}.new`);
+      const isOwn = current !== undefined && this.has(current.version);
+      await Deno.symlink(isOwn ? current.version : currentFolder, `${link}.new`);
+      await Deno.rename(`${link}.new`, link);
+      const commandLines = await runningCommandLines();
+      for await (const { name, isDirectory } of Deno.readDir(this.path)) {
+        if (!isDirectory || !VERSION_TEXT.safeParse(name).success) continue;
+        if (name === current?.version || name === previous?.version) continue;
+        // The daemon of a mount outlives the node that started it.
+        if (commandLines.includes(`${await Deno.realPath(this.folderOf(name))}/`)) continue;
+        await this.remove(name);
+      }
+    } catch (thrown) {
+      return reasonOf(thrown);
+    }
+  }
+
+  /** The rename comes first, so that a power loss leaves no part of a release under its name. */
+  async remove(version: string): Promise<void> {
+    const removed = joinPath(this.path, "removed");
+    await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
+    await unless(["ENOENT"], Deno.rename(this.folderOf(version), removed));
+    removeQuietly(this.#savedFile(version));
+    await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
+  }
+
+  get #stateFile(): string {
+    return joinPath(this.path, "state.json");
+  }
+
+  get #configFile(): string {
+    return joinPath(this.home, "lux9.yaml");
+  }
+
+  #savedFile(version: string): string {
+    return `${this.folderOf(version)}.yaml`;
+  }
+}
+
+function contentsOf(path: string): Promise<Uint8Array | undefined> {
+  return unless(["ENOENT"], Deno.readFile(path));
+}
+
+/** A missing `lux9.yaml` means the same as an empty one. */
+function isSame(text: Uint8Array | undefined, saved: Uint8Array): boolean {
+  return (text?.length ?? 0) === saved.length && saved.every((byte, at) => byte === text![at]);
+}
+
+async function runningCommandLines(): Promise<string> {
+  let lines = "";
+  for await (const { name } of Deno.readDir("/proc")) {
+    if (/^\d+$/.test(name)) lines += await Deno.readTextFile(`/proc/${name}/cmdline`).catch(() => "");
+  }
+  return lines;
+}
