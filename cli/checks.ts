@@ -4,7 +4,7 @@ import { exists, PROGRAM_ROOT, reasonOf } from "../os/mod.ts";
 import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
-import { whyUnconfinable } from "../supervisor/confine/mod.ts";
+import { whyUnconfinable } from "../lib/supervisor/confine/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../translators/sdk/mod.ts";
 import { containerOf, isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";

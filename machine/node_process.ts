@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { within } from "../lib/pause.ts";
 import { exists, replaceFileSync } from "../os/mod.ts";
 import { programOf } from "../node/releases/versions/program.ts";
-import { Child, type Instance, type Run } from "../supervisor/mod.ts";
+import { Child, type Instance, type Run } from "../lib/supervisor/mod.ts";
 import { FIRST_CONFIG_FILE, HOME, INVITATION_FILE, PROGRAM, STATUS_FILE } from "./layout.ts";
 import { log, publish } from "./report.ts";
 import { killAll } from "./system.ts";

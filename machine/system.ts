@@ -38,7 +38,7 @@ export function prepareSystem(): void {
   for (const [name, value] of Object.entries(KERNEL_SETTINGS)) trySetting(`/proc/sys/kernel/${name}`, value);
   c.reboot(REBOOT.signalCtrlAltDel);
   c.setrlimit(RLIMIT_NOFILE, BigUint64Array.of(OPEN_FILES_MAX, OPEN_FILES_MAX));
-  // The node divides the cgroup `lux9` among its servers (supervisor/confine/cgroup.ts).
+  // The node divides the cgroup `lux9` among its servers (lib/supervisor/confine/cgroup.ts).
   for (const name of ["memory", "pids", "cpu"]) {
     trySetting("/sys/fs/cgroup/cgroup.subtree_control", `+${name}`);
   }

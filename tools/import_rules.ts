@@ -37,9 +37,9 @@ export const SIDE_DOORS: readonly string[] = [
   "servers/remote/handover/mod.ts",
   "state/store/sqlite_files.ts",
   "state/volume/for_worker.ts",
-  "supervisor/confine/for_sandbox.ts",
-  "supervisor/confine/schema.ts",
-  "supervisor/swap_step.ts",
+  "lib/supervisor/confine/for_sandbox.ts",
+  "lib/supervisor/confine/schema.ts",
+  "lib/supervisor/swap_step.ts",
 ];
 
 export const IMPORT_RULES: readonly ImportRule[] = [
@@ -65,18 +65,18 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a process sets itself up before anything else is loaded",
   },
   {
-    part: "supervisor/confine",
+    part: "lib/supervisor/confine",
     mayImport: [],
     reason: "it confines a process, and knows nothing of its work",
   },
   {
-    part: "supervisor/pages",
+    part: "lib/supervisor/pages",
     mayImport: [],
     reason: "a pool is memory and its owners; the messages that move pages are the protocol's",
   },
   {
     part: "supervisor",
-    mayImport: ["supervisor/confine"],
+    mayImport: ["lib/supervisor/confine"],
     reason: "it starts, watches and ends children, and knows nothing of their work",
   },
   {
@@ -417,7 +417,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   { part: "state/simulated", mayImport: ["**"], reason: "", pastDoors: true },
   {
     part: "sdk/*",
-    mayImport: ["9p", "sdk", "sdk/control", "sdk/files", "supervisor/pages"],
+    mayImport: ["9p", "sdk", "sdk/control", "sdk/files", "lib/supervisor/pages"],
     reason: "a server's process knows the node only by its descriptors",
   },
   {
@@ -441,12 +441,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "services/cpu/server",
-    mayImport: ["9p", "sdk", "faces/fuse", "sandbox", "servers/remote", "supervisor/confine"],
+    mayImport: ["9p", "sdk", "faces/fuse", "sandbox", "servers/remote", "lib/supervisor/confine"],
     reason: "it puts a caller's tree into a sandbox, and knows the node only by a socket",
   },
   {
     part: "sandbox",
-    mayImport: ["9p", "faces/fuse", "supervisor/confine"],
+    mayImport: ["9p", "faces/fuse", "lib/supervisor/confine"],
     reason: "a sandbox shows the trees that are handed to it, and knows no node",
   },
   {
@@ -474,7 +474,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: [
       "9p",
       "supervisor",
-      "supervisor/confine",
+      "lib/supervisor/confine",
       "translators/gallery",
       "translators/script",
       "translators/wasi",
@@ -686,7 +686,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/config",
-    mayImport: ["9p", "yaml", "supervisor/confine", "node/home", "node/users"],
+    mayImport: ["9p", "yaml", "lib/supervisor/confine", "node/home", "node/users"],
     reason: "lux9.yaml is a text; what it asks for is done by node/",
   },
   {
@@ -806,7 +806,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "sdk/*",
       "signing",
       "stages",
-      "supervisor/confine",
+      "lib/supervisor/confine",
       "services/vaults/format",
     ],
     reason: "a command speaks to a node or starts one; node/ wires the parts together",

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Tree } from "../../9p/mod.ts";
-import { STABLE_MS } from "../../supervisor/step.ts";
+import { STABLE_MS } from "../../lib/supervisor/step.ts";
 import { which } from "../../tests/interop/command.ts";
 import { median } from "../report.ts";
 import { startCounters } from "./_counters.ts";

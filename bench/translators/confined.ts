@@ -1,6 +1,6 @@
 /** What the confined process costs next to a Worker, and a small translator in TypeScript. */
 import { join } from "node:path";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import {
   CAT,
   command,

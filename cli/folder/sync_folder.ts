@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
-import { folderGap } from "../../stages/mod.ts";
+import { folderGap } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";

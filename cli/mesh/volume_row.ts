@@ -1,5 +1,5 @@
 import type { VolumeStatus } from "../../services/mod.ts";
-import { gapText, needsAttention } from "../../stages/mod.ts";
+import { gapText, needsAttention } from "../../lib/stages/mod.ts";
 import { plural, visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
 

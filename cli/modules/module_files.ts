@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
 import { NineError, unless } from "../../os/mod.ts";
 import { defaultManifest, type Manifest, NAME, parseManifest } from "../../translators/manifest/mod.ts";
-import { yamlText } from "../../yaml/mod.ts";
+import { yamlText } from "../../lib/yaml/mod.ts";
 
 export const WASM = "module.wasm";
 export const MANIFEST = "manifest.yaml";

@@ -5,8 +5,8 @@ import { parse } from "yaml";
 import { z } from "zod";
 import { exists, joinPath, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { BINDS_MAX } from "../../faces/sandbox/mod.ts";
-import { LIMITS } from "../../supervisor/confine/schema.ts";
-import { checkedYaml, yamlText } from "../../yaml/mod.ts";
+import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
+import { checkedYaml, yamlText } from "../../lib/yaml/mod.ts";
 import { parseReference } from "../oci/mod.ts";
 import { parseBind } from "./tree_bind.ts";
 

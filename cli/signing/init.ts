@@ -4,7 +4,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, removeQuietly, resolvePath, syncFile } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
-import { newSecret, pemOf, signingKey } from "../../signing/mod.ts";
+import { newSecret, pemOf, signingKey } from "../../lib/signing/mod.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
-import { secretInPem, type SigningKey, signingKey } from "../../signing/mod.ts";
+import { secretInPem, type SigningKey, signingKey } from "../../lib/signing/mod.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
 import { confirmed } from "./confirmed.ts";
 import {

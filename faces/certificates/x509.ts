@@ -9,7 +9,7 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { isIPv4 } from "node:net";
-import { bits, certificatePem, sequence, tlv } from "../../signing/mod.ts";
+import { bits, certificatePem, sequence, tlv } from "../../lib/signing/mod.ts";
 
 /** Both as PEM. */
 export interface CertifiedKey {

@@ -1,6 +1,12 @@
 /** The seccomp filter of a sandbox, in classic BPF. It refuses the calls that namespaces do not contain, and allows all others. */
 import { Errno } from "../../os/mod.ts";
-import { ACTION, ARGUMENT, AUDIT_ARCH, type Call, numberOf } from "../../supervisor/confine/for_sandbox.ts";
+import {
+  ACTION,
+  ARGUMENT,
+  AUDIT_ARCH,
+  type Call,
+  numberOf,
+} from "../../lib/supervisor/confine/for_sandbox.ts";
 
 export const CLONE_NEWUSER = 0x10000000;
 /** Reaches the hypervisor from any network namespace. */

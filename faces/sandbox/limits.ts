@@ -6,7 +6,7 @@ import {
   RLIMIT,
   type Steps,
   words,
-} from "../../supervisor/confine/for_sandbox.ts";
+} from "../../lib/supervisor/confine/for_sandbox.ts";
 
 /** Bubblewrap's two processes, which do not count for the user's limit. */
 const OWN_PROCESSES = 2;

@@ -13,7 +13,7 @@ import {
   type Limits,
   readable,
   type Steps,
-} from "../../supervisor/confine/for_sandbox.ts";
+} from "../../lib/supervisor/confine/for_sandbox.ts";
 import { type Bind, checkBinds } from "./bind.ts";
 import { findBubblewrap, withAdvice } from "./bubblewrap.ts";
 import { sandboxFilter } from "./filter.ts";

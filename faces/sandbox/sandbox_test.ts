@@ -5,7 +5,7 @@ import { pause } from "../../lib/pause.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Errno, exists, NineError } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { readable } from "../../supervisor/confine/for_sandbox.ts";
+import { readable } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { runScript, sandboxTest, startScript } from "./_sandboxed.ts";
 import { withAdvice } from "./bubblewrap.ts";
 import { layoutArguments } from "./layout.ts";

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { AT, F_SETFD, OPEN } from "../../os/libc/mod.ts";
-import { addSending, CHANNEL, Steps } from "../../supervisor/confine/for_sandbox.ts";
+import { addSending, CHANNEL, Steps } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { CLONE_NEWUSER } from "./filter.ts";
 
 /** The descriptors of both launchers. The program's three streams begin at `stdio`. */

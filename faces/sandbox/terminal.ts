@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { c, OPEN } from "../../os/libc/mod.ts";
-import { checked } from "../../supervisor/confine/for_sandbox.ts";
+import { checked } from "../../lib/supervisor/confine/for_sandbox.ts";
 
 /** Of ioctl_tty(2); the same on both architectures. */
 const [TIOCSWINSZ, TIOCSPTLCK, TIOCGPTN] = [0x5414, 0x40045431, 0x80045430];

@@ -11,7 +11,7 @@ import {
 } from "../member/mod.ts";
 import type { Host } from "../replica/mod.ts";
 import { agreedPolicyProblem } from "../../policies/text/mod.ts";
-import { newSecret } from "../../signing/mod.ts";
+import { newSecret } from "../../lib/signing/mod.ts";
 import type { StoredMembership } from "../membership/mod.ts";
 
 const ALONE = "alone";

@@ -1,5 +1,5 @@
 import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
-import type { FolderFacts } from "../../stages/mod.ts";
+import type { FolderFacts } from "../../lib/stages/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { type Hint, StreamSchedule } from "./schedule/stream_schedule.ts";

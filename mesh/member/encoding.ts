@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { SIGNATURE_BYTES } from "../../signing/mod.ts";
+import { SIGNATURE_BYTES } from "../../lib/signing/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
 import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, TPM_PIN, unpack } from "./fields.ts";

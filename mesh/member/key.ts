@@ -1,5 +1,12 @@
 import { Buffer } from "node:buffer";
-import { KEY_BYTES, newSecret, pemOf, secretInPem, signingKey, verifySignature } from "../../signing/mod.ts";
+import {
+  KEY_BYTES,
+  newSecret,
+  pemOf,
+  secretInPem,
+  signingKey,
+  verifySignature,
+} from "../../lib/signing/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Key, OperationId } from "./types.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type Duplex, Errno, parseAddress } from "../../9p/mod.ts";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { assertBytes } from "../../tests/assert_bytes.ts";
 import { until } from "../../tests/slowness.ts";
 import { dialDirect, Listener, type TcpAddress, writeAll } from "../tls/mod.ts";

@@ -3,7 +3,7 @@ import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from ".
 import { escapeText } from "../../lib/escape.ts";
 import { onAbort, orAborted } from "../../lib/or_aborted.ts";
 import { within } from "../../lib/pause.ts";
-import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";
 import type { Endpoint, FromWorker, Request, StreamEnd, ToWorker } from "./messages.ts";

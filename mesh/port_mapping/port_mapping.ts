@@ -3,7 +3,7 @@ import { parseAddress } from "../../9p/mod.ts";
 import { within } from "../../lib/pause.ts";
 import { Serial } from "../../lib/serial.ts";
 import { backOffMs } from "../../os/mod.ts";
-import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { isPublic } from "../net/mod.ts";
 import type { Endpoint, Mapping, ToWorker } from "./messages.ts";
 

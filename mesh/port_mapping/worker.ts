@@ -1,6 +1,6 @@
 /** The entry of the Worker that talks to the router. */
 import { surviveAbandonedPromises, type WorkerScope } from "../../os/mod.ts";
-import { supervised } from "../../supervisor/mod.ts";
+import { supervised } from "../../lib/supervisor/mod.ts";
 import { boundHttp } from "./bound_http.ts";
 import { Lease } from "./lease.ts";
 import { addressesBeside } from "./local_network.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { bits, certificatePem, sequence, tlv } from "../../signing/mod.ts";
+import { bits, certificatePem, sequence, tlv } from "../../lib/signing/mod.ts";
 
 /** The one name that all certificates are for: a member is known by its key. No authority can sign for `.invalid` (RFC 2606). */
 export const SERVER_NAME = "member.lux9.invalid";

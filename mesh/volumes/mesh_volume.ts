@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
-import { type FolderFacts, type Gap, summaryGaps } from "../../stages/mod.ts";
+import { type FolderFacts, type Gap, summaryGaps } from "../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Gap } from "../../stages/mod.ts";
+import type { Gap } from "../../lib/stages/mod.ts";
 import type { Amount, Holding } from "../copies/mod.ts";
 import type { AttestationLevel } from "../member/mod.ts";
 import type { Transfer } from "./transfers.ts";

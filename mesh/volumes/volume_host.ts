@@ -1,5 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
-import type { FolderFacts } from "../../stages/mod.ts";
+import type { FolderFacts } from "../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Key, OperationId, Role } from "../member/mod.ts";
 import type { SubscriptionSettings } from "./declared_subscriptions.ts";

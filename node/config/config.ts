@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { checkedYaml, yamlText } from "../../yaml/mod.ts";
+import { checkedYaml, yamlText } from "../../lib/yaml/mod.ts";
 import { ALLOW } from "./allow.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
 import { DEVICES } from "./devices.ts";

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
-import { yamlText } from "../../yaml/mod.ts";
+import { yamlText } from "../../lib/yaml/mod.ts";
 import { type Config, parseConfig, textOf } from "./config.ts";
 import { configFileOf, readConfigFile, readConfigText } from "./config_file.ts";
 import { versionsKeptIn } from "./edits/servers.ts";

@@ -1,6 +1,6 @@
 /** The key `devices`: the drivers below `/dev`. */
 import { z } from "zod";
-import { parseAddress } from "../../supervisor/confine/schema.ts";
+import { parseAddress } from "../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
 import type { PartServer } from "./part_servers.ts";
 

@@ -1,5 +1,5 @@
 import type { CtlTree } from "../../servers/ctl/mod.ts";
-import type { Child } from "../../supervisor/mod.ts";
+import type { Child } from "../../lib/supervisor/mod.ts";
 import type { ProcStatus } from "./proc_status.ts";
 
 interface ProcDetails {

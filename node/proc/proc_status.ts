@@ -1,5 +1,5 @@
-import { children } from "../../supervisor/mod.ts";
-import type { PageCounts } from "../../supervisor/pages/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
+import type { PageCounts } from "../../lib/supervisor/pages/mod.ts";
 import { procDetails, procJobs } from "./proc_details.ts";
 
 export interface Services {

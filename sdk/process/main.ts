@@ -1,7 +1,7 @@
 /** The entry point of a TypeScript server's process. It loads the runtime, and then obeys the node's orders. */
 import "../mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
-import { mapPages } from "../../supervisor/pages/mod.ts";
+import { mapPages } from "../../lib/supervisor/pages/mod.ts";
 import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import { type Loaded, loadModule, makeServer } from "./load_server.ts";

@@ -5,7 +5,7 @@ import { O } from "../../9p/mod.ts";
 import { newsFrom } from "../../state/simulated/folder_exchange.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { type Child, children } from "../../supervisor/mod.ts";
+import { type Child, children } from "../../lib/supervisor/mod.ts";
 import { amount } from "../../tests/amount.ts";
 import { until } from "../../tests/slowness.ts";
 import { call, change, dump, file, get, now, numbers, put, rewrite, walk, withVolume } from "./_fixture.ts";

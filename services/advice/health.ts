@@ -1,5 +1,5 @@
 import type { Scope } from "../../9p/mod.ts";
-import type { Gap } from "../../stages/mod.ts";
+import type { Gap } from "../../lib/stages/mod.ts";
 
 /** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */
 export interface Health {

@@ -11,9 +11,9 @@ import {
   needsAttention,
   type VaultFacts,
   vaultGap,
-} from "../../stages/mod.ts";
+} from "../../lib/stages/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { certificatesOf } from "./certificates_of.ts";
 import { isShort } from "./checks/disk_filling.ts";

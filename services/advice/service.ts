@@ -1,5 +1,5 @@
 import { roomAt } from "../../state/disk/mod.ts";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
 import type { adviceFiles } from "./mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";

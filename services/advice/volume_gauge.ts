@@ -1,6 +1,6 @@
 import { within } from "../../lib/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { type CopyFacts, copyGap, type Gap } from "../../stages/mod.ts";
+import { type CopyFacts, copyGap, type Gap } from "../../lib/stages/mod.ts";
 import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";
 import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";

@@ -1,7 +1,7 @@
 import { type Call, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, splitWords } from "../../servers/ctl/mod.ts";
-import { yamlText } from "../../yaml/mod.ts";
+import { yamlText } from "../../lib/yaml/mod.ts";
 import {
   answerRequest,
   changeLines,

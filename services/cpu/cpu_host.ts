@@ -1,7 +1,7 @@
 import type { Call, Duplex, Export, Listener, User } from "../../9p/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
-import type { Limits } from "../../supervisor/confine/mod.ts";
+import type { Limits } from "../../lib/supervisor/confine/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
 import type { Config } from "../../node/config/mod.ts";
 import type { FileServers } from "../../node/mounts/mod.ts";

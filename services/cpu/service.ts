@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
-import { LIMITS } from "../../supervisor/confine/schema.ts";
+import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
 import { type Config, partServers } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
 import { valueChanges } from "../../node/service/changes.ts";

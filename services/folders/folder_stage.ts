@@ -2,7 +2,7 @@ import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
 import { within } from "../../lib/pause.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { awaitStage, type FolderFacts, folderGap, type Gap, STALL_MS } from "../../stages/mod.ts";
+import { awaitStage, type FolderFacts, folderGap, type Gap, STALL_MS } from "../../lib/stages/mod.ts";
 
 /** Shorter than the time that another node waits for this one's answer. */
 const ANSWER_MS = 1000;

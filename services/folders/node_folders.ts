@@ -6,7 +6,7 @@ import { Serial } from "../../lib/serial.ts";
 import { splitWords } from "../../lib/words.ts";
 import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
-import { type FolderFacts, type Gap, gapText } from "../../stages/mod.ts";
+import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { type Configuration, folderIn } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";

@@ -1,7 +1,7 @@
 import type { Call } from "../../9p/mod.ts";
 import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
-import type { FolderFacts, Gap } from "../../stages/mod.ts";
+import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
 import type { NodeFolders } from "./mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Duplex, errnoOf, NineError, reasonOf, type User } from "../../9p/mod.ts";
-import { checkGrants } from "../../supervisor/confine/mod.ts";
+import { checkGrants } from "../../lib/supervisor/confine/mod.ts";
 import {
   type Change,
   type Config,

@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import type { Load } from "../../sdk/control/mod.ts";
 import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
-import type { ConfinedOptions, Grants } from "../../supervisor/confine/mod.ts";
+import type { ConfinedOptions, Grants } from "../../lib/supervisor/confine/mod.ts";
 import { codeIndex, type DeviceEntry, type WantedServer } from "../../node/config/mod.ts";
 import { type DeviceWatch, driverLaunch } from "./driver_launch.ts";
 import type { Hosting } from "./hosting.ts";

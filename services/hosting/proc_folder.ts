@@ -1,4 +1,4 @@
-import { fencesText } from "../../supervisor/confine/mod.ts";
+import { fencesText } from "../../lib/supervisor/confine/mod.ts";
 import { checkOwner, procDetails, readable } from "../../services/proc/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import type { HostedServer } from "./server.ts";

@@ -2,8 +2,8 @@ import { type Client, type Duplex, type Later, NineError, reasonOf } from "../..
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Handover } from "../../servers/remote/handover/mod.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
-import { Child, type Instance, type Run } from "../../supervisor/mod.ts";
-import { PagePools } from "../../supervisor/pages/mod.ts";
+import { Child, type Instance, type Run } from "../../lib/supervisor/mod.ts";
+import { PagePools } from "../../lib/supervisor/pages/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";

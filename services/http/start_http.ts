@@ -1,4 +1,4 @@
-import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Report, Start } from "./messages.ts";
 

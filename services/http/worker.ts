@@ -3,7 +3,7 @@ import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { type Grant, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
-import { supervised } from "../../supervisor/mod.ts";
+import { supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
 import { within } from "../../lib/pause.ts";
 import { FACES } from "./faces.ts";

@@ -1,4 +1,4 @@
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { scheduler } from "../scheduler/service.ts";

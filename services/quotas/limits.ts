@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
-import { checkedYaml } from "../../yaml/mod.ts";
+import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { replaceFile } from "../../os/mod.ts";
 import type { Kind, Rate, Unit, Value } from "./settings.ts";
 

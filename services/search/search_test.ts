@@ -4,7 +4,7 @@ import { type Call, Tree } from "../../9p/mod.ts";
 import { parseScope } from "../../faces/access/mod.ts";
 import { type Hits, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/pause.ts";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { liveNode } from "../../services/_live_node.ts";
 import { search as service } from "./service.ts";

@@ -1,6 +1,6 @@
 /** The Worker that owns the index. */
 import { reasonOf, Tree } from "../../9p/mod.ts";
-import { supervised } from "../../supervisor/mod.ts";
+import { supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { NO_INDEX } from "./crawler.ts";
 import { Indexer } from "./indexer.ts";

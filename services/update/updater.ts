@@ -18,7 +18,7 @@ import {
   VersionsFolder,
 } from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
-import { children } from "../../supervisor/mod.ts";
+import { children } from "../../lib/supervisor/mod.ts";
 import { conditionsOf } from "./conditions.ts";
 import { healthGate } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";

@@ -3,7 +3,7 @@ import { orAborted } from "../../lib/or_aborted.ts";
 import { Serial } from "../../lib/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
 import { errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
-import { secretInPem } from "../../signing/mod.ts";
+import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Memory } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
 import { FOLDER, folderName, type VaultStore } from "./store/mod.ts";

@@ -1,4 +1,4 @@
-import type { Gap } from "../../stages/mod.ts";
+import type { Gap } from "../../lib/stages/mod.ts";
 
 /** A line of `lux9 vault ls`. */
 export interface VaultRow {

@@ -1,6 +1,6 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { VolumeHost } from "../../mesh/volumes/mod.ts";
-import type { FolderFacts, Gap } from "../../stages/mod.ts";
+import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {

@@ -1,5 +1,5 @@
 import { S } from "../../9p/qid.ts";
-import { killPoint } from "../../supervisor/mod.ts";
+import { killPoint } from "../../lib/supervisor/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";
 import { decode, type Logged, type Operation, RECORD_TYPES } from "../operation/mod.ts";

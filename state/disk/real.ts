@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:f
 import { dirname, join } from "node:path";
 import { c, errno, failure, interrupted, MAP_SHARED, OPEN, PROT_READ, SEEK_END } from "../../os/libc/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { fileClosed, fileOpened, killPoint } from "../../supervisor/mod.ts";
+import { fileClosed, fileOpened, killPoint } from "../../lib/supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";
 

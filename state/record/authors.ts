@@ -8,7 +8,7 @@ import {
   type Put,
   unpackPuts,
 } from "../tree/mod.ts";
-import { verifySignature } from "../../signing/mod.ts";
+import { verifySignature } from "../../lib/signing/mod.ts";
 import { HASH_BYTES, type SignedRecord } from "./record.ts";
 
 /** The head of one author's chain of records on this replica. */

@@ -31,4 +31,4 @@ export {
   type SigningKey as CopyKey,
   signingKey as copyKey,
   verifySignature,
-} from "../../signing/mod.ts";
+} from "../../lib/signing/mod.ts";

@@ -1,5 +1,5 @@
 import { type Author, type DocId, Malformed, Packer, parseDocId, Unpacker } from "../tree/mod.ts";
-import { KEY_BYTES, SIGNATURE_BYTES } from "../../signing/mod.ts";
+import { KEY_BYTES, SIGNATURE_BYTES } from "../../lib/signing/mod.ts";
 import {
   type Extensions,
   HASH_BYTES,

@@ -8,7 +8,7 @@
  * continues after a failure, and `--on-demand` runs only schedules with an on-demand replica.
  */
 import { parseArgs } from "node:util";
-import { rememberValidSignatures } from "../../signing/mod.ts";
+import { rememberValidSignatures } from "../../lib/signing/mod.ts";
 import { scheduleOf, simulateMany } from "./schedule.ts";
 
 const PROGRESS_MS = 60_000;

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { FromWorker, KeeperOptions, Rights, ToWorker } from "./messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";

@@ -1,5 +1,5 @@
 /** The state Worker: the only writer of a volume's database and packs. */
-import { supervised } from "../../supervisor/mod.ts";
+import { supervised } from "../../lib/supervisor/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { realDisk } from "../disk/mod.ts";

@@ -1,6 +1,6 @@
 /** Servers try each thing that they were not granted. The same attempts succeed where they are granted, or unconfined. */
 import assert from "node:assert/strict";
-import { startConfined } from "../../supervisor/confine/mod.ts";
+import { startConfined } from "../../lib/supervisor/confine/mod.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { asUser, ROOT, UNPRIVILEGED } from "../scenarios/privileges.ts";
 import { skipUnless } from "../scenarios/skip.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { Errno, exists } from "../../os/mod.ts";
-import type { Grants } from "../../supervisor/confine/mod.ts";
+import type { Grants } from "../../lib/supervisor/confine/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { run } from "../scenarios/lux9_command.ts";
 import type { Ability } from "../scenarios/skip.ts";

@@ -6,7 +6,7 @@ import type { Body, Message, MessageName } from "../../9p/wire/messages.ts";
 import { Writer } from "../../9p/wire/writer.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { POOL_PAGES } from "../../supervisor/pages/layout.ts";
+import { POOL_PAGES } from "../../lib/supervisor/pages/layout.ts";
 import { Instance, pattern, serve, socketPair } from "./rig.ts";
 
 const codec = codecOf(PAGED_VERSION);

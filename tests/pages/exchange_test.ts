@@ -13,7 +13,7 @@ import {
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
-import { POOL_PAGES } from "../../supervisor/pages/layout.ts";
+import { POOL_PAGES } from "../../lib/supervisor/pages/layout.ts";
 import { until } from "../slowness.ts";
 import { Instance, pattern, serve, socketPair } from "./rig.ts";
 

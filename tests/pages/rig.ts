@@ -10,7 +10,7 @@ import {
 } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
 import { AF_UNIX, c, F_DUPFD_CLOEXEC, SOCK_STREAM } from "../../os/libc/mod.ts";
-import { mapPages, PagePools } from "../../supervisor/pages/mod.ts";
+import { mapPages, PagePools } from "../../lib/supervisor/pages/mod.ts";
 import { until } from "../slowness.ts";
 
 export function socketPair(): [Duplex, Duplex] {

@@ -7,7 +7,7 @@ import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_fr
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
 import type { MeshStatus } from "../../services/mod.ts";
-import { newSecret, pemOf } from "../../signing/mod.ts";
+import { newSecret, pemOf } from "../../lib/signing/mod.ts";
 import { assertTook, until } from "../slowness.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";

@@ -8,7 +8,7 @@
  * It says how far it is, so that it can go on from there; with `--all` it goes on after a failure. With `--neglects rights` nobody looks at who may change the volume: that has to fail.
  */
 import { parseArgs } from "node:util";
-import { rememberValidSignatures } from "../../signing/mod.ts";
+import { rememberValidSignatures } from "../../lib/signing/mod.ts";
 import { simulateMany } from "./schedule.ts";
 import type { Neglect } from "./world.ts";
 

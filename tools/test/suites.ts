@@ -175,7 +175,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "state/volume/volume_store_test.ts": 17,
   "state/worker/keeper_test.ts": 13,
   "state/worker/migration_test.ts": 2,
-  "supervisor/confine/confined_test.ts": 2,
+  "lib/supervisor/confine/confined_test.ts": 2,
   "tests/": 15,
   "tests/advice/": 20,
   "tests/ask/catalogue_test.ts": 2,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkedYaml } from "../../yaml/mod.ts";
+import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { bytesOf, bytesText, millisecondsOf, timeText } from "./amounts.ts";
 import { NAME } from "./name.ts";
 

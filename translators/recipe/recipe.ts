@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkedYaml } from "../../yaml/mod.ts";
+import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { parsePipeline, type Stage, STAGES_MAX } from "../pipeline/mod.ts";
 

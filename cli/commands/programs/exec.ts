@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { LIMITS } from "../../../supervisor/confine/schema.ts";
+import { LIMITS } from "../../../lib/supervisor/confine/schema.ts";
 import { asUsage, Exit } from "../../exit.ts";
 import { homeOf, USUAL_HOME } from "../../home.ts";
 import type { Image } from "../../oci/mod.ts";

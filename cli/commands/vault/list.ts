@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { VaultRow } from "../../../services/mod.ts";
-import { gapText } from "../../../stages/mod.ts";
+import { gapText } from "../../../lib/stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { print, printJson, printTable, visible, warn } from "../../output.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { RestoreRow } from "../../../services/mod.ts";
-import { gapText, vaultGap } from "../../../stages/mod.ts";
+import { gapText, vaultGap } from "../../../lib/stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../../output.ts";

@@ -6,7 +6,7 @@ import {
   needsAttention,
   type Position,
   summaryGaps,
-} from "../../../stages/mod.ts";
+} from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { ConnectedPeers, PeerIdentity } from "../connected_peers.ts";
 import { recordsIn } from "../schedule/anti_entropy_schedule.ts";

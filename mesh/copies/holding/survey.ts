@@ -6,7 +6,7 @@ import { type Holding, VECTOR_MAX } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { pause, within } from "../../../lib/pause.ts";
 import { realClock } from "../../../lib/time/real_clock.ts";
-import { type FolderFacts, type FolderSummary, type Gap, summarize } from "../../../stages/mod.ts";
+import { type FolderFacts, type FolderSummary, type Gap, summarize } from "../../../lib/stages/mod.ts";
 import { catchUp } from "./catch_up.ts";
 import { PeerChoices } from "./peer_choices.ts";
 import { OwnHolding } from "./own_holding.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
-import { GAP_STATES } from "../../../stages/mod.ts";
+import { GAP_STATES } from "../../../lib/stages/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 
 /**

@@ -10,7 +10,7 @@ import {
   surviveAbandonedPromises,
   type WorkerScope,
 } from "../../../os/mod.ts";
-import { supervised } from "../../../supervisor/mod.ts";
+import { supervised } from "../../../lib/supervisor/mod.ts";
 import type { FromWorker, Post, Request, ToWorker } from "../messages.ts";
 import { Peer } from "./peer.ts";
 

@@ -1,6 +1,6 @@
 /** Small releases and repositories for tests. */
 import { dirname } from "node:path";
-import { newSecret, type SigningKey, signingKey } from "../../../signing/mod.ts";
+import { newSecret, type SigningKey, signingKey } from "../../../lib/signing/mod.ts";
 import { describeRelease, type Release } from "../manifest/mod.ts";
 import { folderStore, Publisher, type PublisherOptions, type TrustOptions } from "../repository/mod.ts";
 import { publishRelease } from "./publish.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { exists, NineError } from "../../../os/mod.ts";
-import { newSecret, signingKey } from "../../../signing/mod.ts";
+import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { differences, parseManifest, sha256 } from "../manifest/mod.ts";
 import { Publisher, type RepositoryStore } from "../repository/mod.ts";
 import { TestRepository } from "./_releases.ts";

@@ -10,7 +10,7 @@ import {
   Targets,
   Timestamp,
 } from "@tufjs/models";
-import type { SigningKey } from "../../../signing/mod.ts";
+import type { SigningKey } from "../../../lib/signing/mod.ts";
 import { sha256 } from "../manifest/mod.ts";
 import type { Target } from "./verify.ts";
 

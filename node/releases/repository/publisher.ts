@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { exists, NineError, removeQuietly, replaceFile, unless } from "../../../os/mod.ts";
-import { newSecret, pemOf, secretInPem, type SigningKey, signingKey } from "../../../signing/mod.ts";
+import { newSecret, pemOf, secretInPem, type SigningKey, signingKey } from "../../../lib/signing/mod.ts";
 import { parseJson, SHA256, sha256 } from "../manifest/mod.ts";
 import { lockFolder } from "./lock_folder.ts";
 import { keyId, keyIdIn, rootText, signingTexts } from "./metadata.ts";

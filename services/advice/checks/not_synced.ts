@@ -1,4 +1,4 @@
-import { type Gap, gapText, needsAttention } from "../../../stages/mod.ts";
+import { type Gap, gapText, needsAttention } from "../../../lib/stages/mod.ts";
 import { capitalized, type Check, type Problem } from "./check.ts";
 
 export const notSynced: Check = {

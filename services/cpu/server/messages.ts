@@ -1,5 +1,5 @@
 /** The JSON of the files in `/cpu`, and of the socket between the server and its node. */
-import type { Limits } from "../../../supervisor/confine/mod.ts";
+import type { Limits } from "../../../lib/supervisor/confine/mod.ts";
 
 /** The argument of `start`. */
 export interface JobRequest {

@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { within } from "../../../lib/pause.ts";
 import { NineError, Subscribers } from "../../../os/mod.ts";
-import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../supervisor/mod.ts";
+import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../lib/supervisor/mod.ts";
 import { type CallMessage, Calls, type Remote } from "./calls.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import { indexFilesIn, isRetired, removeIndexFile, retireIndexFile } from "./index_files.ts";

@@ -1,5 +1,5 @@
 /** The Worker that syncs all folders of a node. It does their disk work, and reaches the tree through the main isolate. */
-import { supervised } from "../../../supervisor/mod.ts";
+import { supervised } from "../../../lib/supervisor/mod.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import { type CallMessage, Calls } from "./calls.ts";
 import { Watches } from "./disk/watches.ts";

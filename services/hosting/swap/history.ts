@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { escapeText } from "../../../lib/escape.ts";
 import { replaceFile } from "../../../os/mod.ts";
-import type { Versions } from "../../../supervisor/swap_step.ts";
+import type { Versions } from "../../../lib/supervisor/swap_step.ts";
 import { CODE, Version } from "./version.ts";
 
 const STEPS_MAX = 500;

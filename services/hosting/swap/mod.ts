@@ -1,6 +1,6 @@
 /**
  * Replaces a running server by another version: swaps, probation, rollback and their history. Also the warm spare.
- * `supervisor/swap_step.ts` decides, and `servers/remote/handover` moves the clients.
+ * `lib/supervisor/swap_step.ts` decides, and `servers/remote/handover` moves the clients.
  *
  * @module
  */

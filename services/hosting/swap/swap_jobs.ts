@@ -1,7 +1,7 @@
 import { type Client, NineError } from "../../../9p/mod.ts";
 import type { Handover } from "../../../servers/remote/handover/mod.ts";
-import { type Child, STOP_MS } from "../../../supervisor/mod.ts";
-import type { SwapJob } from "../../../supervisor/swap_step.ts";
+import { type Child, STOP_MS } from "../../../lib/supervisor/mod.ts";
+import type { SwapJob } from "../../../lib/supervisor/swap_step.ts";
 import type { WantedServer } from "../../../node/config/mod.ts";
 import type { ServerInstance } from "../instance.ts";
 import { within } from "../../../lib/pause.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
-import { STOP_MS } from "../../../supervisor/mod.ts";
+import { STOP_MS } from "../../../lib/supervisor/mod.ts";
 import { which } from "../../../tests/interop/command.ts";
 import { until } from "../../../tests/slowness.ts";
 import { type HostingNode, hostingNode } from "../_hosting.ts";

@@ -9,7 +9,7 @@ import {
   type SwapNote,
   type SwapState,
   swapStep,
-} from "../../../supervisor/swap_step.ts";
+} from "../../../lib/supervisor/swap_step.ts";
 import type { WantedServer } from "../../../node/config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";

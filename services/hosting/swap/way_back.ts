@@ -1,5 +1,5 @@
 import { type Client, errnoOf, NineError, reasonOf } from "../../../9p/mod.ts";
-import { STEP_MS } from "../../../supervisor/swap_step.ts";
+import { STEP_MS } from "../../../lib/supervisor/swap_step.ts";
 import type { ServerInstance } from "../instance.ts";
 import { StateCopy } from "./state_copy.ts";
 import { hasChanged } from "./state_folder.ts";

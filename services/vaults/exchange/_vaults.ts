@@ -2,7 +2,7 @@
 import { O } from "../../../9p/mod.ts";
 import { call, dump, file, now, type Place, type Server } from "../../../servers/volume/_fixture.ts";
 import { volume } from "../../../servers/volume/mod.ts";
-import { newSecret, signingKey } from "../../../signing/mod.ts";
+import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../../state/volume/mod.ts";
 import { newPaperKey, paperRecipient } from "../format/mod.ts";
 import type { Memory } from "../head/mod.ts";

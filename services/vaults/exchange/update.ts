@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { NineError } from "../../../os/mod.ts";
-import { signingKey } from "../../../signing/mod.ts";
+import { signingKey } from "../../../lib/signing/mod.ts";
 import { identityOf } from "../format/mod.ts";
 import { FORMAT, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
 import { writeCheckpoint } from "./checkpoint.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { newSecret, signingKey } from "../../../signing/mod.ts";
+import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { FORMAT, type Head } from "../head/mod.ts";
 import { packCatalog, unpackCatalog } from "./catalog.ts";
 import { identityOf, newPaperKey, paperKeyIn, paperRecipient } from "./keys.ts";

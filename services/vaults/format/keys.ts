@@ -1,7 +1,7 @@
 import { bech32 } from "@scure/base";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { NineError } from "../../../os/mod.ts";
-import { montgomeryOf, scalarOf } from "../../../signing/mod.ts";
+import { montgomeryOf, scalarOf } from "../../../lib/signing/mod.ts";
 
 const PREFIX = "AGE-SECRET-KEY-";
 /** The characters of an X25519 identity after its prefix and the separator. */

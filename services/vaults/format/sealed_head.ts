@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { Decrypter, Encrypter } from "age-encryption";
 import { NineError } from "../../../os/mod.ts";
-import { signingKey, verifySignature } from "../../../signing/mod.ts";
+import { signingKey, verifySignature } from "../../../lib/signing/mod.ts";
 import { FORMAT, type Head, HEAD_SCHEMA, RECIPIENTS_MAX } from "../head/mod.ts";
 import { recipientOf } from "./keys.ts";
 import { paddedLength } from "./seal.ts";

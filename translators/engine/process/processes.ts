@@ -1,5 +1,5 @@
 import { reasonOf } from "../../../os/mod.ts";
-import { Child, type Instance, type Run } from "../../../supervisor/mod.ts";
+import { Child, type Instance, type Run } from "../../../lib/supervisor/mod.ts";
 import { EngineError } from "../failure.ts";
 import type { RunOrder } from "../messages.ts";
 import type { Port, PortListener } from "../port.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pause } from "../../../lib/pause.ts";
-import { whyUnconfinable } from "../../../supervisor/confine/mod.ts";
-import { children } from "../../../supervisor/mod.ts";
+import { whyUnconfinable } from "../../../lib/supervisor/confine/mod.ts";
+import { children } from "../../../lib/supervisor/mod.ts";
 import { CAT, command, engineTest, LIMITS, testEngine } from "../_testing.ts";
 import type { RunResult } from "../run.ts";
 

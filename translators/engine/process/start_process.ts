@@ -5,7 +5,12 @@ import type { Duplex } from "../../../9p/mod.ts";
 import { DescriptorStream } from "../../../lib/descriptor_stream.ts";
 import { c } from "../../../os/libc/mod.ts";
 import { leaveRemovedDirectory, NO_INSPECTOR, PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
-import { type Fences, socketPair, startConfined, whyUnconfinable } from "../../../supervisor/confine/mod.ts";
+import {
+  type Fences,
+  socketPair,
+  startConfined,
+  whyUnconfinable,
+} from "../../../lib/supervisor/confine/mod.ts";
 import { STACK_KIB } from "./stack.ts";
 
 export interface ProcessOptions {

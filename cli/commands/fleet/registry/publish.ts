@@ -10,7 +10,7 @@ import {
   withdrawPackage,
 } from "../../../../services/packages/registry/mod.ts";
 import { sourceFiles } from "../../../../sdk/launch/mod.ts";
-import { checkedYaml } from "../../../../yaml/mod.ts";
+import { checkedYaml } from "../../../../lib/yaml/mod.ts";
 import { checkForInstall } from "../../../modules/installed.ts";
 import { MANIFEST, readModuleFiles, WASM } from "../../../modules/module_files.ts";
 import { print, printJson } from "../../../output.ts";

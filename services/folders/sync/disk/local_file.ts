@@ -2,7 +2,7 @@ import { S } from "../../../../9p/qid.ts";
 import { Errno, NineError } from "../../../../os/mod.ts";
 import { c, errno, failure, UTIME_OMIT, XATTR_LIST_MAX } from "../../../../os/libc/mod.ts";
 import { attribute, procfd, stat, statFd } from "../../../../servers/host/libc/mod.ts";
-import { fileClosed, fileOpened } from "../../../../supervisor/mod.ts";
+import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { hasLocalWriter } from "./local_writers.ts";

@@ -1,5 +1,5 @@
 import { IN, Inotify, type InotifyEvent } from "../../../../servers/host/libc/mod.ts";
-import { fileClosed, fileOpened } from "../../../../supervisor/mod.ts";
+import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { childOf, split } from "../entry.ts";
 
 const MASK = IN.MODIFY | IN.ATTRIB | IN.CLOSE_WRITE | IN.MOVED_FROM | IN.MOVED_TO | IN.CREATE | IN.DELETE |

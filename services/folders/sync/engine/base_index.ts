@@ -1,5 +1,5 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { killPoint } from "../../../../supervisor/mod.ts";
+import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import { childOf, split } from "../entry.ts";
 import type { Kind, Side } from "../types.ts";
 

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { Errno, NineError, withoutStack } from "../../../../os/mod.ts";
-import { killPoint } from "../../../../supervisor/mod.ts";
+import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Replacer } from "../disk/replacer.ts";
 import type { Failure, TreeCalls } from "../tree/tree_side.ts";

@@ -1,0 +1,31 @@
+/** The Worker of `runBroker`. It answers calls until none has come for a while. */
+import { c, POLLIN } from "../../../../os/libc/mod.ts";
+import { errnoOf } from "../../../../os/mod.ts";
+import type { Mandate } from "./broker.ts";
+import { changeFile } from "./change_file.ts";
+import { Notification } from "./notification.ts";
+import { Sockets } from "./sockets.ts";
+
+const IDLE_MS = 10_000;
+/** A server of the whole network connects often, and stands still while this Worker starts. */
+const NETWORK_IDLE_MS = 300_000;
+
+const scope = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
+
+scope.onmessage = async ({ data: mandate }: MessageEvent<Mandate>) => {
+  const sockets = new Sockets(mandate);
+  const polled = Int32Array.of(mandate.listener, POLLIN);
+  while (c.poll(polled, 1, mandate.network ? NETWORK_IDLE_MS : IDLE_MS) > 0 && polled[1] >>> 16 & POLLIN) {
+    using notification = Notification.receive(mandate.listener);
+    if (notification === undefined) continue;
+    try {
+      if (notification.call === "connect") await sockets.connect(notification);
+      else if (notification.call === "bind") sockets.listen(notification);
+      else changeFile(notification, mandate.writable);
+      notification.answer(0);
+    } catch (thrown) {
+      notification.answer(errnoOf(thrown));
+    }
+  }
+  scope.postMessage("idle");
+};

@@ -1,0 +1,213 @@
+import { Buffer } from "node:buffer";
+import { resolve } from "node:path";
+import { c, F_SETFD, OPEN } from "../../../os/libc/mod.ts";
+import { Errno, errnoOf, exists, NineError } from "../../../os/mod.ts";
+import { runBroker } from "./broker/broker.ts";
+import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
+import { checked } from "./descriptors.ts";
+import { type Confinement, type Fences, fencesOf } from "./fences.ts";
+import { checkGrants, checkRules } from "./grants.ts";
+import { addLandlock, landlockAbi, type PathRule, SINCE } from "./landlock.ts";
+import { aboveChannel, addSending, Launch } from "./launch.ts";
+import { CHANNEL, Steps, words } from "./launcher.ts";
+import { Limiter, statusOf } from "./limiter.ts";
+import { existingRules, pathRule } from "./paths.ts";
+import { findProgram, systemRules } from "./program.ts";
+import type { Grants, Limits } from "./schema.ts";
+import { ARGUMENT, seccompFilter } from "./seccomp.ts";
+
+export interface ConfinedOptions {
+  readonly name: string;
+  /** The program, by its path or its name in PATH, and its arguments. */
+  readonly command: readonly string[];
+  /** It gets these, and HOME, TMPDIR and PATH. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Descriptors of the node, by the number from 0 to 15 that they get. Of 0 to 2, a missing one is /dev/null. */
+  readonly descriptors: Readonly<Record<number, number>>;
+  /** Files and folders that it may read besides the program and the system's libraries. Missing ones are left out. */
+  readonly code?: readonly string[];
+  /** Its working directory, which it may write. Without one it works in `/`, and the node makes no calls for it. */
+  readonly stateFolder?: string;
+  /** Another folder or file of its own, which it may write. */
+  readonly cacheFolder?: string;
+  /** The node's home, which no grant may open. */
+  readonly home: string;
+  readonly grants?: Grants;
+  readonly limits?: Limits;
+  /** Uses no more of Landlock than an older kernel has. For tests. */
+  readonly landlockAbiMax?: number;
+}
+
+export interface Confined {
+  readonly pid: number;
+  readonly fences: Fences;
+  /** Why it ended, once nothing of it is left. */
+  readonly exited: Promise<string>;
+  signal(name: Deno.Signal): void;
+  memory(): Promise<{ rssBytes: number } | undefined>;
+}
+
+/** All that is known of a process before it has a pid. */
+interface Plan extends Confinement {
+  readonly program: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly rules: readonly PathRule[];
+}
+
+/** Resolves when the program runs. The descriptors are duplicated before this returns: the caller may close its own at once. */
+export async function startConfined(options: ConfinedOptions): Promise<Confined> {
+  using held = new DisposableStack();
+  const opened = c.open(Buffer.from("/dev/null\0"), OPEN.RDWR | OPEN.CLOEXEC, 0);
+  const nothing = held.adopt(checked(opened, "Open /dev/null"), c.close);
+  const descriptors = new Map<number, number>();
+  for (const [number, fd] of Object.entries({ 0: nothing, 1: nothing, 2: nothing, ...options.descriptors })) {
+    if (Number(number) >= CHANNEL) {
+      throw new NineError("EINVAL", `Descriptor ${number} is above ${CHANNEL - 1}`);
+    }
+    descriptors.set(Number(number), held.adopt(aboveChannel(fd), c.close));
+  }
+  const plan = await planOf(options);
+  try {
+    return await start(options, plan, descriptors);
+  } catch (thrown) {
+    // A process can be under one seccomp listener only, and some container managers have taken it.
+    if (errnoOf(thrown) !== Errno.EBUSY) throw thrown;
+    return await start(options, { ...plan, hasBroker: false }, descriptors);
+  }
+}
+
+/** Why this machine can confine no process, if that is so. */
+export function whyUnconfinable(landlockAbiMax = Infinity): string | undefined {
+  if (Math.min(landlockAbi(), landlockAbiMax) === 0) return "this kernel has no Landlock";
+  const SETTING = "/proc/sys/vm/memfd_noexec";
+  if (exists(SETTING) && Deno.readTextFileSync(SETTING).trim() === "2") {
+    return "sysctl vm.memfd_noexec=2 forbids the launcher";
+  }
+}
+
+async function planOf(options: ConfinedOptions): Promise<Plan> {
+  const { grants = {}, stateFolder } = options;
+  const abi = Math.min(landlockAbi(), options.landlockAbiMax ?? Infinity);
+  if (abi === 0 && !grants.unconfined) {
+    throw new NineError(
+      "EOPNOTSUPP",
+      "This kernel has no Landlock, so a server could use all your files. Boot Linux 5.13 or later with landlock in " +
+        "lsm=, or give a server that you trust `grants: {unconfined: true}` in lux9.yaml",
+    );
+  }
+  const [program, system, granted, code, state, cache, home] = await Promise.all([
+    findProgram(options.command[0]),
+    systemRules(grants),
+    checkGrants(grants, options.home),
+    existingRules((options.code ?? []).map((path) => resolve(path)), "read"),
+    stateFolder === undefined ? undefined : pathRule(resolve(stateFolder), "write"),
+    existingRules(options.cacheFolder === undefined ? [] : [resolve(options.cacheFolder)], "write"),
+    Deno.realPath(options.home),
+  ]);
+  const own = [...program.rules, ...code, ...state ? [state] : [], ...cache];
+  const [capabilities] = await Promise.all([
+    capabilitiesFor(granted, own),
+    grants.unconfined || checkRules([...own, ...granted], home),
+  ]);
+  // Without UDP, glibc is to ask name servers by TCP.
+  const resolver = grants.connect?.length && !grants.network ? { RES_OPTIONS: "use-vc" } : undefined;
+  const folder = state?.path ?? "/";
+  return {
+    program: program.path,
+    env: { HOME: folder, TMPDIR: folder, PATH: program.searchPath, ...resolver, ...options.env },
+    rules: [...system, ...own, ...granted],
+    landlockAbi: abi,
+    grants,
+    capabilities,
+    hasState: state !== undefined,
+    hasBroker: state !== undefined,
+  };
+}
+
+async function start(
+  options: ConfinedOptions,
+  plan: Plan,
+  descriptors: ReadonlyMap<number, number>,
+): Promise<Confined> {
+  using launch = await Launch.start(descriptors);
+  const { pid } = launch;
+  const limiter = await Limiter.around(launch, options.name, options.limits ?? {});
+  const exited = limiter.reasonOfEnd();
+  try {
+    const steps = new Steps();
+    const free = [...Array(CHANNEL + 3).keys()].filter((fd) => fd !== CHANNEL && !descriptors.has(fd));
+    for (const fd of free) {
+      steps.add(
+        "Close inherited descriptors, which needs Linux 5.9",
+        "close_range",
+        fd,
+        fd > CHANNEL ? 0xffffffff : fd,
+        0,
+      );
+    }
+    steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
+    const { stateFolder = "/" } = options;
+    steps.add(`Enter ${stateFolder}`, "chdir", stateFolder);
+    await limiter.addSteps(steps);
+    if (!plan.grants.unconfined) addConfinement(steps, plan, launch, free);
+    const envp = steps.placeAll(Object.entries(plan.env).map(([name, value]) => `${name}=${value}`));
+    // By its whole path: Python finds its libraries by the first word.
+    const argv = steps.placeAll([plan.program, ...options.command.slice(1)]);
+    steps.add(`Run ${plan.program}`, "execve", plan.program, argv, envp);
+    const listener = await launch.run(steps);
+    if (listener !== undefined) {
+      const writable = plan.rules.filter(({ use }) => use === "write").map(({ path }) => path);
+      const { connect = [], listen = [], network = false } = plan.grants;
+      runBroker(options.name, { listener, writable, connect, listen, network }).catch(() =>
+        launch.signal("SIGKILL")
+      );
+    }
+  } catch (thrown) {
+    launch.signal("SIGKILL");
+    await exited;
+    throw thrown;
+  }
+  return {
+    pid,
+    fences: { landlockAbi: plan.landlockAbi, fences: { ...fencesOf(plan), ...limiter.fences } },
+    exited,
+    signal: (name) => launch.signal(name),
+    async memory() {
+      const kib = (await statusOf(pid))("VmRSS");
+      return kib === 0 ? undefined : { rssBytes: kib * 1024 };
+    },
+  };
+}
+
+/** `free` are the launcher's free descriptors, the lowest first. */
+function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly number[]): void {
+  const { landlockAbi, grants, hasBroker } = plan;
+  const hasFolders = Boolean(grants.read?.length || grants.write?.length);
+  // For measuring its memory, and for noticing mounts in its folders.
+  // Without a writable cache, Deno transpiles on its main thread, and panics unless glibc finds that thread's stack in `maps`.
+  const files = ["statm", ...hasFolders ? ["mountinfo"] : [], ...plan.hasState ? [] : ["maps"]];
+  const ofItself = files.map((file): PathRule => {
+    const path = launch.pin(file);
+    return { named: path, path, isFolder: false, use: "read" };
+  });
+  steps.add("Forbid new privileges", "prctl", ARGUMENT.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+  addLandlock(steps, landlockAbi, [...plan.rules, ...ofItself], free);
+  addCapabilities(steps, plan.capabilities);
+  const filter = seccompFilter({
+    pid: launch.pid,
+    landlockAbi,
+    hasFolders,
+    writesFolders: Boolean(grants.write?.length),
+    hasDevices: Boolean(grants.devices?.length),
+    hasAddresses: Boolean(grants.connect?.length || grants.listen?.length || grants.network),
+    hasUdp: grants.network && hasBroker,
+    hasBroker,
+  });
+  const [SET_MODE_FILTER, NEW_LISTENER, WAIT_KILLABLE_RECV] = [1, 1 << 3, 1 << 5];
+  // With the second flag, a signal cannot make the server repeat a call that the broker has made. It came with ABI 2, in Linux 5.19.
+  const flags = hasBroker ? NEW_LISTENER | (landlockAbi >= SINCE.refer ? WAIT_KILLABLE_RECV : 0) : 0;
+  const program = words(8, filter.length / 8, steps.place(filter));
+  steps.add("Install the seccomp filter", "seccomp", SET_MODE_FILTER, flags, program);
+  // The listener is closed on exec, so the server cannot answer itself.
+  if (hasBroker) addSending(steps, free[0]);
+}
