@@ -8,7 +8,7 @@ import { whyUnconfinable } from "../lib/supervisor/confine/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../translators/sdk/mod.ts";
 import { containerOf, isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
-import { temporaryFolder } from "./folders.ts";
+import { temporaryFolder } from "./machine_paths.ts";
 import { homeOf, homePath, unlockCommand } from "./home.ts";
 import { adviceFor, isMounted, readPlacements } from "./in_place/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";

@@ -2,7 +2,7 @@ import { Errno, errnoOf, exists, joinPath, NineError, resolvePath } from "../os/
 import { isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
 import { withUserFolder } from "../node/users/mod.ts";
-import { dataFolder } from "./folders.ts";
+import { dataFolder } from "./machine_paths.ts";
 import { shellWord } from "./output.ts";
 
 /** A home has at least one of these, even before its first node has run. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { statIfThere } from "../os/mod.ts";
-import { temporaryFolder } from "./folders.ts";
+import { temporaryFolder } from "./machine_paths.ts";
 
 /** Where shells look for programs if nothing else is said. */
 const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";

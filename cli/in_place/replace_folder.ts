@@ -10,7 +10,7 @@ import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
 import { hiddenBy, neededWith } from "../mount/mount_point.ts";
 import { print, visible, warn } from "../output.ts";
-import { transfer } from "../transfer.ts";
+import { transfer } from "../copy/transfer.ts";
 import { removeTree } from "../tree_paths.ts";
 import { isWithin } from "../../os/mod.ts";
 import { changedPaths, residentsOf, stampsOf, writersIn } from "./activity.ts";

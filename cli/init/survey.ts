@@ -8,7 +8,7 @@ import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import { exists, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Exit } from "../exit.ts";
-import { absolute } from "../folders.ts";
+import { absolute } from "../machine_paths.ts";
 import { reach } from "../reach.ts";
 import { type Unit, unitFor } from "./unit.ts";
 

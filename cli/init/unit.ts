@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
 import { exists, LAUNCHER, replaceFile } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { absolute } from "../folders.ts";
+import { absolute } from "../machine_paths.ts";
 import { homeOf } from "../home.ts";
 import { findProgram, type Outcome, run } from "../programs.ts";
 

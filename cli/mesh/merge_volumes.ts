@@ -3,7 +3,7 @@ import { type CopySide, copyTree, type Place, S, type Source } from "../../9p/mo
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { shown } from "../transfer.ts";
+import { shown } from "../copy/transfer.ts";
 
 export interface Merged {
   /** The number of files added to the target. */

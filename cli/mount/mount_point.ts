@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
-import { dataFolder } from "../folders.ts";
+import { dataFolder } from "../machine_paths.ts";
 import { homePath, isHome } from "../home.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mountedAt, realFolder } from "./mounts.ts";

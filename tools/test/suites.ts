@@ -435,7 +435,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "state/": ["state/"],
   "tests/configuration/": ["node/", "namespace/", "cli/configuration/"],
   "tests/agreed/": ["mesh/", "cli/agreed/"],
-  "tests/borrows/": ["namespace/", "services/borrows/", "cli/borrow/", "cli/agreed/job/", "faces/fuse/"],
+  "tests/borrows/": ["namespace/", "services/borrows/", "cli/borrows/", "cli/agreed/job/", "faces/fuse/"],
   "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/", "services/hosting/"],
   "tests/damage/": ["state/"],
   "tests/devices/": ["servers/dev/", "services/hosting/", "cli/commands/dev"],

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
-import { temporaryFolder } from "../../folders.ts";
+import { temporaryFolder } from "../../machine_paths.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { onPath } from "../../on_path.ts";
 import { print, visible } from "../../output.ts";

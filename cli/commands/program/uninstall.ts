@@ -5,7 +5,7 @@ import { isInMesh, volumesIn } from "../../../node/home/mod.ts";
 import { userFolder } from "../../../node/users/mod.ts";
 import { containerOf } from "../../home_container.ts";
 import { Exit } from "../../exit.ts";
-import { absolute } from "../../folders.ts";
+import { absolute } from "../../machine_paths.ts";
 import { homePath, isHome, USUAL_HOME } from "../../home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../../in_place/mod.ts";
 import { realFolder } from "../../mount/mounts.ts";

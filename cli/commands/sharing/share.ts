@@ -6,8 +6,8 @@ import type { MeshStatus } from "../../../services/mod.ts";
 import { statIfThere } from "../../../os/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
-import { foldersOf } from "../../folder/folder_files.ts";
-import { syncFolder } from "../../folder/sync_folder.ts";
+import { foldersOf } from "../../folders/folder_files.ts";
+import { syncFolder } from "../../folders/sync_folder.ts";
 import {
   inPlaceHome,
   isCommitted,
@@ -23,7 +23,7 @@ import { realFolder } from "../../mount/mounts.ts";
 import { onPath } from "../../on_path.ts";
 import { note, print, shellWord, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { transfer } from "../../transfer.ts";
+import { transfer } from "../../copy/transfer.ts";
 import { keepLocal, localOption } from "../../local_globs.ts";
 
 interface Options extends Where {

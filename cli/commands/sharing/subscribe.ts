@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import type { VolumeStatus } from "../../../services/mod.ts";
 import { Exit } from "../../exit.ts";
-import { syncFolder } from "../../folder/sync_folder.ts";
+import { syncFolder } from "../../folders/sync_folder.ts";
 import { homeOf } from "../../home.ts";
 import {
   checkAdoptable,

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { join } from "node:path";
 import { NineError } from "../../../../os/mod.ts";
 import { Exit } from "../../../exit.ts";
-import { temporaryFolder } from "../../../folders.ts";
+import { temporaryFolder } from "../../../machine_paths.ts";
 import { ARCHITECTURES } from "../../../image/architectures.ts";
 import { readAbout, USUAL_FOLDER } from "../../../image/image_folder.ts";
 import { canUseKvm, pressPowerButton, qemuArguments } from "../../../image/qemu.ts";

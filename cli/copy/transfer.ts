@@ -1,14 +1,14 @@
 import { posix } from "node:path";
 import type { Command } from "commander";
-import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../9p/mod.ts";
-import { type Ends, streamTree } from "./copy/stream_tree.ts";
-import { Exit } from "./exit.ts";
-import { adviseIfFull } from "./full_disk.ts";
-import { print, visible, warn } from "./output.ts";
-import { progress } from "./terminal/mod.ts";
-import { bytesText } from "./text/file_size.ts";
-import { interruptible } from "./interrupt.ts";
-import { noteIfVague } from "./vague_error.ts";
+import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../../9p/mod.ts";
+import { type Ends, streamTree } from "./stream_tree.ts";
+import { Exit } from "../exit.ts";
+import { adviseIfFull } from "../full_disk.ts";
+import { print, visible, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+import { interruptible } from "../interrupt.ts";
+import { noteIfVague } from "../vague_error.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";

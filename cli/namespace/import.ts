@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { formatAddress } from "../../../9p/mod.ts";
-import { control, orderFlags, type OrderOptions } from "../../control.ts";
-import { addressOf, type Where, withWhere } from "../../reach.ts";
+import { formatAddress } from "../../9p/mod.ts";
+import { control, orderFlags, type OrderOptions } from "../control.ts";
+import { addressOf, type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where, OrderOptions {
   tree?: string;

@@ -1,18 +1,18 @@
 import { basename, resolve } from "node:path";
 import type { Command } from "commander";
-import { type Place, reasonOf, remoteSide, type Tree } from "../../../9p/mod.ts";
-import { reasonOnPath } from "../../../faces/client/control/mod.ts";
-import { isAgreed } from "../../agreed/ask.ts";
-import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../../agreed/put_agreed.ts";
-import { eachSource, operandsOf } from "../../copy/each_source.ts";
-import { machineSide, machineSource } from "../../copy/machine_side.ts";
-import { inputSide } from "../../copy/standard_streams.ts";
-import { Exit } from "../../exit.ts";
-import { onPath } from "../../on_path.ts";
-import { note } from "../../output.ts";
-import { nodeRemarks } from "../../policy/node_remarks.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
+import { type Place, reasonOf, remoteSide, type Tree } from "../../9p/mod.ts";
+import { reasonOnPath } from "../../faces/client/control/mod.ts";
+import { isAgreed } from "../agreed/ask.ts";
+import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
+import { eachSource, operandsOf } from "../copy/each_source.ts";
+import { machineSide, machineSource } from "../copy/machine_side.ts";
+import { inputSide } from "../copy/standard_streams.ts";
+import { Exit } from "../exit.ts";
+import { onPath } from "../on_path.ts";
+import { note } from "../output.ts";
+import { nodeRemarks } from "../policy/node_remarks.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
 import {
   INPUT_PATH,
   into,
@@ -20,8 +20,8 @@ import {
   type TransferOptions,
   transferWithReason,
   withTransferFlags,
-} from "../../transfer.ts";
-import { cleanPath, isDirectory } from "../../tree_paths.ts";
+} from "../copy/transfer.ts";
+import { cleanPath, isDirectory } from "../tree_paths.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))

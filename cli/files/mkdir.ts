@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { namesOf, pathOf, type Tree } from "../../../9p/client_only.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { onPath } from "../../on_path.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { isDirectory } from "../../tree_paths.ts";
+import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { onPath } from "../on_path.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { isDirectory } from "../tree_paths.ts";
 
 interface Options extends Where {
   parents?: boolean;

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import { O, type RemoteFile } from "../../../9p/client_only.ts";
-import { checkOutput } from "../../copy/standard_streams.ts";
-import { Exit } from "../../exit.ts";
-import { printBytes, visible, warn } from "../../output.ts";
-import { onPath } from "../../on_path.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
+import { O, type RemoteFile } from "../../9p/client_only.ts";
+import { checkOutput } from "../copy/standard_streams.ts";
+import { Exit } from "../exit.ts";
+import { printBytes, visible, warn } from "../output.ts";
+import { onPath } from "../on_path.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
 
 interface Options extends Where {
   lines: string;

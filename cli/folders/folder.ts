@@ -1,13 +1,13 @@
 import { type Command, Option } from "commander";
-import { resolvePath } from "../../../os/mod.ts";
-import { addSubcommands, type SubcommandRow } from "../../command_line/subcommands.ts";
-import { Exit } from "../../exit.ts";
-import { type FolderRow, foldersOf, orderFolder } from "../../folder/folder_files.ts";
-import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "../../folder/sync_folder.ts";
-import { realFolder } from "../../mount/mounts.ts";
-import { print, printJson, printTable, shellWord, visible } from "../../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
-import type { Tree } from "../../../9p/mod.ts";
+import { resolvePath } from "../../os/mod.ts";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import { Exit } from "../exit.ts";
+import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "./sync_folder.ts";
+import { realFolder } from "../mount/mounts.ts";
+import { print, printJson, printTable, shellWord, visible } from "../output.ts";
+import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import type { Tree } from "../../9p/mod.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;

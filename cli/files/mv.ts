@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "../../../9p/mod.ts";
-import { eachSource, operandsOf } from "../../copy/each_source.ts";
-import { Exit } from "../../exit.ts";
-import { onPath } from "../../on_path.ts";
-import { visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../../transfer.ts";
-import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
+import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "../../9p/mod.ts";
+import { eachSource, operandsOf } from "../copy/each_source.ts";
+import { Exit } from "../exit.ts";
+import { onPath } from "../on_path.ts";
+import { visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../copy/transfer.ts";
+import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
 
 export function define(command: Command): void {
   withCopyFlags(withWhere(command))

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import { usageOf, volumesOf } from "../../../faces/client/control/mod.ts";
-import type { Usage, UsageReport } from "../../../state/volume/mod.ts";
-import { locate } from "../../mount/mounted_paths.ts";
-import { note, plural, printJson, printTable, visible } from "../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
-import { bytesText } from "../../text/file_size.ts";
-import { inVolume } from "../../volume_path.ts";
+import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
+import type { Usage, UsageReport } from "../../state/volume/mod.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { note, plural, printJson, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+import { inVolume } from "../volume_path.ts";
 
 type Shown = UsageReport & { readonly path: string; readonly volume: string };
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { processUser } from "../node/users/mod.ts";
-import { dataFolder, temporaryFolder } from "./folders.ts";
+import { dataFolder, temporaryFolder } from "./machine_paths.ts";
 import { homeOf } from "./home.ts";
 
 /** With these variables and no others of their names. */

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { S } from "../../../9p/client_only.ts";
-import type { RemoteAttr } from "../../../9p/mod.ts";
-import { sourcePath } from "../../copy/source_path.ts";
-import { describe, modeText, typeName } from "../../text/file_text.ts";
-import { locate } from "../../mount/mounted_paths.ts";
-import { printJson, printTable, visible } from "../../output.ts";
-import { onPath } from "../../on_path.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { S } from "../../9p/client_only.ts";
+import type { RemoteAttr } from "../../9p/mod.ts";
+import { sourcePath } from "../copy/source_path.ts";
+import { describe, modeText, typeName } from "../text/file_text.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { printJson, printTable, visible } from "../output.ts";
+import { onPath } from "../on_path.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where {
   follow?: boolean;

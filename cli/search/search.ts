@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { O, type Tree } from "../../../9p/client_only.ts";
-import { type Hit, type Hits, HITS_MAX, search } from "../../../faces/client/search/mod.ts";
-import { pause } from "../../../lib/pause.ts";
-import { Exit } from "../../exit.ts";
-import { note, print, printJson, visible, warn } from "../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
-import { progress, styled } from "../../terminal/mod.ts";
-import { cleanPath } from "../../tree_paths.ts";
+import { O, type Tree } from "../../9p/client_only.ts";
+import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
+import { pause } from "../../lib/pause.ts";
+import { Exit } from "../exit.ts";
+import { note, print, printJson, visible, warn } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { progress, styled } from "../terminal/mod.ts";
+import { cleanPath } from "../tree_paths.ts";
 
 interface Options extends WhereAndJson {
   readonly in?: string;

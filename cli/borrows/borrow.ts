@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../../9p/client_only.ts";
-import type { Tree } from "../../../9p/mod.ts";
-import { Job, NOT_HELD, NOT_STARTED } from "../../agreed/job/mod.ts";
-import { checkUsage, parseTtl, parseWait } from "../../agreed/lease_options.ts";
-import { OpenBorrow } from "../../borrow/open_borrow.ts";
-import { secondsOf } from "../../mesh/duration.ts";
-import { locate } from "../../mount/mounted_paths.ts";
-import { printJson, printLines, table, visible, warn } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
-import { cleanPath } from "../../tree_paths.ts";
+import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../9p/client_only.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../agreed/job/mod.ts";
+import { checkUsage, parseTtl, parseWait } from "../agreed/lease_options.ts";
+import { OpenBorrow } from "./open_borrow.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { printJson, printLines, table, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+import { cleanPath } from "../tree_paths.ts";
 
 const TTL_SECONDS = 30;
 /** How long the node has to say why it has ended a borrow. */

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { print, printBytes, visible } from "../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
+import { print, printBytes, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)

@@ -1,14 +1,14 @@
 import type { Command } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import { Exit } from "../../exit.ts";
-import { type LoggedError, readErrors } from "../../../faces/client/control/mod.ts";
-import { escapeText } from "../../../lib/escape.ts";
-import { explanationOf } from "../../text/explanation.ts";
-import { type Level, withLevel } from "../../command_line/level.ts";
-import { locate } from "../../mount/mounted_paths.ts";
-import { print, printJson, printTable, visible } from "../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
-import { cleanPath } from "../../tree_paths.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { Exit } from "../exit.ts";
+import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
+import { explanationOf } from "../text/explanation.ts";
+import { type Level, withLevel } from "../command_line/level.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { print, printJson, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { cleanPath } from "../tree_paths.ts";
 
 export function define(command: Command): void {
   withLevel(withWhere(command), "only the last reason", "also who asked, and how often")

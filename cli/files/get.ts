@@ -1,14 +1,14 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { remoteSide, S } from "../../../9p/mod.ts";
-import { eachSource, operandsOf } from "../../copy/each_source.ts";
-import { machineSide } from "../../copy/machine_side.ts";
-import { sourcePath } from "../../copy/source_path.ts";
-import { printNotes } from "../../copy/translator_notes.ts";
-import { onPath } from "../../on_path.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../../transfer.ts";
-import { baseName } from "../../tree_paths.ts";
+import { remoteSide, S } from "../../9p/mod.ts";
+import { eachSource, operandsOf } from "../copy/each_source.ts";
+import { machineSide } from "../copy/machine_side.ts";
+import { sourcePath } from "../copy/source_path.ts";
+import { printNotes } from "../copy/translator_notes.ts";
+import { onPath } from "../on_path.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
+import { baseName } from "../tree_paths.ts";
 import { printFile } from "./cat.ts";
 
 export function define(command: Command): void {

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { Qt } from "../../../9p/client_only.ts";
-import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { print, visible, warn } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { cleanPath, removeTree } from "../../tree_paths.ts";
+import { Qt } from "../../9p/client_only.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { print, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { cleanPath, removeTree } from "../tree_paths.ts";
 
 interface Options extends Where {
   recursive?: boolean;

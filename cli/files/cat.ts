@@ -1,18 +1,18 @@
 import type { Command } from "commander";
-import { pieces, type Tree } from "../../../9p/client_only.ts";
-import { NineError, reasonOf } from "../../../os/mod.ts";
-import { checkOutput } from "../../copy/standard_streams.ts";
-import { printNotes } from "../../copy/translator_notes.ts";
-import { versionInstead } from "../../copy/source_path.ts";
-import { Exit } from "../../exit.ts";
-import { locate } from "../../mount/mounted_paths.ts";
-import { printBytes, visible, warn } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { cleanPath } from "../../tree_paths.ts";
-import { noteIfVague } from "../../vague_error.ts";
+import { pieces, type Tree } from "../../9p/client_only.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { checkOutput } from "../copy/standard_streams.ts";
+import { printNotes } from "../copy/translator_notes.ts";
+import { versionInstead } from "../copy/source_path.ts";
+import { Exit } from "../exit.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { printBytes, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { cleanPath } from "../tree_paths.ts";
+import { noteIfVague } from "../vague_error.ts";
 
-const loadAgreed = (): Promise<typeof import("../../agreed/ask.ts")> =>
-  import(import.meta.resolve("../../agreed/ask.ts"));
+const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
+  import(import.meta.resolve("../agreed/ask.ts"));
 
 export function define(command: Command): void {
   withWhere(command)

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { control } from "../../control.ts";
-import { isOurs, mountedAt, realFolder } from "../../mount/mounts.ts";
-import { shellWord } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { control } from "../control.ts";
+import { isOurs, mountedAt, realFolder } from "../mount/mounts.ts";
+import { shellWord } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { remoteSide } from "../../../9p/mod.ts";
-import { eachSource, operandsOf } from "../../copy/each_source.ts";
-import { sourcePath } from "../../copy/source_path.ts";
-import { printNotes } from "../../copy/translator_notes.ts";
-import { onPath } from "../../on_path.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../../transfer.ts";
-import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
+import { remoteSide } from "../../9p/mod.ts";
+import { eachSource, operandsOf } from "../copy/each_source.ts";
+import { sourcePath } from "../copy/source_path.ts";
+import { printNotes } from "../copy/translator_notes.ts";
+import { onPath } from "../on_path.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
+import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { control, orderFlags, type OrderOptions } from "../../control.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { control, orderFlags, type OrderOptions } from "../control.ts";
+import { type Where, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
   // As in Plan 9, -a is "after" here.
