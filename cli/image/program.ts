@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
 import { programOf } from "../../node/releases/versions/program.ts";
-import { unpackBundle } from "../archive/unpack_bundle.ts";
+import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import type { Architecture } from "./architectures.ts";
 import { runtimeFor } from "./runtime.ts";

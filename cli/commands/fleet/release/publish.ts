@@ -13,7 +13,7 @@ import { publishing, type PublishOptions, reasonOption, withPublishOptions } fro
 import { progress } from "../../../terminal/mod.ts";
 import { bytesText } from "../../../text/file_size.ts";
 import { RELEASES } from "./kind.ts";
-import { unpackBundle } from "../../../archive/unpack_bundle.ts";
+import { unpackBundle } from "../../../tar/unpack_bundle.ts";
 
 export function definePublish(command: Command): void {
   withPublishOptions(command, RELEASES)

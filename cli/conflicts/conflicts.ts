@@ -1,0 +1,27 @@
+import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import { defineList } from "./list.ts";
+import { defineResolve } from "./resolve.ts";
+import { defineShow } from "./show.ts";
+
+const COMMANDS: readonly SubcommandRow[] = [
+  ["ls", "list conflict files", defineList],
+  ["show", "compare a conflict file with the version that won", defineShow],
+  ["resolve", "resolve a conflict on all copies", defineResolve],
+];
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+Two copies of a volume can write the same file, or make files of the same name. Text is merged where it can be.
+Otherwise one version wins, the same on all copies, and the other one stays beside it as NAME.conflict-…. Removing
+that file resolves the conflict on all copies.
+
+Examples:
+  lux9 conflicts ls
+  lux9 conflicts show /data/plan.ods.conflict-Qm4-1c2d3e4f
+  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`,
+  );
+  addSubcommands(command, COMMANDS);
+}

@@ -1,0 +1,43 @@
+import type { Command } from "commander";
+import { locate } from "../mount/mounted_paths.ts";
+import { onPath } from "../on_path.ts";
+import { print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { conflictAt, discard, isThere, replaceWith } from "../../faces/client/conflicts/mod.ts";
+
+interface Options extends Where {
+  keep?: boolean;
+}
+
+export function defineResolve(command: Command): void {
+  withWhere(command)
+    .argument("<path...>", "conflict files")
+    .option("--keep", "replace the version that won with the conflict file")
+    .addHelpText(
+      "after",
+      `
+Without --keep, the conflict file is removed and the version that won stays. The version that is removed or replaced
+stays in the file's history. An SQLite database is removed or moved together with its -wal, -shm and -journal.
+
+Examples:
+  lux9 conflicts resolve /data/plan.md.conflict-Qm4-1c2d3e4f
+  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`,
+    )
+    .action(resolve);
+}
+
+async function resolve(given: readonly string[], { keep, ...options }: Options): Promise<void> {
+  const { paths, where } = await locate(given, options);
+  await using tree = await reach(where);
+  for (const path of paths) {
+    const { of } = await onPath(path, () => conflictAt(tree, path));
+    if (keep) {
+      await onPath(path, () => replaceWith(tree, path, of));
+      print(`Replaced ${visible(of)} with ${visible(path)}`);
+    } else {
+      await onPath(path, () => discard(tree, path));
+      const rest = await onPath(of, () => isThere(tree, of)) ? "stays" : "does not exist";
+      print(`Removed ${visible(path)}; ${visible(of)} ${rest}`);
+    }
+  }
+}

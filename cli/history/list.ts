@@ -1,0 +1,26 @@
+import type { Command } from "commander";
+import { momentText } from "../text/field_text.ts";
+import { print, printJson, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+
+export function defineList(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume's name")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  lux9 snapshot ls data\n  lux9 snapshot ls data --json | jq -r '.[].name'",
+    )
+    .action(list);
+}
+
+async function list(volume: string, { json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  const { snapshots } = await volumeOf(tree, volume);
+  if (json) return printJson(snapshots);
+  if (snapshots.length === 0) {
+    return print(`${volume} has no snapshots: lux9 snapshot create ${volume} NAME makes one`);
+  }
+  printTable(snapshots.map(({ name, time, by }) => [visible(name), momentText(time), visible(by)]));
+}

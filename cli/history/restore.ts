@@ -1,0 +1,56 @@
+import type { Command } from "commander";
+import { whereWords } from "../command_line/where_words.ts";
+import { restoreSnapshot, volumeOf } from "../../faces/client/control/mod.ts";
+import { Exit } from "../exit.ts";
+import { momentText } from "../text/field_text.ts";
+import { print, shellWord, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { findMoment, TIMES_HELP } from "./moment.ts";
+
+export function defineRestore(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume's name")
+    .argument("<name>", "the snapshot to restore from, or a time")
+    .argument(
+      "[path]",
+      "a file or a folder: its path in the volume or in the node's tree (default: the whole volume)",
+    )
+    .addHelpText(
+      "after",
+      `
+The restore is atomic, also in a crash. Removed files come back with contents, modes, owners, times and attributes.
+Files made since the snapshot are removed. Open files stay open. The state before the restore is saved as a snapshot,
+so that you can undo it. When a folder is restored, a file that was moved out of it stays at its new path, and a copy
+of its old contents appears at the old path.
+
+${TIMES_HELP}
+
+Examples:
+  lux9 snapshot restore data monday docs/plan.md
+  lux9 snapshot restore data "2h ago" /data/docs
+  lux9 snapshot restore data monday`,
+    )
+    .action(restore);
+}
+
+async function restore(volume: string, name: string, path: string | undefined, where: Where): Promise<void> {
+  if (path === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
+  await using tree = await reach(where);
+  const { snapshots } = await volumeOf(tree, volume);
+  const moment = await findMoment(tree, volume, name, snapshots);
+  const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
+  const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);
+  const source = snapshots.some((one) => one.name === name)
+    ? `the snapshot ${visible(name)}`
+    : `the history of ${momentText(moment)}`;
+  print(`${what} is restored from ${source}`);
+  if (
+    !await tree.stat(`/snap/${volume}/${before}/${inside}`, { follow: false }).then(() => true, () => false)
+  ) {
+    return print("It did not exist before: to undo this, remove it");
+  }
+  // Without the path, it would also take back later work in the rest of the volume.
+  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(shellWord).join(" ");
+  print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
+  print(`That also takes back later changes of ${inside === "" ? "the whole volume" : what}`);
+}

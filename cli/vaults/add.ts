@@ -1,0 +1,56 @@
+import { type Command, Option } from "commander";
+import type { VaultPlan } from "../../services/mod.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { print, printJson, visible } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
+import { reportSynced, type Synced } from "./list.ts";
+
+interface Options extends WhereAndJson {
+  key?: string;
+  newKey?: boolean;
+}
+
+export function defineAdd(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume to store")
+    .argument("<vault>", "a folder, or a node with the role vault")
+    .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
+    .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
+^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
+shared volume use a vault node by themselves.
+
+Examples:
+  lux9 vault add data /media/usb/backup
+  lux9 vault add photos attic
+  lux9 vault add photos attic --new-key`,
+    )
+    .action(add);
+}
+
+async function add(volume: string, name: string, { key, newKey, json, ...where }: Options): Promise<void> {
+  const given = key === undefined ? undefined : await readPaperKey(key);
+  const vault = vaultArgument(name);
+  await withNode(where, async (tree) => {
+    const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault });
+    const { newPaperKey, paperRecipient } = await loadFormat();
+    const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
+    const recipient = (made ?? given) && await paperRecipient((made ?? given)!);
+    // Before anything is sealed for the key, so that no failure can lose it.
+    if (json) printJson({ volume, vault: name, paperKey: made });
+    else if (made) {
+      print("Paper key, to write down and keep away from this machine and the vault. It is not shown again:");
+      print(`  ${made}\n`);
+    }
+    const row = await askVaults<Synced>(tree, { do: "add", volume, vault, recipient, paperKey: given });
+    reportSynced([row], { isQuiet: json });
+    if (!json && !made && !given) {
+      print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
+    } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+  });
+}

@@ -1,0 +1,91 @@
+import type { Command } from "commander";
+import type { VaultRow } from "../../services/mod.ts";
+import { gapText } from "../../lib/stages/mod.ts";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { print, printJson, printTable, visible, warn } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { momentText } from "../text/field_text.ts";
+import { askVaults, vaultsOf } from "./client.ts";
+
+/** A vault after an exchange, with the incidents that it met. */
+export type Synced = VaultRow & { readonly incidents: readonly string[] };
+
+export function defineList(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 vault ls")
+    .action(list);
+}
+
+export function defineSync(command: Command): void {
+  withWhere(command)
+    .argument("[volume]", "only this volume's vaults")
+    .option("--heal", "read everything in the vault, and store again what is damaged")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+A running node does this by itself. The command waits until it is done, as before you unplug a disk, and also works while
+no node runs. It first waits for the volume's synced folders and connected copies, and exits with 1 if one of them failed.
+
+Examples:
+  lux9 vault sync && umount /media/usb
+  lux9 vault sync data --heal`,
+    )
+    .action(
+      async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
+        const rows = await withNode(
+          where,
+          (tree) => askVaults<Synced[]>(tree, { do: "sync", volume, heals: heal }),
+        );
+        if (json) {
+          printJson(rows);
+        }
+        reportSynced(rows, { isQuiet: json });
+      },
+    );
+}
+
+/** Exits with 1 unless every exchange was completed, and each stage before it. */
+export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: boolean }): void {
+  let hasFailed = false;
+  for (const { volume, vault, state, reason, incidents, gaps = [] } of rows) {
+    const about = visible(`${volume} in ${vault}`);
+    for (const text of incidents) warn(`${about}: ${visible(text)}`);
+    // Changes that were made after the exchange began are no failure.
+    const isDone = ["current", "behind", "working"].includes(state);
+    if (!isDone || reason !== undefined) warn(`${about}: ${visible(reason ?? state)}`);
+    for (const gap of gaps) warn(`${about}: ${visible(gapText(gap))}`);
+    const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
+    if (isComplete && !isQuiet) print(`${about} is up to date${gaps.length > 0 ? " with this node" : ""}`);
+    else if (isDone && !isQuiet) print(`${about} may lack changes, and has the rest`);
+    hasFailed ||= !isComplete;
+  }
+  if (hasFailed) throw new Exit("failed", "");
+}
+
+async function list({ json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  const { vaults } = await vaultsOf(tree);
+  if (json) return printJson(vaults);
+  if (vaults.length === 0) return print("This node uses no vault: lux9 vault add VOLUME DIR makes one");
+  printTable([
+    ["VOLUME", "VAULT", "STATE", "AS OF", "PAPER KEY"],
+    ...vaults.map(({ volume, vault, state, hasChanges, time, paperKey }) =>
+      [
+        volume,
+        vault,
+        state === "away" && hasChanges ? "away, behind" : state,
+        time ? momentText(time) : "-",
+        paperKey ?? "-",
+      ]
+        .map(visible)
+    ),
+  ]);
+  for (const { volume, vault, reason, incident, gaps = [] } of vaults) {
+    for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
+    if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
+    if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));
+  }
+}

@@ -1,0 +1,55 @@
+import type { Command } from "commander";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { print, printJson, visible } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { askVaults, vaultArgument } from "./client.ts";
+
+interface Options extends WhereAndJson {
+  drop?: boolean;
+  yes?: boolean;
+}
+
+export function defineRemove(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume")
+    .argument("<vault>", "the folder or the node")
+    .option("--drop", "also delete the volume from the vault")
+    .option("--yes", "do not ask before --drop")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Without --drop the encrypted copy stays as it is, and other nodes go on using it.
+
+Examples:
+  lux9 vault rm data /media/usb/backup
+  lux9 vault rm photos attic --drop --yes`,
+    )
+    .action(remove);
+}
+
+async function remove(
+  volume: string,
+  name: string,
+  { drop = false, yes, json, ...where }: Options,
+): Promise<void> {
+  if (drop && !yes) {
+    throw new Exit(
+      "usage",
+      `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`,
+    );
+  }
+  await withNode(
+    where,
+    (tree) => askVaults(tree, { do: "rm", volume, vault: vaultArgument(name), drops: drop }),
+  );
+  if (json) return printJson({ volume, vault: name, isDropped: drop });
+  print(
+    visible(
+      drop
+        ? `Deleted ${volume} from ${name}`
+        : `This node no longer stores ${volume} in ${name}. The copy there stays`,
+    ),
+  );
+}

@@ -1,0 +1,136 @@
+import type { Command } from "commander";
+import type { RestoreRow } from "../../services/mod.ts";
+import { gapText, vaultGap } from "../../lib/stages/mod.ts";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { momentText } from "../text/field_text.ts";
+import { bytesText } from "../text/file_size.ts";
+import { askVaults, readPaperKey, vaultArgument, vaultsOf } from "./client.ts";
+
+interface Options extends WhereAndJson {
+  key?: string;
+  as?: string;
+}
+
+const KEY_HELP = "the file with the paper key (default: ask, or read the standard input)";
+
+export function defineRestore(command: Command): void {
+  withWhere(command)
+    .usage("[options] [volume] <vault>")
+    .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
+    .argument("[vault]", "a folder, or a node with the role vault")
+    .option("--key <file>", KEY_HELP)
+    .option("--as <name>", "the name of the restored volume")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+It needs only the vault and the paper key, and also works in a new home. It never replaces a volume that has files. It
+prints the date of the state: a vault could have kept a later one back. A vault node has its folder at vaults/stored in
+its home.
+
+Examples:
+  lux9 vault restore /media/usb/backup
+  lux9 vault restore photos attic --as photos-again`,
+    )
+    .action(restore);
+}
+
+export function defineCheck(command: Command): void {
+  withWhere(command)
+    .usage("[options] [volume] [vault]")
+    .argument("[volume]", "the volume (default: all that the key opens)")
+    .argument("[vault]", "a folder, or a node with the role vault (default: those of this node)")
+    .option("--key <file>", KEY_HELP)
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+It restores each volume into the home, verifies it, and deletes it again, so it needs room for the largest one. It changes
+nothing in the vault; lux9 vault sync --heal repairs that.
+
+Examples:
+  lux9 vault check
+  lux9 vault check data /media/usb/backup`,
+    )
+    .action(check);
+}
+
+async function restore(
+  first: string,
+  second: string | undefined,
+  { key = "-", as, json, ...where }: Options,
+): Promise<void> {
+  const [volume, name] = second === undefined ? [undefined, first] : [first, second];
+  const paperKey = await readPaperKey(key);
+  const command = { do: "restore", volume, vault: vaultArgument(name), as, paperKey };
+  const rows = await withNode(where, (tree) => askVaults<RestoreRow[]>(tree, command));
+  report(
+    rows,
+    json,
+    ({ volume, at = [] }) =>
+      `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${
+        shellWord(name)
+      } --key - goes on storing it there`,
+  );
+}
+
+async function check(
+  first: string | undefined,
+  second: string | undefined,
+  { key = "-", json, ...where }: Options,
+): Promise<void> {
+  const paperKey = await readPaperKey(key);
+  const rows = await withNode(where, async (tree) => {
+    const { vaults } = await vaultsOf(tree);
+    const own = vaults.filter(({ volume }) =>
+      second === undefined && (first === undefined || first === volume)
+    );
+    if (first === undefined && own.length === 0) {
+      throw new Exit("usage", "This node uses no vault: name the folder or node to check");
+    }
+    const wanted = own.length > 0 ? own : [{ volume: second && first, vault: second ?? first! }];
+    const rows: RestoreRow[] = [];
+    for (const { volume, vault } of wanted) {
+      const command = { do: "check", volume, vault: vaultArgument(vault), paperKey };
+      rows.push(
+        ...await askVaults<RestoreRow[]>(tree, command).catch((thrown) => {
+          // The other vaults are still checked.
+          if (own.length === 0) throw thrown;
+          return [{ volume: volume!, vault, problems: [thrown.message] }];
+        }),
+      );
+    }
+    // A state that can be restored need not be the present one.
+    for (const row of vaults) {
+      if (!rows.some(({ volume, vault }) => volume === row.volume && vault === row.vault)) continue;
+      for (const gap of [...row.gaps ?? [], vaultGap(row)]) {
+        if (gap) warn(visible(`${row.volume} in ${row.vault}: ${gapText(gap)}`));
+      }
+    }
+    return rows;
+  });
+  report(rows, json, ({ problems }) => problems.length === 0 ? "can be restored" : "has problems");
+}
+
+/** Exits with 1 if any volume has a problem. */
+function report(
+  rows: readonly RestoreRow[],
+  json: boolean | undefined,
+  verdict: (row: RestoreRow) => string,
+): void {
+  if (json) printJson(rows);
+  for (const row of json ? [] : rows) {
+    const { volume, vault, time, files = 0, bytes = 0, problems } = row;
+    const about = `${volume} in ${vault}`;
+    const text = time &&
+      `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(bytes)}, ${
+        verdict(row)
+      }`;
+    for (const line of text?.split("\n") ?? []) print(visible(line));
+    for (const problem of problems) warn(visible(`${about}: ${problem}`));
+  }
+  if (rows.some(({ problems }) => problems.length > 0)) throw new Exit("failed", "");
+}

@@ -1,0 +1,30 @@
+import type { Command } from "commander";
+import { addSubcommands } from "../command_line/subcommands.ts";
+import { defineAdd } from "./add.ts";
+import { defineList, defineSync } from "./list.ts";
+import { defineRemove } from "./remove.ts";
+import { defineCheck, defineRestore } from "./restore.ts";
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A vault stores volumes and can read neither names nor contents. It is a folder, as on a USB disk, or a node that was
+invited with --role vault. Nodes that are never online together exchange their changes through it. The vault and the
+paper key are enough to get a volume back.
+
+Examples:
+  lux9 vault add data /media/usb/backup
+  lux9 vault add photos attic
+  lux9 vault check /media/usb/backup
+  lux9 vault restore /media/usb/backup`,
+  );
+  addSubcommands(command, [
+    ["add", "keep an encrypted copy of a volume in a folder or on a node", defineAdd],
+    ["ls", "list the vaults, and whether they are up to date", defineList],
+    ["sync", "exchange with the vaults now", defineSync],
+    ["check", "rehearse a restore, and read everything in the vault", defineCheck],
+    ["restore", "bring volumes back from a vault and the paper key", defineRestore],
+    ["rm", "stop using a vault", defineRemove],
+  ]);
+}

@@ -1,0 +1,66 @@
+import type { Command } from "commander";
+import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { machinePrincipals } from "../../node/users/mod.ts";
+import { note, visible, warn, writeOutput } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { TarWriter } from "../tar/mod.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+import { exportTree } from "./archive/volume_export.ts";
+import { interruptible } from "../interrupt.ts";
+
+interface Options extends Where {
+  snapshot?: string;
+}
+
+export function defineExport(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name")
+    .option("-s, --snapshot <snapshot>", "export this snapshot (default: the volume as it is now)")
+    .addHelpText(
+      "after",
+      `
+The archive shows the volume at one moment. Without --snapshot, the command makes a temporary snapshot. The archive is
+in pax format, with exact times, extended attributes and hard links. tar --xattrs reads it.
+
+Examples:
+  lux9 volume export notes > notes.tar
+  lux9 volume export data --snapshot monday | zstd > monday.tar.zst`,
+    )
+    .action(run);
+}
+
+async function run(name: string, { snapshot, ...where }: Options): Promise<void> {
+  if (Deno.stdout.isTerminal()) {
+    throw new Exit("usage", "The archive is not written to a terminal: redirect it with > FILE");
+  }
+  await using tree = await reach(where);
+  const { snapshots } = await volumeOf(tree, name);
+  if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
+  const moment = snapshot ?? `export-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
+  if (snapshot === undefined) await order(tree, ["snapshot", "create", name, moment], "/ctl");
+  let failed = 0;
+  await interruptible(() => "Stopped: the archive is incomplete", async (signal) => {
+    await using root = await tree.walk(`/snap/${name}/${moment}`);
+    const { files, bytes } = await exportTree(root, new TarWriter(writeOutput), {
+      principals: machinePrincipals(),
+      signal,
+      onProgress: (files, bytes, path) =>
+        progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
+      onLeftOut(path, reason) {
+        failed++;
+        warn(`${visible(path)}: ${reason}`);
+      },
+    });
+    note(`${files} files, ${bytesText(bytes)}`);
+  }).finally(async () => {
+    if (snapshot === undefined) {
+      await order(tree, ["snapshot", "rm", name, moment], "/ctl").catch((thrown) =>
+        warn(`The temporary snapshot ${moment} could not be removed: ${reasonOf(thrown)}`)
+      );
+    }
+  });
+  if (failed > 0) throw new Exit("failed", "");
+}

@@ -1,0 +1,33 @@
+import type { Command } from "commander";
+import { control } from "../control.ts";
+import { print } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+
+export function defineGc(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name")
+    .addHelpText(
+      "after",
+      `
+Deletes history that the retention rule does not keep, and then the contents that no file, version or snapshot uses.
+Snapshots are kept. It works on a full disk. The node also does this by itself.
+
+Examples:
+  lux9 volume gc data
+  lux9 volume retention data --size 1GB && lux9 volume gc data`,
+    )
+    .action(gc);
+}
+
+async function gc(name: string, where: Where): Promise<void> {
+  const bytes = async () => {
+    await using tree = await reach(where);
+    return (await volumeOf(tree, name)).packBytes;
+  };
+  const before = await bytes();
+  await control(["volume", "gc", name], where);
+  const after = await bytes();
+  print(`${name}: ${bytesText(before)} of contents before, ${bytesText(after)} after`);
+}

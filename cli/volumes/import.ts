@@ -1,0 +1,97 @@
+import type { Command } from "commander";
+import { order, volumesOf } from "../../faces/client/control/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { inputIdentity } from "../copy/standard_streams.ts";
+import { Exit } from "../exit.ts";
+import { machinePrincipals } from "../../node/users/mod.ts";
+import { note, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { decompressed, TarReader } from "../tar/mod.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+import { importTree } from "./archive/volume_import.ts";
+import { interruptible } from "../interrupt.ts";
+
+interface Options extends Where {
+  over?: boolean;
+  encoding?: string;
+}
+
+export function defineImport(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name; a missing volume is created")
+    .option("--over", "import into a volume that has files, and replace files of the same name")
+    .option(
+      "--encoding <name>",
+      "convert names that are not UTF-8 from this encoding, as latin1 (default: keep their bytes)",
+    )
+    .addHelpText(
+      "after",
+      `
+Reads archives of tar, bsdtar and lux9 volume export, with times, modes, owners, extended attributes, hard links and
+all types of files. Paths that are absolute or contain .. are skipped, and symbolic links are not followed. If the
+import is stopped, the files imported so far are kept. To complete it, run it again with --over.
+An archive may be compressed with gzip. Sparse files keep their holes.
+
+Examples:
+  lux9 volume import notes < notes.tar
+  lux9 volume import old --encoding latin1 < 1998.tar.gz
+  tar -c --xattrs -C ~/project . | lux9 volume import project
+
+To move a home's folder data into a volume: stop the node, rename the folder to data.before, start the node, and run
+  tar -c --xattrs -C ~/.local/share/lux9/data.before . | lux9 volume import data`,
+    )
+    .action(run);
+}
+
+async function run(name: string, { over, encoding, ...where }: Options): Promise<void> {
+  if (Deno.stdin.isTerminal()) {
+    throw new Exit("usage", "The archive is read from the standard input: add < FILE");
+  }
+  const names = encoding === undefined ? undefined : decoderOf(encoding);
+  await using tree = await reach(where);
+  const reader = new TarReader(await decompressed(Deno.stdin), names);
+  await reader.peek();
+  let found = (await volumesOf(tree)).find((one) => one.name === name);
+  if (found === undefined) {
+    await order(tree, ["volume", "create", name], "/ctl");
+    found = (await volumesOf(tree)).find((one) => one.name === name);
+  }
+  const at = found?.at[0];
+  if (at === undefined) throw new NineError("ENOENT", `The volume ${name} is not mounted`);
+  if (!over) {
+    for await (const entry of tree.list(at)) {
+      throw new NineError(
+        "ENOTEMPTY",
+        `The volume ${name} has files, as ${JSON.stringify(entry.name)}: pass --over to import over them`,
+      );
+    }
+  }
+  await interruptible(() => "Stopped: everything imported so far is kept", async (signal) => {
+    await using root = await tree.walk(at);
+    const { files, bytes, failed } = await importTree(root, reader, {
+      principals: machinePrincipals(),
+      signal,
+      archive: await inputIdentity(),
+      onProgress: (files, bytes, path) =>
+        progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
+      onError(path, thrown) {
+        warn(`${visible(path.slice(0, 300))}: ${reasonOf(thrown)}`);
+      },
+    });
+    await root.fsync();
+    note(`${files} files, ${bytesText(bytes)}`);
+    if (failed > 0) throw new Exit("failed", "");
+  });
+}
+
+function decoderOf(encoding: string): TextDecoder {
+  try {
+    return new TextDecoder(encoding.replace(/^latin-/i, "latin"));
+  } catch {
+    throw new Exit(
+      "usage",
+      `--encoding ${visible(encoding)}: write a name like latin1, windows-1250 or shift_jis`,
+    );
+  }
+}

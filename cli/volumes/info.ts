@@ -1,0 +1,35 @@
+import type { Command } from "commander";
+import { fieldText, momentText } from "../text/field_text.ts";
+import { plural, printJson, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import type { CopySeen } from "../../state/store/mod.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+
+export function defineInfo(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  lux9 volume info data\n  lux9 volume info data --json | jq .logBytes",
+    )
+    .action(info);
+}
+
+async function info(name: string, { json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  const found = await volumeOf(tree, name);
+  if (json) return printJson(found);
+  const { snapshots, copies, ...rest } = found;
+  const rows = Object.entries({ ...rest, snapshots: snapshots.length, copies: copies.length })
+    .map(([key, value]) => [key, fieldText(key, value)]);
+  printTable([...rows, ...copies.map((copy) => [`copy ${copy.key}`, wordsOf(copy)])]);
+}
+
+function wordsOf({ name, isThis, seen, behind, isLeftOut }: CopySeen): string {
+  if (isThis) return "this copy";
+  const has = behind === undefined
+    ? `added ${momentText(seen)}, not seen since`
+    : `${behind === 0 ? "up to date" : `${plural(behind, "record")} behind`} on ${momentText(seen)}`;
+  return [name ? visible(name) : "", has, isLeftOut ? "inactive" : ""].filter(Boolean).join(", ");
+}

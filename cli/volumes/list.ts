@@ -1,0 +1,27 @@
+import type { Command } from "commander";
+import { print, printJson, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+
+export function defineList(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 volume ls\n  lux9 volume ls --json | jq -r '.[].name'")
+    .action(list);
+}
+
+async function list({ json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  const volumes = await volumesOf(tree);
+  if (json) return printJson(volumes);
+  if (volumes.length === 0) return print("The node has no volumes: lux9 volume create NAME makes one");
+  const lines = volumes.map(({ name, at, files, contentBytes, trouble }) => [
+    name,
+    at.map(visible).join(" "),
+    `${files} files`,
+    bytesText(contentBytes),
+    trouble === undefined ? "" : visible(trouble),
+  ]);
+  printTable(lines, [2, 3]);
+}

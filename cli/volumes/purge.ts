@@ -1,0 +1,92 @@
+import type { Command } from "commander";
+import { whereWords } from "../command_line/where_words.ts";
+import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
+import type { PurgeReport } from "../../state/volume/mod.ts";
+import { Exit } from "../exit.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { plural, print, printJson, shellWord, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+import { inVolume } from "../volume_path.ts";
+
+interface Options extends Where {
+  yes?: boolean;
+  json?: boolean;
+}
+
+export function definePurge(command: Command): void {
+  withWhere(command)
+    .argument("<path>", "a file or a folder in a volume, usually a removed one")
+    .option("--yes", "also delete contents that nothing else on this node has")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
+disk. It works on a full disk. It leaves current files, snapshots and other copies alone, and says which of them
+still have something.
+
+Examples:
+  lux9 rm /data/old.iso && lux9 volume purge /data/old.iso --yes
+  lux9 volume purge /data/build --yes`,
+    )
+    .action(purge);
+}
+
+async function purge(given: string, { yes, json, ...options }: Options): Promise<void> {
+  const { paths: [located], where } = await locate([given], options);
+  await using tree = await reach(where);
+  const { volume, path, inside } = inVolume(await volumesOf(tree), located);
+  const report = await purgeOf(tree, volume.name, inside);
+  const { isKnown, versions, bytes } = report;
+  const what = `${plural(versions, "version")} of ${visible(path)}`;
+  if ((bytes > 0 || report.isBehind) && !yes) {
+    const others = volume.copies.length > 1 ? ", and other copies may not have them" : "";
+    throw new Exit(
+      "usage",
+      `This permanently deletes the last contents of ${what} (${bytesText(bytes)})${others}: pass --yes`,
+    );
+  }
+  // A file that was removed within a second has no history, but its bytes are in the log and in packs.
+  await order(tree, ["volume", "purge", volume.name, inside], "/ctl");
+  if (!isKnown && !report.isBehind) {
+    throw new Exit(
+      "failed",
+      `${visible(path)} is not in the volume ${volume.name}, nor in its history. ` +
+        "If an earlier purge left bytes of it, they are erased now",
+    );
+  }
+  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where));
+  if (json) return printJson({ path, volume: volume.name, ...report, unreached });
+  print(`Purged ${what}: ${bytesText(bytes)} erased`);
+  print("Purge cannot reach:");
+  for (const line of unreached) print(`  ${visible(line)}`);
+}
+
+function unreachedBy(
+  report: PurgeReport,
+  { name, copies, waitingBytes }: VolumeStatus,
+  path: string,
+  on: string,
+): string[] {
+  const { currentFiles, openFiles, snapshots, sharedBytes, mergeBytes } = report;
+  const others = copies.filter(({ isThis }) => !isThis).map(({ name, key }) => name || key);
+  return [
+    currentFiles > 0 &&
+    `${plural(currentFiles, "current file")}: only to destroy ${currentFiles > 1 ? "them" : "it"} too, ` +
+      `run lux9 rm -r ${shellWord(path)}${on}, and purge again`,
+    openFiles > 0 &&
+    `${plural(openFiles, "removed file")} that a program has open: purge again when it has ended`,
+    ...snapshots.map((snapshot) =>
+      `the snapshot ${snapshot}: only to give up all of it, run lux9 snapshot rm ${name} ${
+        shellWord(snapshot)
+      }${on}, and purge again`
+    ),
+    sharedBytes > 0 && `${bytesText(sharedBytes)} that current files, snapshots or other paths have too`,
+    mergeBytes > 0 &&
+    `${bytesText(mergeBytes)} that texts are merged from, until the file is removed or saved again`,
+    waitingBytes !== undefined && "the volume's log, until the disk has room for the writes that wait in it",
+    others.length > 0 && `other copies (${others.join(", ")}): run the same command there`,
+    "backups, results that translators computed, names in the audit log, and freed blocks of the disk",
+  ].filter((line) => line !== false);
+}

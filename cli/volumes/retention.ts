@@ -1,0 +1,46 @@
+import type { Command } from "commander";
+import { order, volumeOf } from "../../faces/client/control/mod.ts";
+import { printJson, printTable } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+
+const SETTINGS = ["everything", "hourly", "daily", "size"] as const;
+
+type Options = Where & { [Setting in typeof SETTINGS[number]]?: string } & {
+  reset?: boolean;
+  json?: boolean;
+};
+
+export function defineRetention(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name")
+    .option("--everything <days>", "keep every version for so many days")
+    .option("--hourly <days>", "keep the last version of each hour for so many days")
+    .option("--daily <days>", "keep the last version of each day for so many days")
+    .option("--size <bytes>", "the most that history may take, as 500MB or 10GiB, or none")
+    .option("--reset", "use the node's bounds again")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. The oldest
+versions go first when history is larger than --size. Snapshots are kept, and do not count.
+
+Examples:
+  lux9 volume retention data
+  lux9 volume retention builds --size 2GB --daily 30`,
+    )
+    .action(retention);
+}
+
+async function retention(name: string, options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const words = SETTINGS.flatMap((key) => options[key] === undefined ? [] : [`${key}=${options[key]}`]);
+  if (options.reset) words.unshift("reset");
+  if (words.length > 0) await order(tree, ["volume", "retention", name, ...words], "/ctl");
+  const { retention } = await volumeOf(tree, name);
+  if (options.json) return printJson(retention);
+  const { bytesMax, ...days } = retention;
+  const rows = Object.entries(days).map(([key, count]) => [key, `${count} ${count === 1 ? "day" : "days"}`]);
+  printTable([...rows, ["size", bytesMax === undefined ? "none" : bytesText(bytesMax)]]);
+}

@@ -1,0 +1,66 @@
+import type { Command } from "commander";
+import { Exit } from "../exit.ts";
+import { homeOf, USUAL_HOME } from "../home.ts";
+import { volumeFolder } from "../../node/home/mod.ts";
+import { plural, print, printJson, visible, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+
+interface Options {
+  home?: string;
+  json?: boolean;
+}
+
+export function defineVerify(command: Command): void {
+  command
+    .argument("<name>", "the volume's name")
+    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Reads the volume's files in a home on this machine, and changes nothing. It works whether a node is running or not. It
+checks every checksum, name and chunk. Exit code 1 if there is a problem.
+
+Examples:
+  lux9 volume verify data`,
+    )
+    .action(check);
+}
+
+async function check(name: string, { home, json }: Options): Promise<void> {
+  // Loaded here, so that the other volume commands start faster.
+  const { verify } = await import("../../state/worker/mod.ts");
+  const found = verify(
+    volumeFolder(homeOf(home), name),
+    ({ files, bytes }) => progress.tell(`${plural(files, "file")}, ${bytesText(bytes)}`),
+  );
+  if (json) printJson(found);
+  else {
+    const { files, names, chunks, bytes, absent, olderFormat } = found;
+    print(
+      `${plural(files, "file")}, ${plural(names, "name")}, ${plural(chunks, "chunk")} with ${
+        bytesText(bytes)
+      }`,
+    );
+    if (absent > 0) {
+      const [are, them] = absent === 1 ? ["is", "it"] : ["are", "them"];
+      print(
+        `${plural(absent, "chunk")} ${are} not stored here: run lux9 sync with a copy that has ${them}`,
+      );
+    }
+    for (const problem of found.problems) warn(visible(problem));
+    if (olderFormat !== undefined) {
+      print(
+        `An older version of lux9 wrote this volume, in format ${olderFormat}. The data for merging copies can be checked after this ` +
+          "version has opened it, as with lux9 up",
+      );
+    }
+    print(
+      found.problems.length === 0
+        ? olderFormat === undefined ? "No problems found" : "No damage found in what was checked"
+        : plural(found.problems.length, "problem"),
+    );
+  }
+  if (found.problems.length > 0) throw new Exit("failed", "");
+}
