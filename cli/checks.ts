@@ -10,7 +10,7 @@ import { containerOf, isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
 import { temporaryFolder } from "./machine_paths.ts";
 import { homeOf, homePath, unlockCommand } from "./home.ts";
-import { adviceFor, isMounted, readPlacements } from "./in_place/mod.ts";
+import { adviceFor, isMounted, readPlacements } from "./sharing/placements/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { visible } from "./output.ts";
 import { findFusermount, fuseMissing } from "./mount/fuse_missing.ts";

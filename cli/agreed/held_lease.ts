@@ -7,7 +7,7 @@ import { homeOf } from "../home.ts";
 import { warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
-import { uptimeMs } from "./job/mod.ts";
+import { uptimeMs } from "../held_command/mod.ts";
 
 const RETRY_MS = 250;
 

@@ -6,7 +6,7 @@ import type { Where } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
 import { HeldLease } from "./held_lease.ts";
-import { uptimeMs } from "./job/mod.ts";
+import { uptimeMs } from "../held_command/mod.ts";
 
 /** A command starts only before this part of the ttl has passed. */
 const START_AGE = 1 / 3;

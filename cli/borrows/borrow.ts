@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../9p/client_only.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { Job, NOT_HELD, NOT_STARTED } from "../agreed/job/mod.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
 import { checkUsage, parseTtl, parseWait } from "../agreed/lease_options.ts";
 import { OpenBorrow } from "./open_borrow.ts";
 import { secondsOf } from "../mesh/duration.ts";

@@ -34,8 +34,8 @@ const loadKept = (): Promise<typeof import("./await_start.ts")> =>
   import(import.meta.resolve("./await_start.ts"));
 const loadMount = (): Promise<typeof import("../../mount/with_node.ts")> =>
   import(import.meta.resolve("../../mount/with_node.ts"));
-const loadInPlace = (): Promise<typeof import("../../in_place/mod.ts")> =>
-  import(import.meta.resolve("../../in_place/mod.ts"));
+const loadInPlace = (): Promise<typeof import("../../sharing/placements/mod.ts")> =>
+  import(import.meta.resolve("../../sharing/placements/mod.ts"));
 
 /** Runs a node until SIGINT or SIGTERM, or until another version takes its place. */
 export async function up(options: UpOptions): Promise<void> {

@@ -7,7 +7,7 @@ import { containerOf } from "../../home_container.ts";
 import { Exit } from "../../exit.ts";
 import { absolute } from "../../machine_paths.ts";
 import { homePath, isHome, USUAL_HOME } from "../../home.ts";
-import { isCommitted, readPlacements, restoreCommand } from "../../in_place/mod.ts";
+import { isCommitted, readPlacements, restoreCommand } from "../../sharing/placements/mod.ts";
 import { realFolder } from "../../mount/mounts.ts";
 import { print, shellWord, table, visible } from "../../output.ts";
 import { findProgram, run } from "../../programs.ts";

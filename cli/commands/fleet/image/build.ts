@@ -11,7 +11,7 @@ import { FILES, USUAL_FOLDER } from "../../../image/image_folder.ts";
 import { print, printJson, printTable, shellWord } from "../../../output.ts";
 import { bytesText } from "../../../text/file_size.ts";
 import { momentText } from "../../../text/field_text.ts";
-import { oneLine } from "../../sharing/join.ts";
+import { oneLine } from "../../../mesh/join.ts";
 
 interface Options {
   readonly join?: string;

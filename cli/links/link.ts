@@ -1,17 +1,17 @@
 import { type Command, Option } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import { ask, order, volumesOf } from "../../../faces/client/control/mod.ts";
-import type { LinkStatus, Review } from "../../../services/links/mod.ts";
-import { DOTFILES } from "../../../services/links/settings.ts";
-import { withUserFolder } from "../../../node/users/mod.ts";
-import { isWithin, NineError, resolvePath, unless } from "../../../os/mod.ts";
-import { addSubcommands, subcommand } from "../../command_line/subcommands.ts";
-import { Exit } from "../../exit.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { note, plural, print, printJson, printLines, printTable, visible } from "../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
-import { escapeText } from "../../../lib/escape.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { ask, order, volumesOf } from "../../faces/client/control/mod.ts";
+import type { LinkStatus, Review } from "../../services/links/mod.ts";
+import { DOTFILES } from "../../services/links/settings.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
+import { isWithin, NineError, resolvePath, unless } from "../../os/mod.ts";
+import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
+import { Exit } from "../exit.ts";
+import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { note, plural, print, printJson, printLines, printTable, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
 
 interface Options extends WhereAndJson {
   readonly from?: string;

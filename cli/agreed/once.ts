@@ -1,16 +1,16 @@
 import type { Command } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import type { LeaseStatus } from "../../../mesh/agreed/mod.ts";
-import { ask } from "../../agreed/ask.ts";
-import { HeldLease } from "../../agreed/held_lease.ts";
-import { callerOf, Job, NOT_STARTED, uptimeMs } from "../../agreed/job/mod.ts";
-import { checkedName, checkUsage, parseTtl } from "../../agreed/lease_options.ts";
-import { listLeases } from "../../agreed/list_leases.ts";
-import { warnOfSingleVoter } from "../../agreed/voters_warning.ts";
-import { Exit } from "../../exit.ts";
-import { secondsOf } from "../../mesh/duration.ts";
-import { note, print, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import type { Tree } from "../../9p/mod.ts";
+import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
+import { ask } from "./ask.ts";
+import { HeldLease } from "./held_lease.ts";
+import { callerOf, Job, NOT_STARTED, uptimeMs } from "../held_command/mod.ts";
+import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
+import { listLeases } from "./list_leases.ts";
+import { warnOfSingleVoter } from "./voters_warning.ts";
+import { Exit } from "../exit.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { note, print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
 
 const [KEEP, TTL] = ["30d", "1m"];
 

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
-import { AF_UNIX, c, closeOnExec, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../../os/libc/mod.ts";
-import { errnoName, NineError, NO_INSPECTOR } from "../../../os/mod.ts";
-import { note, visible, warn } from "../../output.ts";
-import { isForeground, progress } from "../../terminal/mod.ts";
+import { AF_UNIX, c, closeOnExec, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../os/libc/mod.ts";
+import { errnoName, NineError, NO_INSPECTOR } from "../../os/mod.ts";
+import { note, visible, warn } from "../output.ts";
+import { isForeground, progress } from "../terminal/mod.ts";
 import { callerOf, hasSignal, lastArguments } from "./caller.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { descendants, killDescendants, type Process } from "./descendants.ts";

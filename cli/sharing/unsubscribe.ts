@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { Exit } from "../../exit.ts";
-import { homeOf } from "../../home.ts";
-import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "../../in_place/mod.ts";
-import { orderIfKept, warnOfMissing } from "../../mesh/last_copy.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { print, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "./placements/mod.ts";
+import { orderIfKept, warnOfMissing } from "../mesh/last_copy.ts";
+import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { withMesh } from "../mesh/with_mesh.ts";
+import { print, visible } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where {
   drop?: boolean;

@@ -1,15 +1,15 @@
 import type { Command } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import { ask } from "../../agreed/ask.ts";
-import { Job, NOT_HELD, NOT_STARTED } from "../../agreed/job/mod.ts";
-import { checkedName, checkUsage, parseTtl, parseWait } from "../../agreed/lease_options.ts";
-import { listLeases } from "../../agreed/list_leases.ts";
-import { lockText, LockWaiter } from "../../agreed/lock_waiter.ts";
-import { warnOfSingleVoter } from "../../agreed/voters_warning.ts";
-import { Exit } from "../../exit.ts";
-import { note, print, visible, warn } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { ask } from "./ask.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
+import { checkedName, checkUsage, parseTtl, parseWait } from "./lease_options.ts";
+import { listLeases } from "./list_leases.ts";
+import { lockText, LockWaiter } from "./lock_waiter.ts";
+import { warnOfSingleVoter } from "./voters_warning.ts";
+import { Exit } from "../exit.ts";
+import { note, print, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
 
 const TTL_SECONDS = 30;
 

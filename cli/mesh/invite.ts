@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { createInvitation, USES_MAX } from "../../../faces/client/invitation/mod.ts";
-import { secondsOf } from "../../mesh/duration.ts";
-import { meshStatusOf } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { momentText } from "../../text/field_text.ts";
-import { note, plural, print, printJson } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
+import { secondsOf } from "./duration.ts";
+import { meshStatusOf } from "./order_mesh.ts";
+import { withMesh } from "./with_mesh.ts";
+import { momentText } from "../text/field_text.ts";
+import { note, plural, print, printJson } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";

@@ -1,15 +1,15 @@
 import { dirname } from "node:path";
-import { remoteSide, type Tree } from "../../9p/mod.ts";
-import { isInMesh } from "../../node/home/mod.ts";
-import type { VolumeStatus } from "../../services/mod.ts";
-import { unmount } from "../mount/unmount.ts";
-import { machineSide } from "../copy/machine_side.ts";
-import { Exit } from "../exit.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
-import { plural, print, visible, warn } from "../output.ts";
-import { run } from "../programs.ts";
-import { transfer } from "../copy/transfer.ts";
-import { volumesOf } from "../../faces/client/control/mod.ts";
+import { remoteSide, type Tree } from "../../../9p/mod.ts";
+import { isInMesh } from "../../../node/home/mod.ts";
+import type { VolumeStatus } from "../../../services/mod.ts";
+import { unmount } from "../../mount/unmount.ts";
+import { machineSide } from "../../copy/machine_side.ts";
+import { Exit } from "../../exit.ts";
+import { meshStatusOf } from "../../mesh/order_mesh.ts";
+import { plural, print, visible, warn } from "../../output.ts";
+import { run } from "../../programs.ts";
+import { transfer } from "../../copy/transfer.ts";
+import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { adviceFor, isMounted, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";
 import {
   isCommitted,

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
-import { Errno, errnoOf, type Tree } from "../../../9p/mod.ts";
-import { reasonOf } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { addressText, Forwarder } from "../../forward/forwarder.ts";
-import { Explained, type HostAndPort, reasonAt } from "../../forward/remote_net.ts";
-import { meshStatusOf } from "../../mesh/order_mesh.ts";
-import { print, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { addressText, Forwarder } from "./forwarder.ts";
+import { Explained, type HostAndPort, reasonAt } from "./remote_net.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where {
   readonly via: string;

@@ -1,10 +1,10 @@
 /** Merges a node's own files into a shared volume: `lux9 subscribe --merge` and `--in-place`. */
-import { type Place, remoteSide, type Tree } from "../../9p/mod.ts";
-import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { type Place, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
-import { plural, print, visible, warn } from "../output.ts";
-import { mergeInto } from "../mesh/merge_volumes.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { plural, print, visible, warn } from "../../output.ts";
+import { mergeInto } from "../../mesh/merge_volumes.ts";
+import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 
 /** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
 export const BEFORE = "before";

@@ -1,17 +1,17 @@
 import type { Command } from "commander";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
-import { defineAllow, defineAllowed, defineDeny } from "./mesh/allow.ts";
-import { defineDag } from "./mesh/dag.ts";
-import { defineInit } from "./mesh/init.ts";
-import { defineLeave } from "./mesh/leave.ts";
-import { defineNetcheck } from "./mesh/netcheck.ts";
-import { definePause, defineResume } from "./mesh/pause.ts";
-import { definePeers } from "./mesh/peers.ts";
-import { definePing } from "./mesh/ping.ts";
-import { defineRevoke } from "./mesh/revoke.ts";
-import { defineRole } from "./mesh/role.ts";
-import { defineStatus } from "./mesh/status.ts";
-import { defineVoters } from "./mesh/voters.ts";
+import { defineAllow, defineAllowed, defineDeny } from "./subcommands/allow.ts";
+import { defineDag } from "./subcommands/dag.ts";
+import { defineInit } from "./subcommands/init.ts";
+import { defineLeave } from "./subcommands/leave.ts";
+import { defineNetcheck } from "./subcommands/netcheck.ts";
+import { definePause, defineResume } from "./subcommands/pause.ts";
+import { definePeers } from "./subcommands/peers.ts";
+import { definePing } from "./subcommands/ping.ts";
+import { defineRevoke } from "./subcommands/revoke.ts";
+import { defineRole } from "./subcommands/role.ts";
+import { defineStatus } from "./subcommands/status.ts";
+import { defineVoters } from "./subcommands/voters.ts";
 
 const COMMANDS: readonly SubcommandRow[] = [
   ["init", "found a mesh with this node", defineInit],

@@ -2,7 +2,7 @@
  * The process between `lux9` and its command. It adopts the command's orphans, so it knows all descendants in any process group
  * or session. It is a process of its own so that it can kill them when `lux9` is killed or stopped, and no longer renews the lease.
  */
-import { c, closeOnExec, SIG_DFL, SIG_IGN } from "../../../os/libc/mod.ts";
+import { c, closeOnExec, SIG_DFL, SIG_IGN } from "../../os/libc/mod.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { canListProcesses, descendants, killDescendants, type Process } from "./descendants.ts";
 import { adoptOrphans, SIGNALS } from "./libc.ts";

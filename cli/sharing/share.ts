@@ -1,13 +1,13 @@
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
-import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
-import type { MeshStatus } from "../../../services/mod.ts";
-import { statIfThere } from "../../../os/mod.ts";
-import { machineSide } from "../../copy/machine_side.ts";
-import { Exit } from "../../exit.ts";
-import { foldersOf } from "../../folders/folder_files.ts";
-import { syncFolder } from "../../folders/sync_folder.ts";
+import { remoteSide, S, type Tree } from "../../9p/mod.ts";
+import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import type { MeshStatus } from "../../services/mod.ts";
+import { statIfThere } from "../../os/mod.ts";
+import { machineSide } from "../copy/machine_side.ts";
+import { Exit } from "../exit.ts";
+import { foldersOf } from "../folders/folder_files.ts";
+import { syncFolder } from "../folders/sync_folder.ts";
 import {
   inPlaceHome,
   isCommitted,
@@ -15,16 +15,16 @@ import {
   markShared,
   readPlacements,
   replaceFolder,
-} from "../../in_place/mod.ts";
-import { requireOption } from "../../mesh/attestation_lines.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { realFolder } from "../../mount/mounts.ts";
-import { onPath } from "../../on_path.ts";
-import { note, print, shellWord, visible, warn } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { transfer } from "../../copy/transfer.ts";
-import { keepLocal, localOption } from "../../local_globs.ts";
+} from "./placements/mod.ts";
+import { requireOption } from "../mesh/attestation_lines.ts";
+import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { withMesh } from "../mesh/with_mesh.ts";
+import { realFolder } from "../mount/mounts.ts";
+import { onPath } from "../on_path.ts";
+import { note, print, shellWord, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { transfer } from "../copy/transfer.ts";
+import { keepLocal, localOption } from "../local_globs.ts";
 
 interface Options extends Where {
   with?: string;

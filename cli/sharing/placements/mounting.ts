@@ -1,14 +1,14 @@
 import { closeSync, fchmodSync, lstatSync, openSync } from "node:fs";
-import { formatAddress, reasonOf, type Tree } from "../../9p/mod.ts";
-import { unmount } from "../mount/unmount.ts";
-import { Exit } from "../exit.ts";
-import { mountInBackground } from "../mount/background.ts";
-import { clearDeadMount } from "../mount/dead_mount.ts";
-import { entriesIn } from "../mount/mount_point.ts";
-import { mountedAt } from "../mount/mounts.ts";
-import { print, shellWord, visible, warn } from "../output.ts";
-import { addressOf, reach } from "../reach.ts";
-import { volumeOf } from "../../faces/client/control/mod.ts";
+import { formatAddress, reasonOf, type Tree } from "../../../9p/mod.ts";
+import { unmount } from "../../mount/unmount.ts";
+import { Exit } from "../../exit.ts";
+import { mountInBackground } from "../../mount/background.ts";
+import { clearDeadMount } from "../../mount/dead_mount.ts";
+import { entriesIn } from "../../mount/mount_point.ts";
+import { mountedAt } from "../../mount/mounts.ts";
+import { print, shellWord, visible, warn } from "../../output.ts";
+import { addressOf, reach } from "../../reach.ts";
+import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { isCommitted, type Placement, readPlacements, writePlacement } from "./placements.ts";
 
 /** The mode of a bare mount point. Nobody saves files there, and no backup takes it for an emptied folder. */

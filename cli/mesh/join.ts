@@ -1,13 +1,13 @@
 import type { Command } from "commander";
-import { control } from "../../control.ts";
-import { usualNodeName } from "../../mesh/node_name.ts";
-import { withHome } from "../../mesh/take_home.ts";
-import { meshStatusOf } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { note, print } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
-import { VERSION } from "../../version.ts";
+import { control } from "../control.ts";
+import { usualNodeName } from "./node_name.ts";
+import { withHome } from "./take_home.ts";
+import { meshStatusOf } from "./order_mesh.ts";
+import { withMesh } from "./with_mesh.ts";
+import { note, print } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+import { VERSION } from "../version.ts";
 
 interface Options extends Where {
   name?: string;
@@ -39,8 +39,8 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
     print(`Joined the mesh ${mesh} as ${node}: lux9 mesh status shows it`);
     explainName(name, node);
   }, async (home) => {
-    const { loadMesh } = await import("../../../services/mod.ts");
-    const { readConfig } = await import("../../../node/config/mod.ts");
+    const { loadMesh } = await import("../../services/mod.ts");
+    const { readConfig } = await import("../../node/config/mod.ts");
     const { joinWithoutNode } = await loadMesh();
     const { mesh, node } = await joinWithoutNode(home, line, name, VERSION, readConfig(home).mesh);
     print(`Joined the mesh ${mesh} as ${node}: lux9 up starts the node`);

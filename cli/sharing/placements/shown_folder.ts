@@ -1,8 +1,8 @@
-import type { Tree } from "../../9p/mod.ts";
-import { unmount } from "../mount/unmount.ts";
-import { reach, type Where } from "../reach.ts";
-import { homeOf } from "../home.ts";
-import { Exit } from "../exit.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { unmount } from "../../mount/unmount.ts";
+import { reach, type Where } from "../../reach.ts";
+import { homeOf } from "../../home.ts";
+import { Exit } from "../../exit.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
 import {
   isCommitted,
@@ -12,7 +12,7 @@ import {
   removePlacement,
   writePlacement,
 } from "./placements.ts";
-import { volumesOf } from "../../faces/client/control/mod.ts";
+import { volumesOf } from "../../../faces/client/control/mod.ts";
 
 /** The folder that shows the volume with that id, if one does. A node that is reached by its address has no home here. */
 export function placementOf(home: string | undefined, volume: string | undefined): Placement | undefined {

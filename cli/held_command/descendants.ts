@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { c } from "../../../os/libc/mod.ts";
+import { c } from "../../os/libc/mod.ts";
 import { SIGNALS } from "./libc.ts";
 
 export interface Process {

@@ -1,11 +1,11 @@
 /** Which folders show a volume: one file for each in `HOME/in-place`. */
 import { lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { replaceFileSync } from "../../os/mod.ts";
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { inPlaceFolder } from "../home.ts";
-import { warn } from "../output.ts";
+import { replaceFileSync } from "../../../os/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
+import { Exit } from "../../exit.ts";
+import { inPlaceFolder } from "../../home.ts";
+import { warn } from "../../output.ts";
 
 export interface Placement {
   /** The volume's name. */

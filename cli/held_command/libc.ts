@@ -1,4 +1,4 @@
-import { c } from "../../../os/libc/mod.ts";
+import { c } from "../../os/libc/mod.ts";
 
 /** The same on x86_64 and aarch64. */
 export const SIGNALS = {

@@ -1,9 +1,9 @@
 import { type Command, Option } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import type { VolumeStatus } from "../../../services/mod.ts";
-import { Exit } from "../../exit.ts";
-import { syncFolder } from "../../folders/sync_folder.ts";
-import { homeOf } from "../../home.ts";
+import type { Tree } from "../../9p/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
+import { Exit } from "../exit.ts";
+import { syncFolder } from "../folders/sync_folder.ts";
+import { homeOf } from "../home.ts";
 import {
   checkAdoptable,
   inPlaceHome,
@@ -11,19 +11,19 @@ import {
   placementOf,
   readPlacements,
   whileUnmounted,
-} from "../../in_place/mod.ts";
-import { orderIfKept } from "../../mesh/last_copy.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { BEFORE, takeUpFolder, takeUpVolume } from "../../in_place/take_up.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { realFolder } from "../../mount/mounts.ts";
-import { note, plural, print, shellWord, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-import { progress } from "../../terminal/mod.ts";
-import { bytesText } from "../../text/file_size.ts";
-import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { keepLocal, localOption } from "../../local_globs.ts";
-import { interruptible } from "../../interrupt.ts";
+} from "./placements/mod.ts";
+import { orderIfKept } from "../mesh/last_copy.ts";
+import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { BEFORE, takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
+import { withMesh } from "../mesh/with_mesh.ts";
+import { realFolder } from "../mount/mounts.ts";
+import { note, plural, print, shellWord, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import { keepLocal, localOption } from "../local_globs.ts";
+import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 interface Options extends Where {

@@ -1,14 +1,14 @@
 import type { Command } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
-import type { VolumeStatus } from "../../../services/mod.ts";
-import { Exit } from "../../exit.ts";
-import { homeOf } from "../../home.ts";
-import { placementToRestore, restoreFolder } from "../../in_place/mod.ts";
-import { warnOfMissing } from "../../mesh/last_copy.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { print, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import type { Tree } from "../../9p/mod.ts";
+import type { VolumeStatus } from "../../services/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { placementToRestore, restoreFolder } from "./placements/mod.ts";
+import { warnOfMissing } from "../mesh/last_copy.ts";
+import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { withMesh } from "../mesh/with_mesh.ts";
+import { print, visible } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { c, RLIMIT_NOFILE, SIG_IGN } from "../../../os/libc/mod.ts";
-import { Errno } from "../../../os/mod.ts";
+import { c, RLIMIT_NOFILE, SIG_IGN } from "../../os/libc/mod.ts";
+import { Errno } from "../../os/mod.ts";
 import { type Caller, hasSignal } from "./caller.ts";
 import { SIGNALS } from "./libc.ts";
 
