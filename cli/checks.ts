@@ -11,7 +11,7 @@ import { Exit } from "./exit.ts";
 import { temporaryFolder } from "./machine_paths.ts";
 import { homeOf, homePath, unlockCommand } from "./home.ts";
 import { adviceFor, isMounted, readPlacements } from "./sharing/placements/mod.ts";
-import { readModuleFiles } from "./modules/module_files.ts";
+import { readModuleFiles } from "./translators/modules/module_files.ts";
 import { visible } from "./output.ts";
 import { findFusermount, fuseMissing } from "./mount/fuse_missing.ts";
 import { kernelHas9p } from "./programs.ts";

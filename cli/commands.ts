@@ -16,7 +16,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["status", "show the state of the node", "./commands/node/status.ts"],
     ["mount", "mount the node's tree on a folder", "./mount/mount.ts"],
     ["mesh", "found and manage a mesh of nodes", "./mesh/mesh.ts"],
-    ["translator", "write, test and install translators", "./commands/translator.ts"],
+    ["translator", "write, test and install translators", "./translators/translator.ts"],
   ],
   "Plain requests": [
     ["ask", "say what you want, and get the command for it", "./commands/ask/ask.ts"],
@@ -74,17 +74,17 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["once", "run a command at most once in the mesh", "./agreed/once.ts"],
   ],
   "Translators": [
-    ["run", "run translators on a file or the standard input, without a node", "./commands/run.ts"],
-    ["explain", "show how a file is computed", "./commands/explain.ts"],
+    ["run", "run translators on a file or the standard input, without a node", "./translators/run.ts"],
+    ["explain", "show how a file is computed", "./translators/explain.ts"],
   ],
   "Servers": [
-    ["server", "write, run and swap file servers", "./commands/server.ts"],
-    ["dev", "show serial lines, meters, sensors and disks as files", "./commands/dev.ts"],
+    ["server", "write, run and swap file servers", "./hosting/server.ts"],
+    ["dev", "show serial lines, meters, sensors and disks as files", "./devices/dev.ts"],
   ],
   "Programs": [
-    ["exec", "run a program in a private view of the tree", "./commands/programs/exec.ts"],
-    ["cpu", "run a command on another node, with your files", "./commands/programs/cpu.ts"],
-    ["enter", "run a shell or a command in this project's workspace", "./commands/programs/enter.ts"],
+    ["exec", "run a program in a private view of the tree", "./exec/exec.ts"],
+    ["cpu", "run a command on another node, with your files", "./cpu/cpu.ts"],
+    ["enter", "run a shell or a command in this project's workspace", "./exec/enter.ts"],
   ],
   "Namespace": [
     ["ns", "list the mounts of the node's tree", "./namespace/ns.ts"],

@@ -17,8 +17,8 @@ import {
 } from "../../../../services/packages/registry/mod.ts";
 import type { Verified } from "../../../../node/releases/repository/mod.ts";
 import { Exit } from "../../../exit.ts";
-import { checkForInstall } from "../../../modules/installed.ts";
-import { readModuleFiles } from "../../../modules/module_files.ts";
+import { checkForInstall } from "../../../translators/modules/installed.ts";
+import { readModuleFiles } from "../../../translators/modules/module_files.ts";
 import { print, visible, warn } from "../../../output.ts";
 import { confirmed } from "../../../signing/mod.ts";
 import { cleanPath } from "../../../tree_paths.ts";

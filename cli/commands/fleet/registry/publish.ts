@@ -11,8 +11,8 @@ import {
 } from "../../../../services/packages/registry/mod.ts";
 import { sourceFiles } from "../../../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../../../lib/yaml/mod.ts";
-import { checkForInstall } from "../../../modules/installed.ts";
-import { MANIFEST, readModuleFiles, WASM } from "../../../modules/module_files.ts";
+import { checkForInstall } from "../../../translators/modules/installed.ts";
+import { MANIFEST, readModuleFiles, WASM } from "../../../translators/modules/module_files.ts";
 import { print, printJson } from "../../../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../../../signing/mod.ts";
 import { REGISTRY } from "./registries.ts";

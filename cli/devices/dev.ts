@@ -1,0 +1,57 @@
+import type { Command } from "commander";
+import { askServers } from "../../faces/client/control/mod.ts";
+import type { DeviceRow } from "../../services/mod.ts";
+import { addSubcommands } from "../command_line/subcommands.ts";
+import { print, printJson, printLines, table, visible } from "../output.ts";
+import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import { defineAdd } from "./add.ts";
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A driver shows a device of the node's machine as files in /dev/NAME. It runs in a confined process, which can open only that
+device. Other nodes get it by lux9 mesh allow NODE --dev NAME.
+
+Examples:
+  lux9 dev add gps serial /dev/ttyUSB0 --line b4800
+  lux9 dev ls
+  lux9 help dev add`,
+  );
+  addSubcommands(command, [
+    ["add", "run a driver for a device", defineAdd],
+    ["ls", "list the devices and their states", defineList],
+    ["rm", "stop a driver, and remove it from lux9.yaml", defineRemove],
+  ]);
+}
+
+function defineList(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 dev ls")
+    .action(async ({ json, ...where }: WhereAndJson) => {
+      await using tree = await reach(where);
+      const devices = await askServers<DeviceRow[]>(tree, ["dev-ls"]);
+      if (json) return printJson(devices);
+      if (devices.length === 0) return print("There are no devices: lux9 dev add runs a driver");
+      const rows = devices.map(({ name, driver, device, state }) =>
+        [name, driver, device ?? "-", state].map((cell) => visible(cell))
+      );
+      printLines(table([["NAME", "DRIVER", "DEVICE", "STATE"], ...rows]));
+      for (const { name, trouble } of devices) if (trouble) print(visible(`${name}: ${trouble}`));
+    });
+}
+
+function defineRemove(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "its name in /dev")
+    .addHelpText(
+      "after",
+      "\nIt also takes the device from all who were allowed it.\n\nExamples:\n  lux9 dev rm gps",
+    )
+    .action(async (name: string, where: Where) => {
+      await using tree = await reach(where);
+      await askServers(tree, ["dev-rm", name]);
+      print(`Removed /dev/${visible(name)}`);
+    });
+}

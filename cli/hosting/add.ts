@@ -1,0 +1,150 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { resolvePath } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { withWhere } from "../reach.ts";
+import { cleanPath } from "../tree_paths.ts";
+import { commandServer, type Options } from "./report.ts";
+import { sourceOf } from "./source.ts";
+
+type Lists =
+  | "needs"
+  | "option"
+  | "read"
+  | "write"
+  | "device"
+  | "connect"
+  | "listen"
+  | "readTree"
+  | "writeTree"
+  | "secret";
+
+interface AddOptions extends Options, Partial<Record<Lists, string[]>> {
+  at?: string;
+  exec?: boolean;
+  builtin?: string;
+  attach?: string;
+  plainFiles?: boolean;
+  lazy?: boolean;
+  idle?: number;
+  spare?: boolean;
+  memory?: string;
+  cpu?: number;
+  processes?: number;
+}
+
+const BUILTINS = ["kv", "queue"];
+
+export function defineAdd(command: Command): void {
+  withWhere(command)
+    .usage("[options] <name> [module | --exec -- program...]")
+    .argument("<name>", "the server's name; alone, kv or queue is that built-in server")
+    .argument("[source...]", "a TypeScript module, or with --exec a program and its arguments")
+    .option("--at <path>", "where to mount it, besides /srv/NAME")
+    .option("--exec", "run a program that speaks 9P on its standard input and output")
+    .option("--attach <tree>", "which of that program's trees to mount")
+    .option(
+      "--plain-files",
+      "that program serves only regular files of this machine: reopen them after a crash",
+    )
+    .addOption(new Option("--builtin <kind>", "run a built-in server under this name").choices(BUILTINS))
+    .option("--option <key=value>", "pass a text to the module, in its context's options", more)
+    .option("--needs <server>", "start after this server", more)
+    .option("--lazy", "start at the first access")
+    .option("--idle <time>", "stop after this time without use, such as 10m", secondsOf)
+    .option("--spare", "keep a second process ready, to take over at once after a crash")
+    .option("--json", "as JSON")
+    .optionsGroup("Grants (each may be repeated):")
+    .option("--read <folder>", "read a folder or file of this machine", more)
+    .option("--write <folder>", "read and write it", more)
+    .option("--device <file>", "use a device", more)
+    .option("--connect <host:port>", "connect by TCP", more)
+    .option("--listen <ip:port>", "listen by TCP", more)
+    .option("--read-tree <path>", "read a path of the node's tree", more)
+    .option("--write-tree <path>", "read and write it", more)
+    .option("--secret <name>", "get a secret, which lux9 server secret stores", more)
+    .optionsGroup("Limits:")
+    .option("--memory <size>", "memory, such as 256M")
+    .option("--cpu <percent>", "processor time, in percent of one core", wholeNumber)
+    .option("--processes <count>", "processes and threads", wholeNumber)
+    .addHelpText(
+      "after",
+      `
+The server is written to lux9.yaml, and starts with the node from now on. If it cannot start, nothing is added. The node keeps a
+copy of a module and its imports: after editing them, run lux9 server swap.
+
+Without grants, a server reads its own code, writes its own state folder, and can reach nothing else.
+
+Examples:
+  lux9 server add weather ./weather/main.ts --at /weather
+  lux9 server add feeds ./feeds.ts --connect example.org:443 --secret token
+  lux9 server add kv --at /kv
+  lux9 server add old --at /old --exec -- ./u9fs -a none`,
+    )
+    .action(add);
+}
+
+async function add(name: string, words: string[], given: AddOptions): Promise<void> {
+  const source = await sourceOf(words, given.exec);
+  if (source && given.builtin) throw new Exit("usage", "--builtin takes no module or program");
+  const builtin = source ? undefined : given.builtin ?? name;
+  if (builtin !== undefined && !BUILTINS.includes(builtin)) {
+    throw new Exit(
+      "usage",
+      `Name the server's module, or write --exec -- PROGRAM. Built in are ${BUILTINS.join(" and ")}`,
+    );
+  }
+  const { needs, lazy, spare, memory, cpu, processes } = given;
+  const entry = {
+    ...source,
+    builtin,
+    at: given.at && cleanPath(given.at),
+    aname: given.attach,
+    plainFiles: given.plainFiles,
+    options: given.option && Object.fromEntries(given.option.map(keyAndValue)),
+    ...{ needs, lazy, spare },
+    idleSeconds: given.idle,
+    grants: unlessEmpty(grantsOf(given)),
+    limits: unlessEmpty({ memory, cpu, processes }),
+  };
+  await commandServer(["add", name, JSON.stringify(entry)], given);
+}
+
+function grantsOf(
+  { read, write, device, connect, listen, readTree = [], writeTree = [], secret }: AddOptions,
+) {
+  const tree = [
+    ...readTree.map((path) => ({ path: cleanPath(path), write: false })),
+    ...writeTree.map((path) => ({ path: cleanPath(path), write: true })),
+  ];
+  return {
+    read: read?.map(resolvePath),
+    write: write?.map(resolvePath),
+    devices: device?.map(resolvePath),
+    connect,
+    listen,
+    tree: tree.length > 0 ? tree : undefined,
+    secrets: secret,
+  };
+}
+
+function keyAndValue(text: string): [string, string] {
+  const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+  if (key === undefined) throw new Exit("usage", `--option ${text}: write KEY=VALUE`);
+  return [key, value];
+}
+
+function unlessEmpty(fields: object): object | undefined {
+  return Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
+}
+
+/** An empty value is refused: as a path it would grant the working directory, or the whole tree. */
+function more(value: string, earlier: string[] = []): string[] {
+  if (value === "") throw new InvalidArgumentError("It is empty: is a variable not set?");
+  return [...earlier, value];
+}
+
+function wholeNumber(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("Write a whole number, such as 50.");
+}

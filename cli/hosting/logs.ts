@@ -1,0 +1,31 @@
+import type { Command } from "commander";
+import { NineError, pieces } from "../../9p/mod.ts";
+import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
+import { printBytes } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+
+export function defineLogs(command: Command): void {
+  withWhere(command)
+    .argument("<server>", "its name")
+    .option("-f, --follow", "go on to print new lines, also across restarts and swaps")
+    .addHelpText(
+      "after",
+      `
+Lines that the server printed begin with |. The others are the node's. The node keeps the newest lines in memory.
+
+Examples:
+  lux9 server logs weather
+  lux9 server logs -f weather`,
+    )
+    .action(logs);
+}
+
+async function logs(name: string, { follow, ...where }: Where & { follow?: boolean }): Promise<void> {
+  await using tree = await reach(where);
+  if (!(await askServers<ServerRow[]>(tree, ["ls"])).some((server) => server.name === name)) {
+    throw new NineError("ENOENT", `There is no server ${JSON.stringify(name)}: lux9 server ls lists them`);
+  }
+  await using file = await tree.open(`/proc/${name}/${follow ? "log.follow" : "log"}`);
+  // The node has escaped the server's text.
+  for await (const piece of pieces(file, { size: 0 })) printBytes(piece);
+}

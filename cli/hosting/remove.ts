@@ -1,0 +1,33 @@
+import type { Command } from "commander";
+import { whereWords } from "../command_line/where_words.ts";
+import { askServers } from "../../faces/client/control/mod.ts";
+import { print, printJson, visible } from "../output.ts";
+import { reach, withWhere } from "../reach.ts";
+import type { Options } from "./report.ts";
+
+export function defineRemove(command: Command): void {
+  withWhere(command)
+    .argument("<server>", "its name")
+    .option("--purge", "also delete its state folder, for good")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Without --purge its state folder stays, and a server that is added under the same name finds it.
+
+Examples:
+  lux9 server rm weather
+  lux9 server rm --purge kv`,
+    )
+    .action(remove);
+}
+
+async function remove(name: string, { purge, json, ...where }: Options & { purge?: boolean }): Promise<void> {
+  await using tree = await reach(where);
+  const answer = await askServers<{ keptState?: string }>(tree, ["rm", name, ...purge ? ["purge"] : []]);
+  if (json) return printJson(answer);
+  const kept = `. Its state stays in ${answer.keptState}: lux9 server rm --purge ${name}${
+    whereWords(where)
+  } deletes it`;
+  print(visible(`Removed ${name}${answer.keptState ? kept : ""}`));
+}

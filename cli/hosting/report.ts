@@ -1,0 +1,23 @@
+import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
+import { print, printJson, visible } from "../output.ts";
+import { reach, type Where } from "../reach.ts";
+
+export interface Options extends Where {
+  readonly json?: boolean;
+}
+
+/** Gives a command to the node, and prints the state of the server afterwards. */
+export async function commandServer(words: readonly string[], options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const row = await askServers(tree, words);
+  if (options.json) printJson(row);
+  else print(visible(sentenceOf(row, words[0])));
+}
+
+function sentenceOf({ name, at, pid }: ServerRow, verb: string): string {
+  const path = at ?? `/srv/${name}`;
+  if (verb === "stop") return `Stopped ${name}`;
+  return pid === null
+    ? `${name} is at ${path}, and starts at its first use`
+    : `${name} is running at ${path}`;
+}

@@ -1,0 +1,38 @@
+import type { Command } from "commander";
+import { askServers } from "../../faces/client/control/mod.ts";
+import { Exit } from "../exit.ts";
+import { print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { readSecret } from "../terminal/read_secret.ts";
+
+/** With its escapes, it must fit a line of a control file. */
+const SECRET_BYTES_MAX = 6000;
+const TOO_LONG = `A secret has at most ${SECRET_BYTES_MAX} bytes: grant a file with --read instead`;
+
+export function defineSecret(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the secret's name")
+    .option("--rm", "delete the secret")
+    .addHelpText(
+      "after",
+      `
+The value is read from the standard input, without its last newline. On a terminal it is not shown. It is kept in the node's
+home, not in lux9.yaml. A server that is granted the secret gets the value at its next start.
+
+Examples:
+  lux9 server secret token < token.txt
+  lux9 server add feeds ./feeds.ts --secret token
+  lux9 server secret --rm token`,
+    )
+    .action(store);
+}
+
+async function store(name: string, { rm, ...where }: Where & { rm?: boolean }): Promise<void> {
+  await using tree = await reach(where);
+  const value = rm
+    ? null
+    : await readSecret({ prompt: "Value: ", bytesMax: SECRET_BYTES_MAX, tooLong: TOO_LONG });
+  if (value === "") throw new Exit("usage", "The secret is empty: give it on the standard input");
+  await askServers(tree, ["secret", name, JSON.stringify(value)]);
+  print(visible(`${rm ? "Deleted" : "Stored"} the secret ${name}`));
+}

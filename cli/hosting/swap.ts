@@ -1,0 +1,81 @@
+import { type Command, Option } from "commander";
+import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { print, printJson, visible } from "../output.ts";
+import { reach, withWhere } from "../reach.ts";
+import type { Options } from "./report.ts";
+import { sourceOf } from "./source.ts";
+
+interface SwapOptions extends Options {
+  exec?: boolean;
+  probation?: number;
+}
+
+interface Swapped extends ServerRow {
+  readonly pauseMs: number | null;
+  readonly probationSeconds: number;
+}
+
+export function defineSwap(command: Command): void {
+  withWhere(command)
+    .usage("[options] <server> [module | --exec -- program...]")
+    .argument("<server>", "the server's name")
+    .argument("[source...]", "the new module or program; default: its present one, read again")
+    .option("--exec", "run a program that speaks 9P on its standard input and output")
+    .addOption(probationOption())
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+The new version starts beside the old one and gets its state. Requests wait for a moment, and open files stay open. If the new
+version cannot start, nothing changes. If it crashes or hangs during its probation, the old one comes back.
+/proc/NAME/history has each step.
+
+Examples:
+  lux9 server swap weather
+  lux9 server swap weather ./v2/main.ts --probation 5m
+  lux9 server swap old --exec -- ./u9fs-2 -a none`,
+    )
+    .action(async (name: string, words: string[], options: SwapOptions) =>
+      await swap("swap", name, await sourceOf(words, options.exec), options)
+    );
+}
+
+export function defineRollback(command: Command): void {
+  withWhere(command)
+    .argument("<server>", "the server's name")
+    .addOption(probationOption())
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+A rollback is a swap to the node's copy of the previous version. The server's state goes along, and is not rolled back. A second
+rollback undoes the first.
+
+Examples:
+  lux9 server rollback weather`,
+    )
+    .action((name: string, options: SwapOptions) => swap("rollback", name, undefined, options));
+}
+
+function probationOption(): Option {
+  return new Option(
+    "--probation <time>",
+    "a crash within this time undoes it; default: 10s, or as in lux9.yaml",
+  )
+    .argParser((text) => /^0s?$/.test(text) ? 0 : secondsOf(text));
+}
+
+async function swap(
+  verb: string,
+  name: string,
+  source: object | undefined,
+  options: SwapOptions,
+): Promise<void> {
+  await using tree = await reach(options);
+  const order = JSON.stringify({ ...source, probation: options.probation });
+  const row = await askServers<Swapped>(tree, [verb, name, order]);
+  if (options.json) return printJson(row);
+  const probation = row.probationSeconds > 0 ? `, on probation for ${row.probationSeconds} s` : "";
+  print(visible(`${row.name} now runs ${row.source}${probation}`));
+}

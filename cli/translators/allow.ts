@@ -1,0 +1,46 @@
+import type { Command } from "commander";
+import { order } from "../../faces/client/control/mod.ts";
+import { Exit } from "../exit.ts";
+import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
+import { requestText } from "./modules/requests.ts";
+import { print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+
+export function defineAllow(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "an installed module")
+    .option("-y, --yes", "grant without asking for confirmation")
+    .addHelpText(
+      "after",
+      `
+Shows which permissions the module's manifest requests beyond its input, and grants them after you confirm. The grant
+is valid on this node only, and for this exact module: a changed module has no permissions. The results of a module
+that may read files are not cached.
+
+Examples:
+  lux9 translator allow template
+  lux9 translator allow template --yes`,
+    )
+    .action(allow);
+}
+
+async function allow(name: string, { yes, ...where }: Where & { yes?: boolean }): Promise<void> {
+  await using tree = await reach(where);
+  const { version, hash, requests, grants } = await statusOf(tree, name);
+  if (requests.length === 0) {
+    return print(`${name} requests no permissions: there is nothing to allow`);
+  }
+  print(`${name} ${visible(version)}, sha256 ${hash}, requests`);
+  for (const request of requests) print(`  ${requestText(request)}`);
+  if (grants.length === requests.length) return print("These permissions are already granted");
+  if (!yes && !Deno.stdin.isTerminal()) {
+    throw new Exit(
+      "usage",
+      `Nothing was granted: pass --yes, or run the command in a terminal`,
+    );
+  }
+  if (!yes && !confirm("Grant these permissions?")) throw new Exit("failed", "Nothing was granted");
+  // The hash ensures that the grant is for the module that was shown, not for one installed meanwhile.
+  await order(tree, ["allow", name, hash], TRANSLATORS_CTL);
+  print("Granted");
+}

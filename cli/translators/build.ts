@@ -1,0 +1,45 @@
+import type { Command } from "commander";
+import { type BuildOptions, buildTranslator } from "../../translators/sdk/mod.ts";
+import { readModuleFiles } from "./modules/module_files.ts";
+import { wasmShape } from "./modules/wasm_shape.ts";
+import { print, visible } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+
+const NEWLINE = 10;
+/** Some compilers are silent for minutes, so their output alternates with the progress line. */
+const BESIDE_PROGRESS: BuildOptions = {
+  onOutput(bytes) {
+    if (bytes.at(-1) === NEWLINE) progress.erase();
+    else progress.end();
+    Deno.stderr.writeSync(bytes);
+  },
+  // They see a pipe, and would leave their colours out.
+  environment: Deno.noColor ? {} : { CARGO_TERM_COLOR: "always", CLICOLOR_FORCE: "1" },
+};
+/** Deno colours its errors wherever they go. */
+const IN_A_PIPE: BuildOptions = { environment: { NO_COLOR: "1" } };
+
+export function defineBuild(command: Command): void {
+  command
+    .argument("[dir]", "the translator's folder", ".")
+    .addHelpText(
+      "after",
+      `
+Writes module.wasm as the folder's build.json says. TypeScript needs no other tool: its types are checked, and it is
+bundled with its npm packages. For other languages build.json has a command, which runs with your permissions: build
+only folders in which you would also run make. lux9 doctor shows which tools are missing.
+
+Examples:
+  lux9 translator build
+  lux9 translator build shout`,
+    )
+    .action(build);
+}
+
+export async function build(dir: string): Promise<void> {
+  await buildTranslator(dir, Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE);
+  const { path, bytes, hash } = await readModuleFiles(dir);
+  await wasmShape(bytes, path);
+  print(`${visible(path)}: ${bytesText(bytes.byteLength)}, sha256 ${hash}`);
+}

@@ -1,0 +1,131 @@
+import type { Command } from "commander";
+import { Exit } from "../exit.ts";
+import { printDependents, printSources } from "./graph/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
+import { type Explanation, explanationOf } from "../text/explanation.ts";
+import { type Level, withLevel } from "../command_line/level.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { plural, print, printJson, printTable, table, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { durationText } from "../trace/latencies.ts";
+import { bytesText } from "../text/file_size.ts";
+import { cleanPath } from "../tree_paths.ts";
+
+const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {
+  cache: "from the cache",
+  run: "run",
+  running: "run of another reader",
+  waiting: "not run",
+};
+const HASH_CHARS = 12;
+
+interface Options extends WhereAndJson {
+  graph?: boolean;
+  svg?: boolean;
+  dependents?: boolean;
+  in?: string;
+  level: Level;
+}
+
+export function define(command: Command): void {
+  withLevel(withWhere(command), "one line", "also whole hashes and cache keys")
+    .argument("<path>", "a computed file: the output of a recipe, or a path below /x; also inside a mount")
+    .option("--graph", "draw all its inputs and modules, without computing it")
+    .option("--svg", "draw the graph as SVG")
+    .option("--dependents", "list the outputs of recipes that change with this file, directory or module")
+    .option("--in <dir>", "for --dependents: search only this directory of the tree")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+This command computes the file. It shows the current inputs, and for each module whether it ran or its result came
+from the cache, with its time, fuel, memory and output size. For a cached result these are the figures of the run that
+made it. If the file cannot be computed, the command prints the reason and exits with code 1.
+
+Examples:
+  lux9 explain /data/sensors/today.json
+  lux9 explain /x/csv2json,jq:length/data/sensors/today.csv
+  lux9 explain --graph --svg /data/report.html > report.svg
+  lux9 explain --dependents /data/sensors/today.csv
+  lux9 explain --json /data/report.html | jq '.stages[] | {name, from}'`,
+    )
+    .action(explain);
+}
+
+async function explain(
+  given: string,
+  { json, graph, svg, dependents, in: top, level, ...options }: Options,
+): Promise<void> {
+  if (svg && json) throw new Exit("usage", "--svg and --json are two formats: choose one");
+  if (top !== undefined && !dependents) throw new Exit("usage", "--in is for --dependents");
+  const { paths: [path], where } = await locate([given], options);
+  await using tree = await reach(where);
+  const clean = cleanPath(path);
+  const form = json ? "json" : svg ? "svg" : graph ? "text" : "list";
+  if (dependents) return await printDependents(tree, clean, cleanPath(top ?? "/"), form);
+  if (graph || svg) return await printSources(tree, clean, form);
+  const found = await explanationOf(tree, clean);
+  if (json) {
+    printJson(
+      found.computed
+        ? { ...found.explanation, path: clean, computed: true }
+        : { path: clean, computed: false },
+    );
+  } else if (!found.computed) {
+    print(`${visible(clean)}: ${found.what}`);
+  } else if (level === "brief") print(sentenceOf(clean, found.explanation));
+  else show(clean, found.explanation, level === "expert");
+  if (found.computed && found.explanation.failure !== undefined) throw new Exit("failed", "");
+}
+
+function sentenceOf(path: string, { inputs, stages, failure }: Explanation): string {
+  if (failure !== undefined) return `${visible(path)}: ${escapeLines(failure.split("\n")[0])}`;
+  const from = inputs.length === 1 ? inputs[0].path : plural(inputs.length, "input");
+  const by = stages.length === 0 ? "" : ` by ${stages.map(({ name }) => name).join(", then ")}`;
+  return visible(`${path}: computed from ${from}${by}`);
+}
+
+function show(path: string, { inputs, stages, size, hash, failure }: Explanation, isExpert: boolean): void {
+  const hashText = (hash: string) => visible(isExpert ? hash : hash.slice(0, HASH_CHARS));
+  print(
+    size === undefined
+      ? `${visible(path)}: computing it failed`
+      : `${visible(path)}: computed, ${bytesText(size)}${
+        hash === undefined ? "" : `, sha256 ${hashText(hash)}`
+      }`,
+  );
+  print("");
+  print(inputs.length === 1 ? "1 input" : `${inputs.length} inputs`);
+  const rows = inputs.map((
+    { path, hash, stamped, size, version },
+  ) => [
+    `  ${visible(path)}`,
+    bytesText(size),
+    `version ${version}`,
+    stamped ? "not hashed" : `sha256 ${hashText(hash)}`,
+  ]);
+  printTable(rows, [1]);
+  print("");
+  print(stages.length === 1 ? "1 module" : `${stages.length} modules, in this order`);
+  table(stages.map(stageRow), [2, 3, 4, 5]).forEach((line, i) => {
+    print(line);
+    if (stages[i].args.length > 0) print(`      ${stages[i].args.map(visible).join(" ")}`);
+    if (isExpert) {
+      const { module, key, about } = stages[i];
+      const hashes = [["module", module], ["cache key", key], ["output", about?.hash]];
+      for (const [name, hash] of hashes) if (hash) print(`      ${name} ${visible(hash)}`);
+    }
+    for (const note of stages[i].about?.notes?.split("\n") ?? []) print(`      note: ${escapeLines(note)}`);
+  });
+  if (failure !== undefined) print(`\n${escapeLines(failure)}`);
+}
+
+function stageRow({ name, version, from, about }: Explanation["stages"][number]): string[] {
+  const costs = about === undefined ? ["", "", "", ""] : [
+    durationText(about.wallUs),
+    about.fuel === 0 ? "fuel not counted" : `fuel ${about.fuel}`,
+    `memory ${bytesText(about.memoryBytes)}`,
+    `${bytesText(about.size)} out`,
+  ];
+  return [`  ${visible(name)} ${visible(version)}`, FROM[from], ...costs];
+}

@@ -1,0 +1,34 @@
+import type { Command } from "commander";
+import { order } from "../../faces/client/control/mod.ts";
+import { checkName, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
+import { asUsage, Exit } from "../exit.ts";
+import { visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { reportInstalled } from "./install.ts";
+
+export function defineFetch(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "a module that a recipe on a shared volume names")
+    .argument("<hash>", "its SHA-256")
+    .addHelpText(
+      "after",
+      `
+If another node has a module that this one lacks, reading the recipe's output fails with this command. The module is
+checked against the hash. It runs in the sandbox, and has no permissions until you allow them.
+
+Examples:
+  lux9 explain /data/report.html
+  lux9 translator fetch shout HASH`,
+    )
+    .action(fetchModule);
+}
+
+async function fetchModule(name: string, hash: string, where: Where): Promise<void> {
+  asUsage(() => checkName(name));
+  if (!/^[0-9a-f]{64}$/.test(hash)) {
+    throw new Exit("usage", `${visible(hash)} is no SHA-256: write all 64 digits`);
+  }
+  await using tree = await reach(where);
+  await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
+  await reportInstalled(tree, name, hash);
+}

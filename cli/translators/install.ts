@@ -1,0 +1,91 @@
+import type { Command } from "commander";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Tree } from "../../9p/mod.ts";
+import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
+import { asUsage, Exit } from "../exit.ts";
+import { checkName, modulesOf, statusOf } from "../../faces/client/modules/mod.ts";
+import { checkForInstall, install } from "./modules/installed.ts";
+import { isGalleryName } from "./modules/local_modules.ts";
+import { readModuleFiles, WASM } from "./modules/module_files.ts";
+import { print, visible } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { bytesText } from "../text/file_size.ts";
+
+interface Options extends Where {
+  name?: string;
+  all?: boolean;
+}
+
+/** These names have always meant the gallery's modules. A user may have had any other name before the gallery did. */
+const FIRST_NAMES = ["csv2json", "grep", "gunzip", "gzip", "head", "jq", "md2html", "sha256", "sort", "wc"];
+
+export function defineInstall(command: Command): void {
+  withWhere(command)
+    .argument("[what...]", "a translator's folder, a .wasm, or a name of the gallery (default: this folder)")
+    .option("--name <name>", "the name to install it under (default: the manifest's, else the file's)")
+    .option("--all", "install the whole gallery")
+    .addHelpText(
+      "after",
+      `
+The modules of the gallery come with lux9, and work without being installed: ${GALLERY.join(", ")}.
+An installed copy stays the same when lux9 is updated.
+
+Module and manifest are checked before they are sent. A module that is already installed under the name is replaced
+atomically. ./NAME is always a folder. NAME is the gallery's module if there is no such folder with a module, or if it
+is one of ${FIRST_NAMES.join(", ")}. Only those are replaced by --all.
+
+Examples:
+  lux9 translator install
+  lux9 translator install jq csv2json
+  lux9 translator install ./build/tool.wasm --name tidy
+  lux9 translator install --all`,
+    )
+    .action(installAll);
+}
+
+export async function installAll(what: string[], { name, all, ...where }: Options): Promise<void> {
+  const wanted = all ? [...what, ...GALLERY] : what.length === 0 ? ["."] : what;
+  if (name !== undefined && wanted.length > 1) {
+    throw new Exit("usage", `--name ${name} works with one module, not with ${wanted.length}`);
+  }
+  if (name !== undefined) asUsage(() => checkName(name));
+  // Check all modules first, so that one bad module installs none.
+  const checked = [];
+  for (const [i, one] of wanted.entries()) {
+    const [isByAll, mayBeOwn] = [all === true && i >= what.length, !FIRST_NAMES.includes(one)];
+    const isOwnFolder = mayBeOwn && !isByAll && existsSync(join(one, WASM));
+    const files = await readModuleFiles(isGalleryName(one) && !isOwnFolder ? galleryFolder(one) : one);
+    const as = name ?? files.name;
+    checked.push({ files, as, manifest: await checkForInstall(files, as), yields: isByAll && mayBeOwn });
+  }
+  await using tree = await reach(where);
+  for (const { files, as, manifest, yields } of checked) {
+    if (
+      yields && (await modulesOf(tree)).get(as) === "installed" &&
+      (await statusOf(tree, as)).hash !== files.hash
+    ) {
+      print(
+        `${as} was kept: another module is installed under that name. "lux9 translator rm ${as}" removes it`,
+      );
+      continue;
+    }
+    await install(tree, as, files, manifest);
+    await reportInstalled(tree, as, files.hash);
+  }
+}
+
+export async function reportInstalled(tree: Tree, name: string, wanted: string): Promise<void> {
+  // Read it back from the node, to prove that it is installed.
+  const { version, hash, size, requests, grants } = await statusOf(tree, name);
+  if (hash !== wanted) {
+    throw new Exit(
+      "failed",
+      `${name} was replaced by somebody else at the same time: its hash is ${hash}, not ${wanted}`,
+    );
+  }
+  print(`${name} ${visible(version)}: ${bytesText(size)}, sha256 ${hash}`);
+  if (requests.length > grants.length) {
+    print(`  It requests permissions beyond its input: lux9 translator allow ${name} shows them`);
+  }
+}

@@ -1,0 +1,27 @@
+import { GALLERY, galleryFolder, type GalleryName } from "../../../translators/gallery/mod.ts";
+import { join } from "node:path";
+import { modulesFolder } from "../../../node/home/mod.ts";
+import { NineError, statIfThere } from "../../../os/mod.ts";
+import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
+
+/**
+ * The module that a stage names, without a node: one of the home's, else one that comes with the program, else, where
+ * the name has a slash, the file or folder itself.
+ */
+export async function findLocal(name: string, home: string): Promise<ModuleFiles> {
+  if (name.includes("/")) return await readModuleFiles(name);
+  const installed = join(modulesFolder(home), name);
+  if (statIfThere(join(installed, WASM))?.isFile) return await readModuleFiles(installed);
+  if (isGalleryName(name)) return await readModuleFiles(galleryFolder(name));
+  throw new NineError(
+    "ENOENT",
+    `The translator ${name} is neither in ${modulesFolder(home)} nor one that comes with lux9 (${
+      GALLERY.join(", ")
+    }): ` +
+      `install it, or write the path of its module, as ./${name}/${WASM}`,
+  );
+}
+
+export function isGalleryName(name: string): name is GalleryName {
+  return (GALLERY as readonly string[]).includes(name);
+}

@@ -1,0 +1,24 @@
+import type { Command } from "commander";
+import { order } from "../../faces/client/control/mod.ts";
+import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
+import { print } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+
+export function defineRevoke(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "an installed module")
+    .addHelpText(
+      "after",
+      "\nRuns in progress keep their permissions.\n\nExamples:\n  lux9 translator revoke template",
+    )
+    .action(revoke);
+}
+
+async function revoke(name: string, where: Where): Promise<void> {
+  await using tree = await reach(where);
+  const { hash, grants } = await statusOf(tree, name);
+  await order(tree, ["revoke", name, hash], TRANSLATORS_CTL);
+  print(
+    grants.length === 0 ? `${name} had no permissions` : `${name} now has no permissions beyond its input`,
+  );
+}

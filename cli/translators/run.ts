@@ -1,0 +1,164 @@
+import type { Command } from "commander";
+import type { Stdin } from "../../translators/engine/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { millisecondsOf } from "../../translators/manifest/mod.ts";
+import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
+import { checkOutputOf } from "../copy/standard_streams.ts";
+import { asUsage, Exit } from "../exit.ts";
+import { homeOf, USUAL_HOME } from "../home.ts";
+import { note, SIGPIPE_EXIT, visible } from "../output.ts";
+import { localEngine } from "./modules/engine.ts";
+import { runFolder } from "./modules/run_folder.ts";
+import { checkNext } from "./modules/growing_file.ts";
+import { findLocal } from "./modules/local_modules.ts";
+import { progress } from "../terminal/mod.ts";
+import {
+  firstFailure,
+  runPipeline,
+  type Step,
+  stepOf,
+  type StepResult,
+  TIME_MS_MAX,
+} from "./modules/local_run.ts";
+
+interface RunOptions {
+  home?: string;
+  time?: string;
+}
+
+export function define(command: Command): void {
+  command
+    .argument(
+      "<pipeline>",
+      "one or more modules, as gunzip,csv2json,jq:.[0]; a name with a slash is the path of a file",
+    )
+    .argument("[file]", "the input of the first module (default: the standard input)")
+    .option(
+      "--home <dir>",
+      `the home whose modules are used ${USUAL_HOME}`,
+    )
+    .option("--time <amount>", "the time limit of each module, as 10s (default: none)")
+    .addHelpText(
+      "after",
+      `
+No node is needed. A name means the module installed in the home, else the one that comes with lux9. All modules run
+at the same time, each in its own sandbox. The limits of their manifests apply, except for time. They can read no
+files, whatever they were granted on the node. Their output passes through the home's cache folder, so a long stream
+takes disk space, not memory.
+
+Examples:
+  lux9 run wc notes.md
+  lux9 run csv2json,jq:.[0] < data.csv
+  lux9 run 'grep:pattern=error,head:n=5' app.log
+  lux9 run ./my-module/module.wasm:start=10 notes.md
+  curl -s https://example.org/log.gz | lux9 run gunzip,sha256`,
+    )
+    .action(run);
+}
+
+/** Runs a pipeline from a file or the standard input to the standard output. */
+async function run(pipeline: string, file: string | undefined, options: RunOptions): Promise<void> {
+  const home = homeOf(options.home);
+  const timeMs = timeOf(options.time);
+  const steps = await stepsOf(pipeline, home);
+  using input = await openInput(file);
+  // The progress line would overwrite the user's typing.
+  if (file === undefined && Deno.stdin.isTerminal()) progress.end();
+  const aborter = new AbortController();
+  const stop = () => aborter.abort();
+  Deno.addSignalListener("SIGINT", stop);
+  let isReaderGone = false;
+  let results: StepResult[];
+  try {
+    await using folder = await runFolder(home);
+    await using engine = localEngine(home, steps.length);
+    results = await runPipeline(steps, {
+      engine,
+      stdin: stdinOf(input ?? Deno.stdin),
+      async write(bytes) {
+        progress.end();
+        for (let done = 0; done < bytes.byteLength;) done += await Deno.stdout.write(bytes.subarray(done));
+      },
+      folder: folder.path,
+      timeMs,
+      signal: aborter.signal,
+    });
+  } catch (thrown) {
+    if (!(thrown instanceof Deno.errors.BrokenPipe)) throw thrown;
+    isReaderGone = true;
+    results = [];
+  } finally {
+    Deno.removeSignalListener("SIGINT", stop);
+  }
+  if (isReaderGone) Deno.exit(SIGPIPE_EXIT);
+  if (aborter.signal.aborted) throw new Exit("interrupted", "");
+  const failed = firstFailure(results);
+  for (const one of results) sayStderr(one);
+  if (failed) throw new Exit("failed", failureText(failed));
+}
+
+async function stepsOf(pipeline: string, home: string): Promise<Step[]> {
+  const stages = asUsage(() => parsePipeline(pipeline, { paths: true }));
+  const modules = await Promise.all(
+    stages.map(({ name }, i) =>
+      findLocal(name, home).catch((thrown) => Promise.reject(withCommaHint(thrown, stages, i)))
+    ),
+  );
+  return asUsage(() => stages.map((stage, i) => stepOf(stage, modules[i])));
+}
+
+function timeOf(text: string | undefined): number {
+  if (text === undefined) return TIME_MS_MAX;
+  const ms = millisecondsOf(text);
+  if (ms === undefined || ms > TIME_MS_MAX) {
+    throw new Exit("usage", `--time ${text}: write an amount up to 24h, as 10s or 500ms`);
+  }
+  return ms;
+}
+
+async function openInput(path: string | undefined): Promise<Deno.FsFile | undefined> {
+  const isStandard = path === undefined || path === "-";
+  try {
+    const info = await Deno.stat(isStandard ? "/proc/self/fd/0" : path);
+    if (info.isDirectory) {
+      throw new NineError("EISDIR", "It is a directory: a module reads one file");
+    }
+    await checkOutputOf(info);
+    return isStandard ? undefined : await Deno.open(path);
+  } catch (thrown) {
+    throw new Exit("failed", `${isStandard ? "The standard input" : visible(path)}: ${reasonOf(thrown)}`);
+  }
+}
+
+/** Read once, in order: it may be a pipe. */
+function stdinOf(file: Pick<Deno.FsFile, "read">): Stdin {
+  let at = 0;
+  let isEnded = false;
+  return {
+    kind: "stream",
+    async read(offset, into) {
+      checkNext(offset, at);
+      // A terminal can give more input after its end of file.
+      const count = isEnded ? null : await file.read(into);
+      isEnded ||= count === null;
+      at += count ?? 0;
+      return count ?? 0;
+    },
+  };
+}
+
+/** Prints a module's standard error, with its name before each line. */
+function sayStderr({ step, result }: StepResult): void {
+  const text = new TextDecoder().decode(result.stderr).trimEnd();
+  if (text === "") return;
+  const prefix = `${step.module.name}: `;
+  for (const line of text.split("\n")) note((line.startsWith(prefix) ? "" : prefix) + escapeLines(line));
+}
+
+function failureText({ step, result }: StepResult): string {
+  const { reason, error } = result.failure!;
+  // Its standard error has been printed already.
+  if (reason === "exit code") return `${step.module.name} ended with exit code ${result.exitCode}`;
+  return reason === "unavailable" ? error.message : `${step.module.name}: ${error.message}`;
+}

@@ -1,0 +1,126 @@
+import type { Command } from "commander";
+import { join } from "node:path";
+import { escapeLines } from "../../lib/escape.ts";
+import type { WasmEngine } from "../../translators/engine/mod.ts";
+import { checkCase, loadCases, type RunResult } from "../../translators/gallery/mod.ts";
+import type { Environment } from "../../translators/listing/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { localEngine } from "./modules/engine.ts";
+import { runFolder } from "./modules/run_folder.ts";
+import { requestOf } from "./modules/local_run.ts";
+import { type ModuleFiles, readModuleFiles } from "./modules/module_files.ts";
+import { wasmShape } from "./modules/wasm_shape.ts";
+import { print, printJson, visible } from "../output.ts";
+import { styled } from "../terminal/mod.ts";
+
+interface Options {
+  home?: string;
+  json?: boolean;
+}
+
+/** Longer outputs come as files. */
+const INLINE_BYTES_MAX = 1024 * 1024;
+
+export function defineTest(command: Command): void {
+  command
+    .argument("[dir]", "the translator's folder, with module.wasm and cases.yaml", ".")
+    .option("--home <dir>", "the home that caches compiled modules (default: that of the node)")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Each case of cases.yaml runs in the same engine and with the same limits as on a node. Neither a node nor a network is
+needed.
+
+  - name: the first line only
+    with: {n: 1}                # parameters
+    input: "a\\nb\\n"             # or inputFile, inputBase64
+    output: "a\\n"               # or outputFile, outputBase64, outputSha256
+    quiet: true                 # nothing on the standard error
+  - name: a negative number is refused
+    with: {n: -1}
+    input: ""
+    fails: true
+    message: whole number       # a part of the error message
+  - name: a tree translator shows these files and no others
+    input: "[a]\\nb = c\\n"
+    members: {a/b: "c\\n"}       # or member: a/b, with an output
+  - name: an inverse saves an edited view
+    input: "a: 1\\n"
+    edit: '{"a": 2}'            # must read back as it is, or as readsBack
+    saved: "a: 2\\n"             # the new source; or refused: a message
+
+With an inverse, each case also checks that saving the unchanged view changes no byte.
+
+Exit code 1 if a case fails.
+
+Examples:
+  lux9 translator test
+  lux9 translator test shout --json | jq '.[] | select(.problem)'`,
+    )
+    .action(test);
+}
+
+export async function test(dir: string, { home, json }: Options): Promise<void> {
+  const cases = await loadCases(dir);
+  const module = await readModuleFiles(dir);
+  await wasmShape(module.bytes, module.path);
+  const where = homeOf(home);
+  await using folder = await runFolder(where);
+  await using engine = localEngine(where, 1);
+  // Checked before the cases, so that missing wasmtime is not reported as a failed case.
+  await engine.prepare(
+    { hash: module.hash, path: module.path },
+    module.manifest.limits.fuel !== undefined,
+    "test",
+  );
+  const results: { name: string; problem?: string }[] = [];
+  for (const one of cases) {
+    const problem = await checkCase(
+      one,
+      module.bytes,
+      module.manifest.parameters,
+      (_, argv, stdin, env) => runCase(engine, module, argv, stdin, env, join(folder.path, "output")),
+      module.manifest,
+    );
+    results.push({ name: one.name, ...(problem === undefined ? {} : { problem }) });
+    if (json) continue;
+    print(
+      problem === undefined
+        ? `${styled("green", "ok")}    ${visible(one.name)}`
+        : `${styled("red", "FAIL")}  ${visible(one.name)}`,
+    );
+    if (problem !== undefined) print(`      ${escapeLines(problem)}`);
+  }
+  const failed = results.filter(({ problem }) => problem !== undefined).length;
+  if (json) printJson(results);
+  else print(`${results.length - failed} passed, ${failed} failed`);
+  if (failed > 0) throw new Exit("failed", "");
+}
+
+/** An exception, such as a trap or an exceeded limit, is reported as the case's failure. */
+async function runCase(
+  engine: WasmEngine,
+  module: ModuleFiles,
+  argv: readonly string[],
+  stdin: Uint8Array,
+  env: Environment | undefined,
+  spool: string,
+): Promise<RunResult> {
+  const request = requestOf({ module, argv }, {
+    stdin: { kind: "bytes", bytes: stdin },
+    output: { inlineBytesMax: INLINE_BYTES_MAX, spool },
+    timeMs: module.manifest.limits.time,
+  });
+  const { failure, output, exitCode, stderr } = await engine.run(
+    env ? { ...request, env, isSeekable: true } : request,
+  );
+  if (failure && failure.reason !== "exit code") throw failure.error;
+  if (output.kind === "bytes") return { exitCode, stdout: output.bytes, stderr };
+  try {
+    return { exitCode, stdout: await Deno.readFile(output.path), stderr };
+  } finally {
+    await Deno.remove(output.path);
+  }
+}

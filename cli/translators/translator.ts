@@ -1,0 +1,46 @@
+import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import { defineAllow } from "./allow.ts";
+import { defineBuild } from "./build.ts";
+import { defineDev } from "./dev.ts";
+import { defineFetch } from "./fetch.ts";
+import { defineInspect } from "./inspect.ts";
+import { defineInstall } from "./install.ts";
+import { defineList } from "./list.ts";
+import { defineNew } from "./new.ts";
+import { defineRemove } from "./remove.ts";
+import { defineRevoke } from "./revoke.ts";
+import { defineSchema } from "./schema.ts";
+import { defineTest } from "./test.ts";
+
+/** In the order in which a translator's author needs them. */
+const COMMANDS: readonly SubcommandRow[] = [
+  ["new", "make a folder with the source of a new translator", defineNew],
+  ["build", "build the module of a folder", defineBuild],
+  ["test", "run a module's golden cases", defineTest],
+  ["install", "install modules on a node", defineInstall],
+  ["dev", "build, test and install at each save", defineDev],
+  ["fetch", "install a module that another node has", defineFetch],
+  ["inspect", "show a module, its requests and its permissions", defineInspect],
+  ["ls", "list modules, built-in and installed", defineList],
+  ["rm", "remove installed modules", defineRemove],
+  ["allow", "grant a module the permissions that it requests", defineAllow],
+  ["revoke", "revoke a module's permissions", defineRevoke],
+  ["schema", "print the JSON Schema of manifest.yaml", defineSchema],
+];
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A translator is a function in TypeScript, or a program for WASI preview 1 in any language, that turns its input into its
+output. Once it is installed as NAME, use it by path (/x/NAME/data/file) or in recipes.
+
+Examples:
+  lux9 translator new shout --lang ts && cd shout
+  lux9 translator build && lux9 translator test
+  lux9 translator install && lux9 cat /x/shout/data/notes.md
+  lux9 help translator install`,
+  );
+  addSubcommands(command, COMMANDS);
+}
