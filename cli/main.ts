@@ -6,7 +6,8 @@ import { plainCall } from "./command_line/plain_call.ts";
 import { readArguments } from "./command_line/raw_arguments.ts";
 import { progress } from "./terminal/mod.ts";
 
-const loadProgram = (): Promise<typeof import("./program.ts")> => import(import.meta.resolve("./program.ts"));
+const loadProgram = (): Promise<typeof import("./dispatch.ts")> =>
+  import(import.meta.resolve("./dispatch.ts"));
 
 /** Runs one command and returns the exit code. Only the modules of that command are loaded. */
 async function main(typed: readonly string[]): Promise<number> {

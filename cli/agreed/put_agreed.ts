@@ -5,7 +5,7 @@ import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
-import { nodeRemarks } from "../policy/node_remarks.ts";
+import { nodeRemarks } from "../policies/node_remarks.ts";
 import { ask, belowAgreed } from "./ask.ts";
 
 const FILE_BYTES_MAX = 64 * 1024;

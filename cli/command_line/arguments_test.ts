@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import type { Command } from "commander";
 import { inFolder } from "../../tests/scenarios/lux9_command.ts";
 import { usualArguments } from "./arguments.ts";
-import { buildProgram } from "../program.ts";
+import { buildProgram } from "../dispatch.ts";
 
 const program = await buildProgram(() => true);
 const usual = (line: string): string => usualArguments(line.split(" "), program).join(" ");

@@ -1,4 +1,4 @@
-import { findProgram } from "../programs.ts";
+import { findProgram } from "../system_tools.ts";
 import { commandNamed } from "./arguments.ts";
 import { runAttached } from "./attached.ts";
 import { LAUNCHER } from "../../os/mod.ts";

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Qt, type Tree } from "../../9p/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { escapeText } from "../../lib/escape.ts";
-import { buildProgram } from "../program.ts";
+import { buildProgram } from "../dispatch.ts";
 import { reach } from "../reach.ts";
 import { askServers, type ServerRow, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { type Context, expectedAfter, type Kind } from "./expected.ts";

@@ -4,7 +4,7 @@ import { temporaryFolder } from "../machine_paths.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
-import { findProgram } from "../programs.ts";
+import { findProgram } from "../system_tools.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../text/file_size.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";

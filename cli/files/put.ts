@@ -10,7 +10,7 @@ import { inputSide } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { note } from "../output.ts";
-import { nodeRemarks } from "../policy/node_remarks.ts";
+import { nodeRemarks } from "../policies/node_remarks.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import {

@@ -1,6 +1,6 @@
 /** The programs of the building machine. */
 import { NineError } from "../../os/mod.ts";
-import { findProgram } from "../programs.ts";
+import { findProgram } from "../system_tools.ts";
 
 /** Each with its Debian package. */
 const PACKAGES = {

@@ -6,7 +6,7 @@ import { exists, LAUNCHER, replaceFile } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
 import { homeOf } from "../home.ts";
-import { findProgram, type Outcome, run } from "../programs.ts";
+import { findProgram, type Outcome, run } from "../system_tools.ts";
 
 /** The user's systemd unit for a home. */
 export interface Unit {

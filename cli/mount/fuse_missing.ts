@@ -1,5 +1,5 @@
 import { reasonOf } from "../../os/mod.ts";
-import { findProgram } from "../programs.ts";
+import { findProgram } from "../system_tools.ts";
 
 export function findFusermount(): string | undefined {
   return findProgram("fusermount3") ?? findProgram("fusermount");

@@ -6,7 +6,7 @@ import { processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
-import { findProgram, kernelHas9p, runDaemon } from "../programs.ts";
+import { findProgram, kernelHas9p, runDaemon } from "../system_tools.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import type { MountOptions } from "./options.ts";
 

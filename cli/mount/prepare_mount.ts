@@ -9,7 +9,7 @@ import { mountBy, otherClient } from "./other_clients.ts";
 import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
 import { isOurs, mountedAt } from "./mounts.ts";
 import { plural, print, shellWord, warn } from "../output.ts";
-import { findProgram, kernelHas9p } from "../programs.ts";
+import { findProgram, kernelHas9p } from "../system_tools.ts";
 import { addressOf, reach } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 

@@ -3,7 +3,7 @@ import type { Mounted } from "../../servers/host/mod.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { isFuse, isOurs, mountedAt, waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
-import { findProgram, run } from "../programs.ts";
+import { findProgram, run } from "../system_tools.ts";
 
 /** How long unmounting may take, ms. */
 const UMOUNT_MS_MAX = 10_000;

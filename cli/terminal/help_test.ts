@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
-import { buildProgram } from "../program.ts";
+import { buildProgram } from "../dispatch.ts";
 import { fitted } from "./help.ts";
 
 Deno.test("the help of every command fits 80 columns", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
 import { usualArguments } from "../../cli/command_line/arguments.ts";
-import { buildProgram } from "../../cli/program.ts";
+import { buildProgram } from "../../cli/dispatch.ts";
 import { Drafter, SLOTS } from "../../faces/ask/draft.ts";
 import { INTENTS } from "../../faces/ask/intents/catalogue.ts";
 import { commandOf, nameOf } from "../../faces/ask/intents/intent.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { findProgram } from "../../cli/programs.ts";
+import { findProgram } from "../../cli/system_tools.ts";
 import { inFolder, LAUNCHER, lux9, ok, run } from "../scenarios/lux9_command.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 

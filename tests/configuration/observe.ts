@@ -1,5 +1,5 @@
 import { errnoName, errnoOf, Tree } from "../../9p/mod.ts";
-import { ask } from "../../cli/policy/ask.ts";
+import { ask } from "../../cli/policies/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { PLACES } from "./random_config.ts";

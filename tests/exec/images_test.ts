@@ -1,6 +1,6 @@
 /** An image that umoci made, from its layout, from skopeo's archive, and from Debian's docker-registry. */
 import assert from "node:assert/strict";
-import { findProgram } from "../../cli/programs.ts";
+import { findProgram } from "../../cli/system_tools.ts";
 import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, LAUNCHER, ok } from "../scenarios/lux9_command.ts";

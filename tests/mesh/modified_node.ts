@@ -1,6 +1,6 @@
 /** `lux9 up` on the home that the last argument names, with misdeeds.ts in all its isolates. */
 import "./misdeeds.ts";
-import { up } from "../../cli/commands/node/up.ts";
+import { up } from "../../cli/node/up.ts";
 
 globalThis.Worker = class extends Worker {
   constructor(url: string | URL, options?: WorkerOptions) {

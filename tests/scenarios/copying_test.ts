@@ -1,6 +1,6 @@
 /** The commands that copy and move, between the tree and the machine whose folders it shows. */
 import assert from "node:assert/strict";
-import { buildProgram } from "../../cli/program.ts";
+import { buildProgram } from "../../cli/dispatch.ts";
 import { serveHere } from "./in_process.ts";
 import { LAUNCHER } from "./lux9_command.ts";
 

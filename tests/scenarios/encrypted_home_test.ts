@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findProgram } from "../../cli/programs.ts";
+import { findProgram } from "../../cli/system_tools.ts";
 import { exists } from "../../os/mod.ts";
 import { fileIdentity } from "../../state/guard/mod.ts";
 import { inFolder, LAUNCHER, run } from "./lux9_command.ts";

@@ -1,6 +1,6 @@
 /** A real terminal for tests: a shell in a tmux server of its own. */
 import assert from "node:assert/strict";
-import { findProgram } from "../../cli/programs.ts";
+import { findProgram } from "../../cli/system_tools.ts";
 import type { Ability } from "../scenarios/skip.ts";
 import { until } from "../slowness.ts";
 

@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import { findProgram } from "../../programs.ts";
+import { findProgram } from "../../system_tools.ts";
 import type { Models } from "./runtime.ts";
 import { SAMPLES_A_SECOND, SECONDS_MAX, speechIn } from "./wav.ts";
 

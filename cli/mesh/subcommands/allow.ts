@@ -9,7 +9,7 @@ import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
-import { askIn } from "../../policy/ask.ts";
+import { askIn } from "../../policies/ask.ts";
 import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 
 interface Options extends Where {

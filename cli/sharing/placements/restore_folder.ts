@@ -7,7 +7,7 @@ import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
 import { plural, print, visible, warn } from "../../output.ts";
-import { run } from "../../programs.ts";
+import { run } from "../../system_tools.ts";
 import { transfer } from "../../copy/transfer.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { adviceFor, isMounted, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";

@@ -7,7 +7,7 @@ import { ARCHITECTURES } from "../../../image/architectures.ts";
 import { readAbout, USUAL_FOLDER } from "../../../image/image_folder.ts";
 import { canUseKvm, pressPowerButton, qemuArguments } from "../../../image/qemu.ts";
 import { note } from "../../../output.ts";
-import { findProgram } from "../../../programs.ts";
+import { findProgram } from "../../../system_tools.ts";
 import { progress } from "../../../terminal/mod.ts";
 
 interface Options {

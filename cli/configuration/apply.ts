@@ -1,0 +1,63 @@
+import { type Command, InvalidArgumentError } from "commander";
+import { printAnswer, summaryOf } from "./print_answer.ts";
+import { request } from "./request.ts";
+import { Exit } from "../exit.ts";
+import { type Where, withWhere } from "../reach.ts";
+
+interface Options extends Where {
+  try?: number;
+  confirm?: boolean;
+  json?: boolean;
+}
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[file]", "becomes the home's lux9.yaml; - is the standard input (default: that file as it is)")
+    .option(
+      "--try <time>",
+      "go back after this time, or at a restart, unless --confirm follows",
+      trialSeconds,
+    )
+    .option("--confirm", "keep the configuration that is on trial")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Changes only what differs, all or nothing, while the node runs. Every volume
+gets a snapshot first. Volumes and subscriptions that the file does not name
+stay; other settings that it lacks are removed. lux9 plan shows the changes
+before, and lux9 rollback undoes them.
+
+Examples:
+  lux9 apply
+  lux9 apply ~/dotfiles/lux9.yaml
+  lux9 apply --try 60s new.yaml
+  lux9 apply --confirm`,
+    )
+    .action(apply);
+}
+
+async function apply(
+  file: string | undefined,
+  { try: seconds, confirm, json, ...where }: Options,
+): Promise<void> {
+  if (confirm && (file !== undefined || seconds !== undefined)) {
+    throw new Exit(
+      "usage",
+      "--confirm keeps the configuration that is on trial: give it no file and no --try",
+    );
+  }
+  const answer = await request(
+    where,
+    confirm ? ["confirm"] : ["apply", ...seconds ? [`try=${seconds}`] : []],
+    file,
+  );
+  printAnswer(answer, json, confirm ? [`Generation ${answer.generation} is confirmed`] : summaryOf(answer));
+}
+
+function trialSeconds(text: string): number {
+  const [, count, unit] = /^(\d{1,5})([smh]?)$/.exec(text) ?? [];
+  const seconds = Number(count) * (unit === "h" ? 3600 : unit === "m" ? 60 : 1);
+  if (seconds > 0 && seconds <= 86_400) return seconds;
+  throw new InvalidArgumentError("Write a time from 1s to 24h, as 60s or 5m.");
+}

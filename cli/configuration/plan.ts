@@ -1,0 +1,31 @@
+import type { Command } from "commander";
+import { printAnswer } from "./print_answer.ts";
+import { request } from "./request.ts";
+import { plural } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[file]", "a configuration, or - for the standard input (default: the home's lux9.yaml)")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Shows what lux9 apply would change, what needs a restart and what cannot be
+undone. It changes nothing.
+
+Examples:
+  lux9 plan
+  lux9 plan ~/dotfiles/lux9.yaml`,
+    )
+    .action(plan);
+}
+
+async function plan(file: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
+  const answer = await request(where, ["plan"], file);
+  const { changes: { length }, isRunning } = answer;
+  printAnswer(answer, json, [
+    length === 0 ? "No changes" : `lux9 apply would make ${plural(length, "change")}`,
+    ...isRunning ? [] : ["No node runs: only the syntax and the host folders were checked"],
+  ]);
+}

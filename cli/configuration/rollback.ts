@@ -1,0 +1,57 @@
+import type { Command } from "commander";
+import {
+  generationLines,
+  Generations,
+  type ListedGeneration,
+  listGenerations,
+} from "../../node/config/mod.ts";
+import { printAnswer, summaryOf } from "./print_answer.ts";
+import { request } from "./request.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { printJson, printLines } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+
+interface Options extends Where {
+  list?: boolean;
+  json?: boolean;
+}
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[generation]", "its number in --list (default: the one before the current one)")
+    .option("--list", "list the generations")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Applies an earlier lux9.yaml, as a new generation. Repeating it goes further
+back. It restores settings, not files: lux9 snapshot restore does that.
+
+Examples:
+  lux9 rollback
+  lux9 rollback --list
+  lux9 rollback 3`,
+    )
+    .action(rollback);
+}
+
+async function rollback(number: string | undefined, { list, json, ...where }: Options): Promise<void> {
+  if (number !== undefined && (list || !/^[1-9]\d{0,9}$/.test(number))) {
+    throw new Exit("usage", "Give either --list, or the number of a generation in that list");
+  }
+  if (list) {
+    const generations = await generationsOf(where);
+    return json ? printJson(generations) : printLines(generationLines(generations));
+  }
+  const answer = await request(where, ["rollback", ...number === undefined ? [] : [number]]);
+  printAnswer(answer, json, summaryOf(answer));
+}
+
+async function generationsOf(where: Where): Promise<ListedGeneration[]> {
+  await using tree = await reach(where).catch((thrown) => {
+    if (where.addr !== undefined) throw thrown;
+  }) ?? undefined;
+  if (tree === undefined) return listGenerations(new Generations(homeOf(where.home)));
+  return JSON.parse(await tree.readText("/configuration/generations.json"));
+}

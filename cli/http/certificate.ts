@@ -1,0 +1,41 @@
+import type { Command } from "commander";
+import { fingerprintOf, issue } from "../../faces/certificates/mod.ts";
+import { authorityIn } from "../../services/http/certificates/mod.ts";
+import { httpFolder } from "../../node/home/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { homeOf } from "../home.ts";
+import { print } from "../output.ts";
+
+export function define(command: Command): void {
+  command
+    .argument("[name...]", "the host names and IPv4 addresses of another node")
+    .option("--home <dir>", "the home of the node that listens with mesh-ca")
+    .addHelpText(
+      "after",
+      `
+Without names it prints the authority's fingerprint and certificate. With names it writes NAME.pem, a key and a
+certificate for two years, so that your devices need to trust only one authority for the whole mesh.
+
+Examples:
+  lux9 certificate
+  lux9 certificate beta.local 192.168.1.7`,
+    )
+    .action(certificate);
+}
+
+async function certificate(names: readonly string[], { home }: { home?: string }): Promise<void> {
+  const authority = await authorityIn(httpFolder(homeOf(home)));
+  if (!authority) {
+    throw new NineError(
+      "ENOENT",
+      "This node has no authority: lux9 up --http 0.0.0.0:8443,mesh-ca makes one",
+    );
+  }
+  if (names.length === 0) {
+    return print(`${authority.name}\nSHA-256 ${fingerprintOf(authority.cert)}\n${authority.cert.trim()}`);
+  }
+  const { cert, key } = issue(authority, names.map((name) => name.toLowerCase()));
+  const file = `${names[0]}.pem`;
+  await Deno.writeTextFile(file, cert + key, { mode: 0o600, createNew: true });
+  print(`Move ${file} to that node, and there: lux9 up --http 0.0.0.0:8443,cert=${file},key=${file}`);
+}

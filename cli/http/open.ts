@@ -1,0 +1,72 @@
+import type { Command } from "commander";
+import { Tokens } from "../../faces/access/mod.ts";
+import { httpFolder } from "../../node/home/mod.ts";
+import type { ProcStatus } from "../../services/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { homeOf } from "../home.ts";
+import { note, print } from "../output.ts";
+import { reach } from "../reach.ts";
+
+interface Options {
+  readonly home?: string;
+  readonly print?: boolean;
+}
+
+const TICKET_MS = 120_000;
+
+export function define(command: Command): void {
+  command
+    .option("--home <dir>", "the node's home")
+    .option("--print", "only print the link")
+    .addHelpText(
+      "after",
+      `
+The link signs you in as the node's owner. It works once, within two minutes.
+
+Examples:
+  lux9 open
+  BROWSER=firefox lux9 open
+  lux9 open --print`,
+    )
+    .action(open);
+}
+
+async function open(options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const { http = [] }: { http?: string[] } = JSON.parse(
+    await tree.readText("/status.json"),
+  );
+  const url = http.find((url) => url.startsWith("http:")) ?? http[0];
+  if (url === undefined) {
+    throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
+  }
+  // Another program may have the port now, and would get the ticket. Older nodes have no such file.
+  const row = await tree.readFile("/proc/http/status.json")
+    .then((bytes): ProcStatus => JSON.parse(new TextDecoder().decode(bytes))).catch(() => undefined);
+  if (row?.trouble && row.state !== "running") {
+    throw new NineError("ECONNREFUSED", `The Worker for HTTP ${row.trouble}: see lux9 ps`);
+  }
+  const expires = new Date(Date.now() + TICKET_MS).toISOString();
+  const tokens = new Tokens(httpFolder(homeOf(options.home)));
+  // Browsers do not send the fragment.
+  const link = async (uid?: number) =>
+    `${url}/#ticket=${(await tokens.create({ kind: "ticket", name: "lux9 open", expires, uid })).text}`;
+  print(await link());
+  if (options.print) return;
+  const hasDisplay = Deno.env.get("DISPLAY") || Deno.env.get("WAYLAND_DISPLAY");
+  const browser = Deno.env.get("BROWSER") || hasDisplay && "xdg-open";
+  // Other users can read a program's arguments, so this ticket works only for a process of this user.
+  if (browser && launch(browser, await link(Deno.uid()!))) {
+    note("If no browser opens, use this link within two minutes");
+  } else note("Open this link in a browser within two minutes");
+}
+
+function launch(browser: string, link: string): boolean {
+  try {
+    new Deno.Command(browser, { args: [link], stdin: "null", stdout: "null", stderr: "null", detached: true })
+      .spawn().unref();
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,90 @@
+import type { Command } from "commander";
+import { ShareLinks } from "../../faces/access/mod.ts";
+import { httpFolder } from "../../node/home/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { subcommand } from "../command_line/subcommands.ts";
+import { homeOf } from "../home.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { note, print, printJson, printLines, table, visible } from "../output.ts";
+import { reach } from "../reach.ts";
+import { cleanPath } from "../tree_paths.ts";
+import { ofPresentUsers } from "./present_users.ts";
+
+interface Options {
+  readonly home?: string;
+  readonly json?: boolean;
+  /** Seconds. */
+  readonly expires?: number;
+}
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+Anybody who has a link can read its file or folder, until the link expires.
+
+Examples:
+  lux9 share-link create /data/photos --expires 30d
+  lux9 share-link ls
+  lux9 share-link revoke 3f9c01b2d4e6`,
+  );
+  const add = (name: string, summary: string, example: string) =>
+    subcommand(command, name, summary)
+      .option("--home <dir>", "the node's home")
+      .option("--json", "as JSON")
+      .addHelpText("after", `\nExamples:\n  lux9 share-link ${name} ${example}`);
+  add("create", "make a link and print it, this once", "/data/photos --expires 30d")
+    .argument("<path>", "a file or folder of the tree")
+    .option("--expires <time>", "as 12h or 30d (default: 7d)", secondsOf)
+    .action(create);
+  add("ls", "list the links that work", "--json").alias("list").action(list);
+  add("revoke", "end links and their downloads at once", "3f9c01b2d4e6")
+    .argument("<id...>", "an id from lux9 share-link ls, or the link itself")
+    .action(revoke);
+}
+
+async function create(path: string, options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
+  // Only a listener with TLS can be reached from another machine.
+  const site = http.find((url) => url.startsWith("https:")) ?? http[0];
+  if (site === undefined) {
+    throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
+  }
+  const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
+  const link = await linksOf(options).create(tree, { path: cleanPath(path), expires });
+  if (options.json) return printJson({ ...link, url: site + link.url });
+  print(site + link.url);
+  if (!Deno.stdout.isTerminal()) return;
+  note(
+    `It is not shown again. Expires: ${minute(link.expires)}. To end it: lux9 share-link revoke ${link.id}`,
+  );
+  if (site.startsWith("http:")) {
+    note("It works on this machine only: other machines need a listener with TLS");
+  }
+}
+
+async function list(options: Options): Promise<void> {
+  const links = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
+  if (options.json) return printJson(links);
+  if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");
+  const rows = links.map(({ id, user = "(owner)", expires, path }) =>
+    [id, user, minute(expires), path].map(visible)
+  );
+  printLines(table([["ID", "USER", "EXPIRES", "PATH"], ...rows]));
+}
+
+async function revoke(ids: readonly string[], options: Options): Promise<void> {
+  // A mistyped id must not leave the other links in force.
+  const ends = await Promise.allSettled(ids.map((id) => linksOf(options).revoke(id)));
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+  if (options.json) printJson({ revoked: ids.length });
+}
+
+function linksOf({ home }: Options): ShareLinks {
+  return new ShareLinks(httpFolder(homeOf(home)));
+}
+
+function minute(time: string): string {
+  return time.replace(/:[^:]*$/, "Z");
+}

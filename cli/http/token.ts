@@ -1,0 +1,144 @@
+import { type Command, InvalidArgumentError } from "commander";
+import { NineError, reasonOf, type Scope } from "../../9p/mod.ts";
+import { formatScope, isLive, parseScope, type Token, TOKEN_TEXT, Tokens } from "../../faces/access/mod.ts";
+import { httpFolder, prepareHome } from "../../node/home/mod.ts";
+import { loadUsers } from "../../node/users/mod.ts";
+import { homeOf } from "../home.ts";
+import { secondsOf } from "../mesh/duration.ts";
+import { note, print, printJson, printLines, table, visible } from "../output.ts";
+import { subcommand } from "../command_line/subcommands.ts";
+import { ofPresentUsers } from "./present_users.ts";
+
+interface Options {
+  readonly home?: string;
+  readonly json?: boolean;
+}
+
+interface CreateOptions extends Options {
+  readonly user?: string;
+  readonly scope?: readonly Scope[];
+  /** Seconds. */
+  readonly expires?: number | "never";
+  readonly name?: string;
+}
+
+const USUAL_SECONDS = 90 * 86_400;
+const SCOPES_MAX = 16;
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A token signs in to the page, the API and WebDAV, where it is the password.
+
+Examples:
+  lux9 token create --name laptop
+  lux9 token create --user alice --scope /data/photos:read --expires 30d
+  lux9 token ls
+  lux9 token revoke 3f9c01b2d4e6`,
+  );
+  const add = (name: string, summary: string, example: string) =>
+    subcommand(command, name, summary)
+      .option("--home <dir>", "the node's home")
+      .addHelpText("after", `\nExamples:\n  lux9 token ${name} ${example}`);
+  add(
+    "create",
+    "make a token and print it, this once",
+    "--user alice --scope /data/photos:read --expires 30d",
+  )
+    .option("--user <name>", "a user of this machine or of lux9.yaml (default: the node's owner)")
+    .option("--scope <scope>", "only PATH:read or PATH:write; can be given several times", addScope)
+    .option(
+      "--expires <time>",
+      "as 12h, 30d or never (default: 90d)",
+      (text) => text === "never" ? text : secondsOf(text),
+    )
+    .option("--name <text>", "what it is for")
+    .option("--json", "as JSON")
+    .action(create);
+  add("ls", "list tokens and browser sessions", "--json").alias("list").option("--json", "as JSON").action(
+    list,
+  );
+  add("revoke", "end tokens and their sessions at once", "3f9c01b2d4e6")
+    .argument("<id...>", "an id from lux9 token ls, or the token itself")
+    .action(revoke);
+}
+
+async function create({ expires = USUAL_SECONDS, ...options }: CreateOptions): Promise<void> {
+  const home = homeOf(options.home);
+  prepareHome(home);
+  const { token, text } = await tokensOf(options).create({
+    kind: "token",
+    user: options.user === undefined ? undefined : await checkedUser(options.user, home),
+    scopes: options.scope,
+    name: options.name,
+    expires: expires === "never" ? undefined : new Date(Date.now() + expires * 1000).toISOString(),
+  });
+  if (options.json) return printJson({ ...withoutHash(token), token: text });
+  print(text);
+  if (Deno.stdout.isTerminal()) {
+    note(`It is not shown again. Expires: ${expiry(token)}. To end it: lux9 token revoke ${token.id}`);
+  }
+}
+
+/** Undefined for the owner. */
+async function checkedUser(name: string, home: string): Promise<string | undefined> {
+  const { readConfig } = await import("../../node/config/mod.ts");
+  const { owner, principals } = loadUsers(readConfig(home));
+  if (name === owner.name) return undefined;
+  const uid = principals.uid(name);
+  if (uid === 0) {
+    throw new NineError("EINVAL", "A token cannot be for root: leave out --user for one of the node's owner");
+  }
+  if (name === "none" || principals.user(uid) === name) return name;
+  throw new NineError(
+    "EINVAL",
+    `There is no user ${name}: add "users: {${name}: {uid: 2001}}" to ${home}/lux9.yaml and run lux9 apply, or leave out --user`,
+  );
+}
+
+async function list(options: Options): Promise<void> {
+  const live = tokensOf(options).list().filter((token) =>
+    token.kind !== "ticket" && isLive(token, Date.now())
+  );
+  const tokens = await ofPresentUsers(homeOf(options.home), live);
+  if (options.json) return printJson(tokens.map(withoutHash));
+  if (tokens.length === 0) return note("There are no tokens: lux9 token create makes one");
+  const rows = tokens.map((token) => {
+    const { id, kind, user = "(owner)", scopes, name = "" } = token;
+    return [id, kind, user, scopes?.map(formatScope).join(" ") ?? "(all)", expiry(token), name].map(visible);
+  });
+  printLines(table([["ID", "KIND", "USER", "SCOPE", "EXPIRES", "NAME"], ...rows]));
+}
+
+async function revoke(ids: readonly string[], options: Options): Promise<void> {
+  // A mistyped id must not leave the other tokens in force.
+  const ends = await Promise.allSettled(
+    ids.map((id) => tokensOf(options).revoke(TOKEN_TEXT.exec(id)?.[1] ?? id)),
+  );
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+}
+
+/** Collects `--scope` for commander. */
+export function addScope(text: string, before: readonly Scope[] = []): Scope[] {
+  if (before.length === SCOPES_MAX) {
+    throw new InvalidArgumentError(`A token has at most ${SCOPES_MAX} scopes.`);
+  }
+  try {
+    return [...before, parseScope(text)];
+  } catch (thrown) {
+    throw new InvalidArgumentError(reasonOf(thrown));
+  }
+}
+
+function tokensOf({ home }: Options): Tokens {
+  return new Tokens(httpFolder(homeOf(home)));
+}
+
+function expiry(token: Token): string {
+  return token.expires?.replace(/:[^:]*$/, "Z") ?? "never";
+}
+
+function withoutHash({ hash: _, ...token }: Token): Omit<Token, "hash"> {
+  return token;
+}

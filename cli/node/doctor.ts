@@ -1,0 +1,33 @@
+import type { Command } from "commander";
+import { type Check, CHECKS } from "./checks.ts";
+import { Exit } from "../exit.ts";
+import { print, printJson } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { styled } from "../terminal/mod.ts";
+
+const COLOURS = { ok: "green", warn: "yellow", fail: "red" } as const;
+
+export function define(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      "\nfail: Lux9 cannot work. warn: a part of it cannot.\n\nExamples:\n  lux9 doctor\n  lux9 doctor --json | jq '.[] | select(.state != \"ok\")'",
+    )
+    .action(doctor);
+}
+
+async function doctor({ json, ...where }: WhereAndJson): Promise<void> {
+  const checks: Check[] = [];
+  for (const check of CHECKS) {
+    const done = await check(where);
+    checks.push(done);
+    if (!json) show(done);
+  }
+  if (json) printJson(checks);
+  if (checks.some(({ state }) => state === "fail")) throw new Exit("failed", "");
+}
+
+function show({ name, state, found, advice }: Check): void {
+  print(`${styled(COLOURS[state], state.padEnd(4))}  ${name}: ${found}${advice ? `\n      ${advice}` : ""}`);
+}

@@ -1,0 +1,204 @@
+import { existsSync } from "node:fs";
+import { Tree } from "../../9p/mod.ts";
+import { isInMesh, prepareHome, socketOf } from "../../node/home/mod.ts";
+import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../services/mod.ts";
+import { processClaim } from "../../node/users/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf, inPlaceFolder } from "../home.ts";
+import { neededWith, suggestedMountPoint } from "../mount/mount_point.ts";
+import { shellWord, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { VERSION } from "../version.ts";
+import type { KeeperLink } from "../../node/releases/versions/mod.ts";
+import type { OwnKeeper } from "./keep.ts";
+
+export interface UpOptions {
+  readonly home?: string;
+  readonly listen?: readonly string[];
+  readonly http?: readonly string[];
+  readonly demo?: boolean;
+  readonly detach?: boolean;
+  readonly mount?: string;
+  readonly inProcess?: boolean;
+  readonly allowOther?: boolean;
+  /** An invitation, and the name for this node in the mesh. */
+  readonly join?: string;
+  readonly name?: string;
+  readonly remoteAdmin?: boolean;
+}
+
+const loadDetach = (): Promise<typeof import("./detach.ts")> => import(import.meta.resolve("./detach.ts"));
+const loadKeep = (): Promise<typeof import("./keep.ts")> => import(import.meta.resolve("./keep.ts"));
+const loadKept = (): Promise<typeof import("./await_start.ts")> =>
+  import(import.meta.resolve("./await_start.ts"));
+const loadMount = (): Promise<typeof import("../mount/with_node.ts")> =>
+  import(import.meta.resolve("../mount/with_node.ts"));
+const loadInPlace = (): Promise<typeof import("../sharing/placements/mod.ts")> =>
+  import(import.meta.resolve("../sharing/placements/mod.ts"));
+
+/** Runs a node until SIGINT or SIGTERM, or until another version takes its place. */
+export async function up(options: UpOptions): Promise<void> {
+  const { inProcess, allowOther } = options;
+  if ((inProcess || allowOther) && options.mount === undefined) {
+    throw new Exit("usage", "--in-process and --allow-other are options of a mount: add --mount DIR");
+  }
+  returnLargeBuffers();
+  const home = homeOf(options.home);
+  prepareHome(home);
+  const detached = options.detach ? await (await loadDetach()).detach(home) : undefined;
+  const kept = Deno.env.has("LUX9_KEEPER") ? await (await loadKept()).awaitStart(home) : undefined;
+  const mount = options.mount === undefined
+    ? undefined
+    : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
+  const { listen = [], http } = options;
+  const demo = options.demo && !kept?.isSuccessor;
+  const stopped = Promise.withResolvers<void>();
+  const link = Promise.withResolvers<KeeperLink>();
+  let ownKeeper: Promise<OwnKeeper> | undefined;
+  if (kept) link.resolve(kept);
+  const keeper = async () => {
+    ownKeeper ??= loadKeep().then(({ becomeKeeper }) => becomeKeeper(home, !!detached, stopped.promise));
+    link.resolve((await ownKeeper.catch((thrown) => (ownKeeper = undefined, Promise.reject(thrown)))).link);
+    return await link.promise;
+  };
+  const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
+  const node = await startNode({
+    home,
+    listen,
+    http,
+    demo,
+    remoteAdmin: options.remoteAdmin,
+    version: VERSION,
+    keeper: kept ? () => link.promise : keeper,
+    isKept: kept !== undefined,
+    onRested: returnMemory,
+    restMs,
+  });
+  // Handle signals before announcing readiness: a signal may follow at once.
+  let stopping: Promise<void> | undefined;
+  let placing: Promise<void> | undefined;
+  let hasSuccessor = false;
+  const stop = async () => {
+    if (!hasSuccessor) progress.begin("stopping");
+    // A mount with a daemon of its own waits for the successor.
+    if (!hasSuccessor || inProcess) await mount?.unmount();
+    await placing;
+    if (!hasSuccessor) await inPlace("unmountPlacements", home);
+    await node.stop({ hasSuccessor });
+  };
+  // A second call is ignored: pending writes are synced first.
+  const end = () => void (stopping ??= stop()).then(stopped.resolve, stopped.reject);
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    Deno.addSignalListener(signal, () => {
+      link.promise.then((link) => link.say({ kind: "stopping" }));
+      end();
+    });
+  }
+  link.promise.then(({ ending }) => ending).then((how) => {
+    hasSuccessor = stopping === undefined && how === "leave";
+    end();
+  });
+  try {
+    if (demo) console.log(demoText(node.demoFiles));
+    if (options.join !== undefined) await joinMesh(home, options.join, options.name);
+    if (stopping === undefined) await mount?.mount(node);
+    if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
+    progress.end();
+    // Loading and starting leave garbage that an idle node would never collect.
+    returnMemory();
+    if (!kept?.isSuccessor) console.log(welcome(home, node, mount?.folder, detached?.log));
+    detached?.ready();
+  } catch (thrown) {
+    // A stop that is under way makes these steps fail.
+    if (stopping === undefined) {
+      await node.stop();
+      throw thrown;
+    }
+  }
+  await stopped.promise.catch((thrown) => hasSuccessor ? warn(reasonOf(thrown)) : Promise.reject(thrown));
+  progress.end();
+  if (hasSuccessor) {
+    returnMemory();
+    Deno.exit(await (await ownKeeper)?.code ?? 0);
+  }
+  console.log("Stopped: all data is on disk, and all sockets are closed");
+  Deno.exit(0);
+}
+
+/** Never throws: the node has to start and stop in any case. */
+async function inPlace(step: "mountPlacements" | "unmountPlacements", home: string): Promise<void> {
+  try {
+    if (existsSync(inPlaceFolder(home))) await (await loadInPlace())[step](home);
+  } catch (thrown) {
+    warn(reasonOf(thrown));
+  }
+}
+
+function demoText(made: number): string {
+  return `Added ${made} example files to /data
+Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n`;
+}
+
+async function joinMesh(home: string, invitation: string, name: string | undefined): Promise<void> {
+  // A service passes --join at every start.
+  if (isInMesh(home)) return;
+  // Loaded here, as most starts do not join.
+  const { usualNodeName } = await import("../mesh/node_name.ts");
+  const { order } = await import("../../faces/client/control/mod.ts");
+  // With no time limit: the node is this process, and on a slow machine it may still be loading.
+  await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, processClaim());
+  await order(tree, ["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], "/ctl");
+}
+
+/** Suggests the next commands to try. */
+function welcome(
+  home: string,
+  { addresses, urls, data }: RunningNode,
+  mounted: string | undefined,
+  log?: string,
+): string {
+  // On an image there is no terminal to give advice to.
+  if (Deno.env.has("LUX9_MACHINE")) return `lux9 ${VERSION} serves your tree`;
+  const own = home === homeOf(undefined) ? "" : ` --home ${shellWord(home)}`;
+  const tcp = addresses.slice(1).map((address) => `  ${address}`);
+  return [
+    `lux9 ${VERSION} serves your tree`,
+    ...[...addresses, ...urls].map((address) => `  ${address}`),
+    "",
+    ...(urls.length > 0 ? [`Open it in a browser: lux9 open${own}`, ""] : []),
+    ...(mounted === undefined ? howToMount(home, own, log !== undefined) : [`It is mounted on ${mounted}`]),
+    "",
+    "Without mounting:",
+    `  lux9 ls${own} /`,
+    `  lux9 put${own} FILE /data/`,
+    `  lux9 tail${own} /log/events`,
+    "",
+    `${whereFilesAre(data)}Stop with ${log ? `lux9 down${own}. Its log is ${log}` : "^C."}`,
+    ...(tcp.length > 0
+      ? []
+      : ["For other machines and guests, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
+  ].join("\n");
+}
+
+function howToMount(home: string, own: string, isDetached: boolean): string[] {
+  const point = suggestedMountPoint(neededWith(home));
+  return [
+    isDetached ? "Mount it:" : "Mount it, in another terminal:",
+    `  mkdir -p ${point} && lux9 mount${own} ${point}`,
+    `or next time: lux9 up${own} --mount ${point}`,
+  ];
+}
+
+function whereFilesAre(data: RunningNode["data"]): string {
+  if (data === undefined) return "";
+  if ("folder" in data) {
+    return `Your files are in ${data.folder}; lux9 help volume import shows how to move them into a volume, with history. `;
+  }
+  return `Your files are in the volume ${data.volume}, which keeps older versions: see lux9 snapshot and lux9 history. `;
+}
+
+/** The number in an environment variable; undefined if it holds none. */
+function restMsOf(said: string | undefined): number | undefined {
+  return said !== undefined && /^\d{1,9}$/.test(said) ? Number(said) : undefined;
+}

@@ -1,0 +1,72 @@
+import type { Command } from "commander";
+import { versionsFolder } from "../../node/home/folder.ts";
+import { exists, joinPath } from "../../os/mod.ts";
+import { isLocked } from "../home_container.ts";
+import { homeOf, homePath, USUAL_HOME } from "../home.ts";
+import type { UpOptions } from "./up.ts";
+
+export function define(command: Command): void {
+  command
+    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
+    .option(
+      "--listen <address>",
+      "another address to listen on, as 'tcp!127.0.0.1!5640,users=none'; can be given several times",
+      collect,
+      [],
+    )
+    .option(
+      "--http <address>",
+      "serve the page, the API and WebDAV there, as 127.0.0.1:8090; can be given several times",
+      collect,
+      [],
+    )
+    .option("-d, --detach", "return when the node is ready, and leave it running until lux9 down")
+    .option("--mount <dir>", "mount the tree on this folder while the node runs")
+    .option("--in-process", "serve that mount in the node: faster, but it ends if the node crashes")
+    .option("--allow-other", "let other users into that mount, as far as permission bits allow")
+    .option("--demo", "add example files to /data")
+    .option("--join <invitation>", "join a mesh first, with the line that lux9 invite printed")
+    .option("--name <node>", "the name of this node in that mesh (default: the name of this machine)")
+    .option("--remote-admin", "let the mesh's admins act as the owner of this node, by --addr 'mesh!NODE'")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  lux9 up
+  lux9 up --demo
+  lux9 up --detach                                     logs to HOME/lux9.log
+  lux9 up --mount ~/tree
+  lux9 up --http 127.0.0.1:8090                        then: lux9 open
+  lux9 up --join lux9aeakx…
+  lux9 up --listen 'tcp!127.0.0.1!5640,users=none'     also by TCP, for guests
+  lux9 up --listen 'unix!/tmp/a\\,b,users=trust'        also on this socket
+
+A listener is ADDRESS[,users=owner|none|trust][,strict][,beyond-loopback].
+In the path of a socket, write \\, for a comma.
+
+Beyond loopback, --http needs one of these behind HOST:PORT:
+  ,cert=FILE,key=FILE            your certificate
+  ,acme=letsencrypt,name=HOST    a public one; accepts the authority's terms
+  ,mesh-ca                       one from your own authority
+  ,behind-proxy,name=HOST        a proxy encrypts`,
+    )
+    .action(run);
+}
+
+/** A home that was updated names the version that runs it. The keeper for that loads nothing of a node. */
+async function run(options: UpOptions): Promise<void> {
+  if (isLocked(homePath(options.home))) {
+    const { unlockForStart }: typeof import("./encryption/mod.ts") = await import(
+      import.meta.resolve("./encryption/mod.ts")
+    );
+    await unlockForStart(homePath(options.home));
+  }
+  const hasVersions = exists(joinPath(versionsFolder(homeOf(options.home)), "state.json"));
+  if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
+  const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
+  await keep(options);
+}
+
+function collect(value: string, before: string[]): string[] {
+  return [...before, value];
+}

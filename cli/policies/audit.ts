@@ -1,0 +1,67 @@
+import type { Command } from "commander";
+import { pieces } from "../../9p/mod.ts";
+import { auditFiles, verifyChain } from "../../node/audit/mod.ts";
+import { auditFolder } from "../../node/home/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { onPath } from "../on_path.ts";
+import { plural, print, printJson, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+
+const AUDIT = "/log/audit";
+
+interface Options extends Where {
+  head?: string;
+  json?: boolean;
+}
+
+const HELP = `
+/log/audit tells who changed what, and who was refused by which rule. Whoever can write its files can also cut or rewrite the
+whole chain: keep the head that verify prints on another machine, and check it later with --head.
+
+Examples:
+  lux9 audit verify
+  lux9 audit verify --head "$(cat yesterday)"
+  lux9 audit verify backup/*.jsonl`;
+
+export function define(command: Command): void {
+  withWhere(command.addHelpText("after", HELP).command("verify"))
+    .summary("check the hash chain of the audit log")
+    .description("Check the hash chain of the audit log")
+    .argument(
+      "[file...]",
+      "copies of the log, oldest first (default: the node's log, or its home's if it does not run)",
+    )
+    .option("--head <hash>", "a head that was printed earlier, which must be in the chain")
+    .option("--json", "as JSON")
+    .addHelpText("after", HELP)
+    .action(verify);
+}
+
+async function verify(files: string[], { head, json, ...where }: Options): Promise<void> {
+  if (head !== undefined && !/^[0-9a-f]{64}$/.test(head)) {
+    throw new Exit("usage", "--head takes a hash of 64 hexadecimal digits");
+  }
+  const found = await verifyChain(files.length > 0 ? ofFiles(files) : ofNode(where), head);
+  if (json) return printJson(found);
+  if (found.head === null) return print("The audit log is empty");
+  print(`intact: ${plural(found.records, "record")} in batches ${found.firstBatch} to ${found.lastBatch}`);
+  print(`head: ${found.head}`);
+  if (found.gaps > 0) {
+    warn(`The log tells of ${plural(found.gaps, "gap")}: look for lostRecords and lostBytes in it`);
+  }
+}
+
+async function* ofNode(where: Where): AsyncGenerator<Uint8Array> {
+  const stored = where.addr === undefined ? auditFiles(auditFolder(homeOf(where.home))) : [];
+  await using tree = await reach(where).catch((thrown) =>
+    stored.length > 0 ? undefined : Promise.reject(thrown)
+  );
+  if (tree === undefined) return yield* ofFiles(stored);
+  await using file = await onPath(AUDIT, () => tree.open(AUDIT));
+  yield* pieces(file, { size: 0 });
+}
+
+async function* ofFiles(paths: readonly string[]): AsyncGenerator<Uint8Array> {
+  for (const path of paths) yield* (await Deno.open(path)).readable;
+}
