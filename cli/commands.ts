@@ -110,12 +110,12 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["audit", "check the audit log", "./policies/audit.ts"],
   ],
   "Fleet": [
-    ["release", "sign and publish releases of Lux9", "./commands/fleet/release.ts"],
-    ["update", "update the nodes of a mesh, one at a time", "./commands/fleet/update.ts"],
-    ["registry", "publish and install translators, servers and drivers", "./commands/fleet/registry.ts"],
+    ["release", "sign and publish releases of Lux9", "./releases/release.ts"],
+    ["update", "update the nodes of a mesh, one at a time", "./update/update.ts"],
+    ["registry", "publish and install translators, servers and drivers", "./packages/registry.ts"],
   ],
   "This program": [
-    ["image", "build and run a machine that is only Lux9", "./commands/fleet/image.ts"],
+    ["image", "build and run a machine that is only Lux9", "./machine/image.ts"],
     ["version", "print the versions of the program and its parts", "./installation/version.ts"],
     ["completions", "print a script that completes commands in a shell", "./completion/completions.ts"],
     ["uninstall", "remove the program, and list what stays", "./installation/uninstall.ts"],

@@ -31,7 +31,7 @@ Deno.test("no other source file opens a native library: add a row to os/libc/sym
   // no_inspector.ts runs before the program is loaded, and so imports nothing. ticker.ts needs librt.
   // initramfs.ts has the text of /init.
   assert.deepEqual(opening.sort(), [
-    "cli/image/initramfs.ts",
+    "cli/machine/initramfs.ts",
     "os/libc/libc.ts",
     "os/no_inspector.ts",
     "translators/engine/process/ticker.ts",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { packedBy } from "../cli/image/program.ts";
-import { filesBelow } from "../cli/image/tools.ts";
+import { packedBy } from "../cli/machine/program.ts";
+import { filesBelow } from "../cli/machine/tools.ts";
 import { VERSION } from "../cli/version.ts";
 import { WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { sourceFiles } from "./source_files.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram } from "../../cli/system_tools.ts";
-import { runtimeFor } from "../../cli/image/runtime.ts";
+import { runtimeFor } from "../../cli/machine/runtime.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 
 /** Tests of code that calls libc or wasmtime. Those with deadlines or other users cannot pass in this emulation. */

@@ -2,7 +2,7 @@
 import { slowness } from "../../slowness.ts";
 import { mustRun, which } from "../command.ts";
 import { guard } from "../guard.ts";
-import { cpio, type CpioEntry, parentDirectories } from "../../../cli/image/cpio.ts";
+import { cpio, type CpioEntry, parentDirectories } from "../../../cli/machine/cpio.ts";
 import { baseArchive, programEntries, toolsMissing } from "./initramfs.ts";
 import { kernel, kernelMissing } from "./kernel.ts";
 

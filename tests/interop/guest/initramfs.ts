@@ -4,7 +4,7 @@
  */
 import { mustRun, which } from "../command.ts";
 import { cacheFolder, madeOnce } from "./cache.ts";
-import { cpio, type CpioEntry, parentDirectories } from "../../../cli/image/cpio.ts";
+import { cpio, type CpioEntry, parentDirectories } from "../../../cli/machine/cpio.ts";
 import type { Kernel } from "./kernel.ts";
 
 /** Tools copied into the guest, by the Debian package that brings each. */

@@ -1,19 +1,15 @@
 import { basename } from "node:path";
 import type { Command } from "commander";
-import { errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
-import { publishRelease, releasesIn, withdrawRelease } from "../../../../node/releases/client/mod.ts";
-import {
-  compareVersions,
-  describeRelease,
-  type ReleaseManifest,
-} from "../../../../node/releases/manifest/mod.ts";
-import { interruptible } from "../../../interrupt.ts";
-import { plural, print, printJson, visible, warn } from "../../../output.ts";
-import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../../../signing/mod.ts";
-import { progress } from "../../../terminal/mod.ts";
-import { bytesText } from "../../../text/file_size.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { publishRelease, releasesIn, withdrawRelease } from "../../node/releases/client/mod.ts";
+import { compareVersions, describeRelease, type ReleaseManifest } from "../../node/releases/manifest/mod.ts";
+import { interruptible } from "../interrupt.ts";
+import { plural, print, printJson, visible, warn } from "../output.ts";
+import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
 import { RELEASES } from "./kind.ts";
-import { unpackBundle } from "../../../tar/unpack_bundle.ts";
+import { unpackBundle } from "../tar/unpack_bundle.ts";
 
 export function definePublish(command: Command): void {
   withPublishOptions(command, RELEASES)

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { order } from "../../../faces/client/control/mod.ts";
-import { pause } from "../../../lib/pause.ts";
-import { statusLines, type UpdateStatus } from "../../../services/update/roll/mod.ts";
-import { Exit } from "../../exit.ts";
-import { print, printJson, visible, warn } from "../../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { pause } from "../../lib/pause.ts";
+import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.ts";
+import { Exit } from "../exit.ts";
+import { print, printJson, visible, warn } from "../output.ts";
+import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 
 const POLL_MS = 500;
 /** How long `--wait` bears a node that does not answer: it may be the one that restarts. */

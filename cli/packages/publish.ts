@@ -1,20 +1,20 @@
 import { hostname } from "node:os";
 import { relative } from "node:path";
 import type { Command } from "commander";
-import { exists, isWithin, NineError } from "../../../../os/mod.ts";
-import { hashFile } from "../../../../node/releases/manifest/mod.ts";
+import { exists, isWithin, NineError } from "../../os/mod.ts";
+import { hashFile } from "../../node/releases/manifest/mod.ts";
 import {
   type Package,
   publishPackage,
   SERVER_PACKAGE,
   withdrawPackage,
-} from "../../../../services/packages/registry/mod.ts";
-import { sourceFiles } from "../../../../sdk/launch/mod.ts";
-import { checkedYaml } from "../../../../lib/yaml/mod.ts";
-import { checkForInstall } from "../../../translators/modules/installed.ts";
-import { MANIFEST, readModuleFiles, WASM } from "../../../translators/modules/module_files.ts";
-import { print, printJson } from "../../../output.ts";
-import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../../../signing/mod.ts";
+} from "../../services/packages/registry/mod.ts";
+import { sourceFiles } from "../../sdk/launch/mod.ts";
+import { checkedYaml } from "../../lib/yaml/mod.ts";
+import { checkForInstall } from "../translators/modules/installed.ts";
+import { MANIFEST, readModuleFiles, WASM } from "../translators/modules/module_files.ts";
+import { print, printJson } from "../output.ts";
+import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { REGISTRY } from "./registries.ts";
 
 const DESCRIPTOR = "package.yaml";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { subcommand } from "../../command_line/subcommands.ts";
-import { defineBuild } from "./image/build.ts";
-import { defineRun } from "./image/run.ts";
+import { subcommand } from "../command_line/subcommands.ts";
+import { defineBuild } from "./build.ts";
+import { defineRun } from "./run.ts";
 
 export function define(command: Command): void {
   command.addHelpText(

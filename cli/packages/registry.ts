@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { addSubcommands } from "../../command_line/subcommands.ts";
-import { defineInit, defineRefresh, defineRekey } from "../../signing/mod.ts";
-import { defineInstall, defineUpdate } from "./registry/install.ts";
-import { defineAdd, defineForget, defineList, defineRemove, defineSearch } from "./registry/manage.ts";
-import { definePublish, defineWithdraw } from "./registry/publish.ts";
-import { REGISTRY } from "./registry/registries.ts";
+import { addSubcommands } from "../command_line/subcommands.ts";
+import { defineInit, defineRefresh, defineRekey } from "../signing/mod.ts";
+import { defineInstall, defineUpdate } from "./install.ts";
+import { defineAdd, defineForget, defineList, defineRemove, defineSearch } from "./manage.ts";
+import { definePublish, defineWithdraw } from "./publish.ts";
+import { REGISTRY } from "./registries.ts";
 
 export function define(command: Command): void {
   command.addHelpText(

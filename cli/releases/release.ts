@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { addSubcommands } from "../../command_line/subcommands.ts";
-import { defineInit, defineRefresh, defineRekey } from "../../signing/mod.ts";
-import { RELEASES } from "./release/kind.ts";
-import { defineList } from "./release/list.ts";
-import { definePublish, defineWithdraw } from "./release/publish.ts";
+import { addSubcommands } from "../command_line/subcommands.ts";
+import { defineInit, defineRefresh, defineRekey } from "../signing/mod.ts";
+import { RELEASES } from "./kind.ts";
+import { defineList } from "./list.ts";
+import { definePublish, defineWithdraw } from "./publish.ts";
 
 export function define(command: Command): void {
   command.addHelpText(

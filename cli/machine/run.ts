@@ -1,14 +1,14 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { join } from "node:path";
-import { NineError } from "../../../../os/mod.ts";
-import { Exit } from "../../../exit.ts";
-import { temporaryFolder } from "../../../machine_paths.ts";
-import { ARCHITECTURES } from "../../../image/architectures.ts";
-import { readAbout, USUAL_FOLDER } from "../../../image/image_folder.ts";
-import { canUseKvm, pressPowerButton, qemuArguments } from "../../../image/qemu.ts";
-import { note } from "../../../output.ts";
-import { findProgram } from "../../../system_tools.ts";
-import { progress } from "../../../terminal/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { temporaryFolder } from "../machine_paths.ts";
+import { ARCHITECTURES } from "./architectures.ts";
+import { readAbout, USUAL_FOLDER } from "./image_folder.ts";
+import { canUseKvm, pressPowerButton, qemuArguments } from "./qemu.ts";
+import { note } from "../output.ts";
+import { findProgram } from "../system_tools.ts";
+import { progress } from "../terminal/mod.ts";
 
 interface Options {
   readonly memory: number;

@@ -1,17 +1,17 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { join, resolve } from "node:path";
-import { checkName, parseInvitation } from "../../../../mesh/member/mod.ts";
-import { parseLimit } from "../../../../services/quotas/settings.ts";
-import { exists, NineError } from "../../../../os/mod.ts";
-import { asUsage, Exit } from "../../../exit.ts";
-import { type Architecture, ARCHITECTURES } from "../../../image/architectures.ts";
-import type { ImagePlan } from "../../../image/build_image.ts";
-import { DISK_BYTES } from "../../../image/disk.ts";
-import { FILES, USUAL_FOLDER } from "../../../image/image_folder.ts";
-import { print, printJson, printTable, shellWord } from "../../../output.ts";
-import { bytesText } from "../../../text/file_size.ts";
-import { momentText } from "../../../text/field_text.ts";
-import { oneLine } from "../../../mesh/join.ts";
+import { checkName, parseInvitation } from "../../mesh/member/mod.ts";
+import { parseLimit } from "../../services/quotas/settings.ts";
+import { exists, NineError } from "../../os/mod.ts";
+import { asUsage, Exit } from "../exit.ts";
+import { type Architecture, ARCHITECTURES } from "./architectures.ts";
+import type { ImagePlan } from "./build_image.ts";
+import { DISK_BYTES } from "./disk.ts";
+import { FILES, USUAL_FOLDER } from "./image_folder.ts";
+import { print, printJson, printTable, shellWord } from "../output.ts";
+import { bytesText } from "../text/file_size.ts";
+import { momentText } from "../text/field_text.ts";
+import { oneLine } from "../mesh/join.ts";
 
 interface Options {
   readonly join?: string;
@@ -71,7 +71,7 @@ Examples:
 async function build(folder: string, options: Options): Promise<void> {
   const { arch, release, kernel, module: modules = [], packages, json } = options;
   const disk = await diskOf(folder, options);
-  const { buildImage } = await import("../../../image/build_image.ts");
+  const { buildImage } = await import("./build_image.ts");
   Deno.mkdirSync(folder, { recursive: true });
   // Beside the result, so that a failed build changes nothing, and the sparse disk is never copied.
   const work = Deno.realPathSync(Deno.makeTempDirSync({ dir: resolve(folder), prefix: ".build-" }));
@@ -120,8 +120,8 @@ async function diskOf(
     );
   }
   const text = config === undefined ? USUAL_CONFIG : Deno.readTextFileSync(config);
-  const { parseConfig } = await import("../../../../node/config/mod.ts");
-  const { SERVICE_KEYS } = await import("../../../../services/mod.ts");
+  const { parseConfig } = await import("../../node/config/mod.ts");
+  const { SERVICE_KEYS } = await import("../../services/mod.ts");
   parseConfig(text, config, SERVICE_KEYS);
   return {
     invitation,

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import { meshReleases, Releases } from "../../../../node/releases/client/mod.ts";
-import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../../../node/releases/manifest/mod.ts";
-import { homeOf } from "../../../home.ts";
-import { print, printJson, printTable } from "../../../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../../../reach.ts";
-import { dateText, fingerprintOf, placeOf, sourceAt } from "../../../signing/mod.ts";
-import { bytesText } from "../../../text/file_size.ts";
+import { meshReleases, Releases } from "../../node/releases/client/mod.ts";
+import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../node/releases/manifest/mod.ts";
+import { homeOf } from "../home.ts";
+import { print, printJson, printTable } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { dateText, fingerprintOf, placeOf, sourceAt } from "../signing/mod.ts";
+import { bytesText } from "../text/file_size.ts";
 import { RELEASES } from "./kind.ts";
 
 interface Options extends WhereAndJson {

@@ -1,10 +1,10 @@
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
-import { askServers, order } from "../../../../faces/client/control/mod.ts";
-import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../../../faces/client/modules/mod.ts";
-import { packageFolder } from "../../../../node/config/mod.ts";
-import { exists, reasonOf, resolvePath } from "../../../../os/mod.ts";
-import { compareVersions } from "../../../../node/releases/manifest/mod.ts";
+import { askServers, order } from "../../faces/client/control/mod.ts";
+import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
+import { packageFolder } from "../../node/config/mod.ts";
+import { exists, reasonOf, resolvePath } from "../../os/mod.ts";
+import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import {
   addedRights,
   fetchPackage,
@@ -14,14 +14,14 @@ import {
   rightLines,
   type Rights,
   updatedRights,
-} from "../../../../services/packages/registry/mod.ts";
-import type { Verified } from "../../../../node/releases/repository/mod.ts";
-import { Exit } from "../../../exit.ts";
-import { checkForInstall } from "../../../translators/modules/installed.ts";
-import { readModuleFiles } from "../../../translators/modules/module_files.ts";
-import { print, visible, warn } from "../../../output.ts";
-import { confirmed } from "../../../signing/mod.ts";
-import { cleanPath } from "../../../tree_paths.ts";
+} from "../../services/packages/registry/mod.ts";
+import type { Verified } from "../../node/releases/repository/mod.ts";
+import { Exit } from "../exit.ts";
+import { checkForInstall } from "../translators/modules/installed.ts";
+import { readModuleFiles } from "../translators/modules/module_files.ts";
+import { print, visible, warn } from "../output.ts";
+import { confirmed } from "../signing/mod.ts";
+import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
 
 interface Options extends HomeOptions {

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { parse } from "yaml";
-import type { Tree } from "../../../../9p/mod.ts";
-import { order } from "../../../../faces/client/control/mod.ts";
-import { type Pin, pinIn, SERVER_ENTRY, type ServerEntry } from "../../../../node/config/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
-import { repositoryVolume } from "../../../../node/releases/client/mod.ts";
-import { treeStore, type Verified, verifyRepository } from "../../../../node/releases/repository/mod.ts";
-import { Exit } from "../../../exit.ts";
-import { homeOf, USUAL_HOME } from "../../../home.ts";
-import { reach } from "../../../reach.ts";
-import { type RepositoryKind, sourceAt } from "../../../signing/mod.ts";
-import { progress } from "../../../terminal/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { type Pin, pinIn, SERVER_ENTRY, type ServerEntry } from "../../node/config/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { repositoryVolume } from "../../node/releases/client/mod.ts";
+import { treeStore, type Verified, verifyRepository } from "../../node/releases/repository/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf, USUAL_HOME } from "../home.ts";
+import { reach } from "../reach.ts";
+import { type RepositoryKind, sourceAt } from "../signing/mod.ts";
+import { progress } from "../terminal/mod.ts";
 
 export const REGISTRY: RepositoryKind = { command: "registry", volume: "registry" };
 /** The name of the volume `registry`, which needs no `lux9 registry add`. */
