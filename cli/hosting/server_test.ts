@@ -4,7 +4,7 @@ import { hostingNode } from "../../services/hosting/_hosting.ts";
 import { LAUNCHER, lux9, ok } from "../../tests/scenarios/lux9_command.ts";
 import { until } from "../../tests/slowness.ts";
 
-const BOARD = new URL("../../examples/board.ts", import.meta.url).pathname;
+const BOARD = new URL("../../docs/examples/board.ts", import.meta.url).pathname;
 
 Deno.test("lux9 server", async (t) => {
   await using node = await hostingNode();

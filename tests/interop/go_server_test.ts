@@ -1,4 +1,4 @@
-/** A server on 9fans.net/go under a node's supervision: examples/counter. */
+/** A server on 9fans.net/go under a node's supervision: docs/examples/counter. */
 import assert from "node:assert/strict";
 import { hostingNode } from "../../services/hosting/_hosting.ts";
 import { until } from "../slowness.ts";
@@ -12,7 +12,7 @@ interopTest(
     await using node = await hostingNode();
     const program = `${node.home}/counter`;
     await mustRun("go", ["build", "-buildvcs=false", "-o", program, "."], {
-      cwd: new URL("../../examples/counter", import.meta.url).pathname,
+      cwd: new URL("../../docs/examples/counter", import.meta.url).pathname,
       timeoutMs: 240_000,
     });
     const countOnce = async () => {

@@ -1,4 +1,4 @@
-/** examples/watch_blocks.ts beside a real node, each on a host of its own. */
+/** docs/examples/watch_blocks.ts beside a real node, each on a host of its own. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { interopTest } from "../interop/interop_test_case.ts";
@@ -6,7 +6,7 @@ import { until } from "../slowness.ts";
 import { Lab, LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 
-const EXAMPLE = fileURLToPath(new URL("../../examples/watch_blocks.ts", import.meta.url));
+const EXAMPLE = fileURLToPath(new URL("../../docs/examples/watch_blocks.ts", import.meta.url));
 const FLOODER = fileURLToPath(new URL("./flooder.ts", import.meta.url));
 const PORT = 5641;
 

@@ -1,7 +1,7 @@
 /** The first ten thousand of a million runs, as `deno task soak-translators` does them: what they leave, and what gets lost. */
 import { ok } from "node:assert/strict";
-import { manyRuns, modules } from "../../bench/translators/many_runs.ts";
-import { replacedWorkers } from "../../bench/translators/replaced_workers.ts";
+import { manyRuns, modules } from "../bench/translators/many_runs.ts";
+import { replacedWorkers } from "../bench/translators/replaced_workers.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 import { put } from "./modules.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { AddressInfo, Socket } from "node:net";
 import { connect } from "lux9";
-import { Meter } from "../../../examples/meter.ts";
+import { Meter } from "../../../docs/examples/meter.ts";
 import { until } from "../../../tests/slowness.ts";
 import { Pty } from "../_pty.ts";
 import modbus, { type ModbusOptions, stop } from "./main.ts";

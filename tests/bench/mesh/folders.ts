@@ -1,0 +1,188 @@
+/** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
+import { statSync } from "node:fs";
+import { unless } from "../../../os/mod.ts";
+import { run } from "../../interop/command.ts";
+import { Lab, type LabNode } from "../../mesh/lab.ts";
+import { cpuMsOf } from "../../../tools/test/surroundings.ts";
+import { untilIdle } from "../idle.ts";
+import { type FolderSubject, HOSTS, makeFiles, pathOfFile, pause, waitUntil } from "./subject.ts";
+import { Syncthing } from "./syncthing.ts";
+
+export interface FolderOptions {
+  /** The start of the names of the parts that are measured. */
+  readonly only: string;
+  readonly rounds: number;
+  readonly files: number;
+  readonly fileBytes: number;
+  readonly megabytes: number;
+  readonly syncthingSyncs: boolean;
+}
+
+export interface FolderRow {
+  readonly what: string;
+  /** The most that Lux9's time may be of syncthing's. Absent for a row without a target. */
+  readonly ratioMax?: number;
+  /** By the name of the subject. */
+  readonly ms: Map<string, number[]>;
+}
+
+const MIB = 2 ** 20;
+const CHANGES_A_ROUND = 5;
+const COMMAND_MS_MAX = 600_000;
+const AHEAD = 1;
+const LEVEL = 1.1;
+
+/** Each round has new hosts and new contents, so that nothing is known from an earlier one. */
+export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]> {
+  const parts = Object.entries(PARTS).filter(([name]) => name.startsWith(options.only));
+  const rows = new Map<string, FolderRow>();
+  for (let round = 0; round < options.rounds && parts.length > 0; round++) {
+    await using lab = await Lab.meshed(HOSTS);
+    const started = await Syncthing.start(lab.network, options.syncthingSyncs);
+    if (typeof started === "string") console.error(`skipped: ${started}`);
+    await using syncthing = typeof started === "string" ? undefined : started;
+    const subjects: FolderSubject[] = [lux9Folders(lab), ...syncthing ? [syncthing] : []];
+    if (round % 2 === 1) subjects.reverse();
+    for (const [name, part] of parts) {
+      for (const subject of subjects) {
+        const top = `${lab.network.folder}/${subject.name}`;
+        const [source, target] = [`${top}/from/${name}`, `${top}/to/${name}`];
+        await Deno.mkdir(target, { recursive: true });
+        const time: Turn["time"] = async (what, ratioMax, act) => {
+          await new Deno.Command("sync", { args: ["-f", top] }).output();
+          await Promise.all(subjects.flatMap(({ pids }) => pids).map(untilIdle));
+          const cpuMs = () => cpuMsOf(subject.pids.map((pid) => ({ pid, command: "" })));
+          const [cpuMsBefore, began] = [await cpuMs(), performance.now()];
+          await act();
+          const ms = performance.now() - began;
+          rows.getOrInsert(what, { what, ratioMax, ms: new Map() }).ms.getOrInsert(subject.name, []).push(ms);
+          console.error(
+            `${what}, ${subject.name}: ${Math.round(ms)} ms, processor ${await cpuMs() - cpuMsBefore} ms`,
+          );
+        };
+        await part({ subject, name, source, target, options, time });
+        await checkEqual(source, target);
+      }
+    }
+  }
+  return [...rows.values()];
+}
+
+interface Turn {
+  readonly subject: FolderSubject;
+  readonly name: string;
+  readonly source: string;
+  readonly target: string;
+  readonly options: FolderOptions;
+  /** Measures `act`, once all subjects are idle and the disk has nothing left to write. */
+  time(what: string, ratioMax: number | undefined, act: () => Promise<void>): Promise<void>;
+}
+
+const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
+  async "folder-change"(turn) {
+    await fill(turn, 1, 1);
+    await turn.subject.share(turn.name, turn.source, 1);
+    await firstCopy(turn, 1, 1);
+    for (let i = 0; i < CHANGES_A_ROUND; i++) {
+      await turn.time("folders: a change is visible", AHEAD, async () => {
+        const text = crypto.randomUUID();
+        await Deno.writeTextFile(`${turn.source}/change`, text);
+        const read = () => Deno.readTextFile(`${turn.target}/change`).catch(() => "");
+        await waitUntil("the change is visible", async () => await read() === text, 1);
+      });
+      // Otherwise all changes would come at the same point of a watcher's period.
+      await pause(Math.random() * 500);
+    }
+  },
+
+  async "folder-files"(turn) {
+    const { subject, name, source, time, options: { files, fileBytes } } = turn;
+    const some = `${files.toLocaleString("en")} files`;
+    await fill(turn, files, fileBytes);
+    await time(`folders: the first scan of ${some}`, undefined, () => subject.share(name, source, files));
+    await time(`folders: the first copy of ${some}`, AHEAD, () => firstCopy(turn, files, fileBytes));
+    await time(`folders: a rescan of ${some}`, AHEAD, () => subject.rescan(name, source));
+  },
+
+  async "folder-large"(turn) {
+    const { subject, name, source, target, time, options: { megabytes } } = turn;
+    const bytes = megabytes * MIB;
+    await fill(turn, 1, bytes);
+    await time(
+      `folders: the first scan of ${megabytes} MiB`,
+      undefined,
+      () => subject.share(name, source, 1),
+    );
+    await time(`folders: the first copy of ${megabytes} MiB`, LEVEL, () => firstCopy(turn, 1, bytes));
+    const offset = Math.floor((bytes - MIB) / 3);
+    const changed = new Uint8Array(MIB);
+    for (let at = 0; at < MIB; at += 65_536) crypto.getRandomValues(changed.subarray(at, at + 65_536));
+    await time(`folders: a change of 1 MiB in ${megabytes} MiB`, AHEAD, async () => {
+      {
+        using file = await Deno.open(pathOfFile(source, 0), { write: true });
+        await file.seek(offset, Deno.SeekMode.Start);
+        for (let at = 0; at < MIB;) at += await file.write(changed.subarray(at));
+      }
+      const last = changed.subarray(-16);
+      await waitUntil("the change is there", () => holds(pathOfFile(target, 0), offset + MIB - 16, last), 5);
+    });
+  },
+};
+
+function lux9Folders(lab: Lab): FolderSubject {
+  const [from, to] = HOSTS.map((name) => lab.node(name));
+  return {
+    name: "Lux9",
+    pids: [from.node.pid, to.node.pid],
+    async share(name, folder) {
+      await command(from, "share", folder, "--sync");
+      await command(from, "folder", "scan", folder);
+      await waitUntil(
+        "the volume is known",
+        async () => (await to.status()).volumes.some((one) => one.name === name),
+        100,
+      );
+    },
+    subscribe: (name, folder) => command(to, "subscribe", name, "--sync", folder),
+    rescan: (_, folder) => command(from, "folder", "scan", folder),
+  };
+}
+
+/** A command waits for the whole folder, which may take longer than a lab allows. */
+async function command({ launcher, home }: LabNode, ...words: string[]): Promise<void> {
+  const { code, stderr } = await run(launcher, ["--home", home, ...words], { timeoutMs: COMMAND_MS_MAX });
+  if (code !== 0) throw new Error(`lux9 ${words.join(" ")}: ${stderr}`);
+}
+
+async function fill({ name, source }: Turn, count: number, bytes: number): Promise<void> {
+  await makeFiles(name, source.slice(0, -name.length - 1), count, bytes);
+}
+
+async function firstCopy({ subject, name, target }: Turn, count: number, bytes: number): Promise<void> {
+  let arrived = 0;
+  const isWhole = () => {
+    while (
+      arrived < count && statSync(pathOfFile(target, arrived), { throwIfNoEntry: false })?.size === bytes
+    ) {
+      arrived++;
+    }
+    return arrived === count;
+  };
+  await Promise.all([subject.subscribe(name, target), waitUntil("the copy is whole", isWhole, 20)]);
+}
+
+/** syncthing removes the old file before it renames the new one. */
+async function holds(path: string, offset: number, bytes: Uint8Array): Promise<boolean> {
+  using file = await unless(["ENOENT"], Deno.open(path));
+  if (!file) return false;
+  file.seekSync(offset, Deno.SeekMode.Start);
+  const found = new Uint8Array(bytes.byteLength);
+  file.readSync(found);
+  return found.every((byte, i) => byte === bytes[i]);
+}
+
+async function checkEqual(source: string, target: string): Promise<void> {
+  const args = ["-rq", "-x", ".*", source, target];
+  const { success, stdout } = await new Deno.Command("diff", { args }).output();
+  if (!success) throw new Error(`The copy differs: ${new TextDecoder().decode(stdout).slice(0, 500)}`);
+}

@@ -1,0 +1,56 @@
+/** The time that a short command takes, next to rclone and to Deno with an empty script, in ms. Without options, it writes its table into docs/benchmarks.md. */
+import { parseArgs } from "node:util";
+import { which } from "../interop/command.ts";
+import { startLux9 } from "../interop/fuse/rig.ts";
+import { inFolder } from "../scenarios/lux9_command.ts";
+import { cpuName, median, publish, table } from "./report.ts";
+import { LAUNCHER } from "./subjects.ts";
+
+/** They fill Deno's caches, and are not counted. */
+const WARM_ROUNDS = 2;
+
+const { values: { rounds, launcher } } = parseArgs({
+  options: { rounds: { type: "string", default: "40" }, launcher: { type: "string", default: LAUNCHER } },
+});
+
+/** Processor time of the children that have ended, in ms: cutime and cstime of proc_pid_stat(5), in ticks of 10 ms. */
+function childrenMs(): number {
+  const fields = Deno.readTextFileSync("/proc/self/stat").split(") ").at(-1)!.split(" ");
+  return (Number(fields[13]) + Number(fields[14])) * 10;
+}
+
+await inFolder(async (folder) => {
+  const [home, file, empty] = ["home", "file", "empty.js"].map((name) => `${folder}/${name}`);
+  await Deno.writeTextFile(file, "text\n");
+  await Deno.writeTextFile(empty, "");
+  await using _node = await startLux9(["up", "--home", home], "serves your tree");
+  const subjects = new Map([["Deno, an empty script", [Deno.execPath(), "run", "--no-config", empty]]]);
+  if (which("rclone")) subjects.set("rclone cat", ["rclone", "--config", "/dev/null", "cat", file]);
+  else console.error("SKIP rclone: needs the package rclone");
+  for (const words of [["put", file, "/data/file"], ["cat", "/data/file"], ["ls", "/data"], ["status"]]) {
+    subjects.set(`lux9 ${words[0]}`, [launcher, ...words, "--home", home]);
+  }
+  const figures = [...subjects].map(([name, words]) => ({
+    name,
+    words,
+    elapsed: [] as number[],
+    processor: 0,
+  }));
+  for (let round = -WARM_ROUNDS; round < Number(rounds); round++) {
+    for (const one of figures) {
+      const [program, ...args] = one.words;
+      const [began, used] = [performance.now(), childrenMs()];
+      const { success, stderr } = new Deno.Command(program, { args }).outputSync();
+      if (!success) throw new Error(`${one.name}: ${new TextDecoder().decode(stderr)}`);
+      if (round < 0) continue;
+      one.elapsed.push(performance.now() - began);
+      one.processor += (childrenMs() - used) / Number(rounds);
+    }
+  }
+  const text = `${cpuName()}, ${rounds} interleaved rounds.\n\n` + table(
+    ["ms", "elapsed, median", "processor, mean"],
+    figures.map(({ name, elapsed, processor }) => [name, median(elapsed).toFixed(0), processor.toFixed(0)]),
+  );
+  console.log(text);
+  if (Deno.args.length === 0) await publish("bench-start", text);
+});
