@@ -19,9 +19,12 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
     /^9p\/(mod|server\/(engine|session|connection)|client\/(mod|copy\/copy))\.ts/,
     "it brings the server or copying: import 9p/client_only.ts",
   ],
-  [/^(state|mesh|translators|namespace|policies|yaml)\//, "that is the node's work, and hundreds of modules"],
   [
-    /^(servers\/\w+|node|node\/home)\/mod\.ts$/,
+    /^(state|mesh|translators|namespace|policies|services|lib\/yaml)\//,
+    "that is the node's work, and hundreds of modules",
+  ],
+  [
+    /^(servers\/\w+|node\/home)\/mod\.ts$/,
     "it brings a server: see SIDE_DOORS in tools/import_rules.ts",
   ],
   [/^faces\//, "only an error or an option needs it: load it there, with import()"],

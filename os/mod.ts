@@ -22,4 +22,4 @@ export const NO_INSPECTOR: readonly string[] = ["--preload", import.meta.resolve
 export const PROGRAM_ROOT: string = decodeURIComponent(new URL("..", import.meta.url).pathname).slice(0, -1);
 
 /** The script that starts this program. */
-export const LAUNCHER: string = `${PROGRAM_ROOT}/lux9`;
+export const LAUNCHER = `${PROGRAM_ROOT}/lux9`;

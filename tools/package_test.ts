@@ -10,7 +10,7 @@ import { sourceFiles } from "./source_files.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const read = (file: string) => Deno.readTextFileSync(join(root, file));
 /** What people need who use Lux9 has none of these. */
-const LEFT_OUT = ["bench", "examples", "tests", "tools"];
+const LEFT_OUT = ["docs", "tests", "tools"];
 
 Deno.test("package.json: one version of Lux9, of Deno and of wasmtime stands everywhere", () => {
   const { version, optionalDependencies, files } = JSON.parse(read("package.json"));

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { clearDeadMount } from "../mount/dead_mount.ts";
-import { realFolder } from "../mount/mounts.ts";
-import { type MountOptions, withListedOptions } from "../mount/options.ts";
-import { prepareMount } from "../mount/prepare_mount.ts";
+import { clearDeadMount } from "./dead_mount.ts";
+import { realFolder } from "./mounts.ts";
+import { type MountOptions, withListedOptions } from "./options.ts";
+import { prepareMount } from "./prepare_mount.ts";
 import { withWhere } from "../reach.ts";
 
 export function define(command: Command): void {

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { Exit } from "../exit.ts";
-import { mountedAt, realFolder } from "../mount/mounts.ts";
-import { unmount } from "../mount/unmount.ts";
+import { mountedAt, realFolder } from "./mounts.ts";
+import { unmount } from "./unmount.ts";
 import { print } from "../output.ts";
 
 export function define(command: Command): void {

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { NineError } from "../../os/mod.ts";
 import { BYTES_MAX, FILE_PATH, FILES_MAX } from "../../node/releases/manifest/mod.ts";
-import { decompressed, TarReader } from "../tar/mod.ts";
+import { decompressed, TarReader } from "./mod.ts";
 
 const PIECE_BYTES = 256 * 1024;
 

@@ -5,9 +5,9 @@ import { escapeJson } from "../../lib/escape.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { print, table, visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { type Passed, Summary } from "../trace/follower.ts";
-import { durationText } from "../trace/latencies.ts";
-import { proxy } from "../trace/proxy.ts";
+import { type Passed, Summary } from "./follower.ts";
+import { durationText } from "./latencies.ts";
+import { proxy } from "./proxy.ts";
 import { addressOf, type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where {

@@ -15,7 +15,6 @@ import {
 } from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";
 import { withUserFolder } from "../users/mod.ts";
-import type { Volumes } from "../../services/volumes/volumes.ts";
 import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
 import { bindsIntoServer, ServerMounts, serverPlaces } from "./server_mounts.ts";
@@ -26,7 +25,12 @@ export type DataPlace = { readonly volume: string } | { readonly folder: string 
 
 /** Mounts volumes in the node's namespace, or `into` a draft of it. */
 export interface VolumeMounts {
-  readonly volumes: Volumes;
+  readonly volumes: {
+    names(): readonly string[];
+    served(): readonly string[];
+    defer(name: string): void;
+    undefer(name: string): void;
+  };
   /** Where a volume is mounted. */
   placesOf(name: string, into?: Namespace): string[];
   /** Mounts a volume. One that does not open is reported in the log: all else on the node is served. */

@@ -1,18 +1,9 @@
 import { namesOf, type Origin } from "../../namespace/mod.ts";
-import type { Volumes } from "../../services/volumes/volumes.ts";
 
 export const volumeStore = (volume: string): string => `volume ${volume}`;
 
 export function volumeOrigin(volume: string): Origin {
   return { kind: "store", store: volumeStore(volume), root: [] };
-}
-
-export function snapshotsOrigin(volume: string, volumes: Volumes): Origin {
-  return {
-    kind: "snapshots",
-    store: volumeStore(volume),
-    present: (node) => volumes.presentPaths(volume, node),
-  };
 }
 
 /** Two mounts may show one folder of the machine, or one a part of the other. */

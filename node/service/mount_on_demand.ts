@@ -1,6 +1,6 @@
 import { plainAttr, S } from "../../9p/mod.ts";
 import { mountDefault } from "../mounts/mod.ts";
-import { openedOnDemand } from "../service/opened_on_demand.ts";
+import { openedOnDemand } from "./opened_on_demand.ts";
 import type { Server, ServiceContext } from "./declaration.ts";
 
 /** Mounts a folder at `/NAME` that is loaded when it is first used, for as long as `lux9.yaml` puts nothing there. */

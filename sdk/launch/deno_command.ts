@@ -22,7 +22,7 @@ export interface DenoCommand {
   readonly runtime: readonly string[];
 }
 
-const RUNTIME = ["9p", "lib", "os", "sdk", "servers", "supervisor"].map(installed);
+const RUNTIME = ["9p", "lib", "os", "sdk", "servers"].map(installed);
 
 /**
  * The command that starts a server's process, which then waits for `load`. `cacheFolder` is the `cache` of `copyCode`.

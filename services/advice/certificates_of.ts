@@ -7,8 +7,8 @@ export async function certificatesOf(listeners: readonly string[]): Promise<Cert
   const found: CertificateHealth[] = [];
   for (const { hostname, port, tls } of listeners.map(parseHttpListen)) {
     if (tls.by !== "files") continue;
-    const { describeCertificate }: typeof import("../../services/http/certificates/mod.ts") = await import(
-      import.meta.resolve("../../services/http/certificates/mod.ts")
+    const { describeCertificate }: typeof import("../http/certificates/mod.ts") = await import(
+      import.meta.resolve("../http/certificates/mod.ts")
     );
     // `lux9 status` reports a certificate that is missing or damaged.
     const about = await Deno.readTextFile(tls.cert).then(describeCertificate).catch(() => undefined);

@@ -4,7 +4,7 @@ import { duplexPair } from "../../lib/duplex_pair.ts";
 import { FileServers } from "../../node/mounts/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { SERVICE_KEYS } from "../../services/list.ts";
+import { SERVICE_KEYS } from "../list.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { offeredFolder } from "./offered_folder.ts";
 

@@ -4,7 +4,7 @@ import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../../node/mounts/mod.ts";
 import { listChanges } from "../../node/service/changes.ts";
 import { declareService, type Service } from "../../node/service/declaration.ts";
-import { translators } from "../../services/translators/service.ts";
+import { translators } from "../translators/service.ts";
 
 const VERBS: [string, string] = ["allow", "no longer allow"];
 

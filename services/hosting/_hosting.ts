@@ -1,5 +1,5 @@
 import { ask } from "../../faces/client/control/order.ts";
-import { type LiveNode, liveNode } from "../../services/_live_node.ts";
+import { type LiveNode, liveNode } from "../_live_node.ts";
 
 export interface HostingNode extends LiveNode {
   /** Writes a line to /servers.ctl. Objects go as JSON. */

@@ -80,7 +80,7 @@ export async function launchOf(
     load: {
       ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isTrusted },
       module: version ? pathToFileURL(version.main).href : import.meta.resolve(
-        `../../${entry.builtin === "cpu" ? "sandbox" : "servers"}/${entry.builtin}/main.ts`,
+        entry.builtin === "cpu" ? "../cpu/server/main.ts" : `../../servers/${entry.builtin}/main.ts`,
       ),
       options: isHost ? { folder: grants.write![0] } : { ...entry.options, ...driver?.options },
       owner: {

@@ -1,5 +1,6 @@
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
-import { checkOwner, procDetails, readable } from "../../services/proc/mod.ts";
+import { procDetails } from "../../node/proc/proc_details.ts";
+import { checkOwner, readable } from "../../node/users/owner_only.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import type { HostedServer } from "./server.ts";
 

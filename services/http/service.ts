@@ -1,7 +1,7 @@
 import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../../node/config/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
-import { type RunningHttp, startHttp } from "../http/mod.ts";
+import { type RunningHttp, startHttp } from "./mod.ts";
 import { listChanges } from "../../node/service/changes.ts";
 import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/service/declaration.ts";

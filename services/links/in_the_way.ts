@@ -1,7 +1,7 @@
 /** Files of the machine that differ from the tree's when a link begins. The tree's win, and these go into history. */
 import { dirname } from "node:path";
 import { O, type Tree } from "../../9p/mod.ts";
-import { COMPANIONS, IGNORE_FILE, IgnoreRules, splitCompanion } from "../../services/folders/sync/mod.ts";
+import { COMPANIONS, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
 

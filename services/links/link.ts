@@ -1,12 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
-import type {
-  FolderSpec,
-  FolderStatus,
-  IncomingChange,
-  RunningFolder,
-} from "../../services/folders/sync/mod.ts";
+import type { FolderSpec, FolderStatus, IncomingChange, RunningFolder } from "../folders/sync/mod.ts";
 import { Serial } from "../../lib/serial.ts";
 import { backOffMs, exists, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { describeChange } from "./describe_change.ts";

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ask, order } from "../../faces/client/control/mod.ts";
 import { exists } from "../../os/mod.ts";
 import { skipUnless, WASMTIME } from "../../tests/scenarios/skip.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../_live_node.ts";
 import type { LinkStatus, Review } from "./mod.ts";
 
 async function linkedNode() {

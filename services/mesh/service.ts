@@ -4,7 +4,7 @@ import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { loadMesh } from "./load_mesh.ts";
-import type { NodeMesh } from "../mesh/mod.ts";
+import type { NodeMesh } from "./mod.ts";
 import { agreed } from "../agreed/service.ts";
 import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";

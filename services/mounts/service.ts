@@ -3,11 +3,11 @@ import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { isBelow, MountPlan } from "../../node/mounts/mod.ts";
 import { agreed } from "../agreed/service.ts";
-import { servers } from "../../services/hosting/service.ts";
+import { servers } from "../hosting/service.ts";
 import { declareService, type TopPath } from "../../node/service/declaration.ts";
 import { sync } from "../sync/service.ts";
-import { translators } from "../../services/translators/service.ts";
-import { volumes } from "../../services/volumes/service.ts";
+import { translators } from "../translators/service.ts";
+import { volumes } from "../volumes/service.ts";
 
 const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };
 

@@ -4,7 +4,7 @@ import { NineError } from "../../os/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../../node/config/mod.ts";
-import { keepVersion } from "../../services/hosting/versions.ts";
+import { keepVersion } from "../hosting/versions.ts";
 
 const USAGE =
   "registry source NAME [SOURCE ROOT], registry translator NAME [FOLDER] or registry server NAME JSON";

@@ -2,8 +2,7 @@ import { exists, NineError } from "../../os/mod.ts";
 import { type Change, PACKAGE_KEYS, pinIn, refusal } from "../../node/config/mod.ts";
 import { declareService } from "../../node/service/declaration.ts";
 
-const load = (): Promise<typeof import("../packages/mod.ts")> =>
-  import(import.meta.resolve("../packages/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** The keys `registries` and `translators`: where packages come from, and the translators that are pinned. */
 export const packages = declareService({

@@ -4,6 +4,5 @@
  * @module
  */
 export { procDetails, procJobs } from "../../node/proc/proc_details.ts";
-export { checkOwner, readable } from "../../node/users/owner_only.ts";
 export { procFiles, procJson } from "./proc_files.ts";
 export type { ProcStatus } from "../../node/proc/proc_status.ts";

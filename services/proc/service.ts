@@ -5,7 +5,7 @@ import { scheduler } from "../scheduler/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 
-const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.resolve("../proc/mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/proc`: the node's services and supervised Workers. `/proc.json` has all of them, also where lux9.yaml takes `/proc`. */
 export const proc = declareService({

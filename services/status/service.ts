@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { DISK_FULL, roomAt } from "../../state/disk/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
-import { volumes } from "../../services/volumes/service.ts";
+import { volumes } from "../volumes/service.ts";
 
 /** `/status`: the process, its listeners, what it holds, and whether its disk is full. */
 export const status = declareService({

@@ -1,6 +1,6 @@
 import { exchangeServer } from "../../servers/sync/mod.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
-import { volumes } from "../../services/volumes/service.ts";
+import { volumes } from "../volumes/service.ts";
 
 /** `/sync`: a file for each volume, by which its copies exchange changes. */
 export const sync = declareService({

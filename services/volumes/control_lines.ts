@@ -111,8 +111,8 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
 
 /** Words such as `daily=30` and `size=2GB`. */
 async function boundsOf(words: readonly string[]): Promise<RetentionConfig> {
-  const { parseLimit }: typeof import("../../services/quotas/mod.ts") = await import(
-    import.meta.resolve("../../services/quotas/mod.ts")
+  const { parseLimit }: typeof import("../quotas/mod.ts") = await import(
+    import.meta.resolve("../quotas/mod.ts")
   );
   return Object.fromEntries(words.map((word) => {
     if (word.startsWith("size=")) {

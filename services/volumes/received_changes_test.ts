@@ -5,7 +5,7 @@ import { copyFolder } from "../../state/simulated/folder_exchange.ts";
 import { Volume } from "../../state/simulated/volume_client.ts";
 import type { Exchange } from "../../state/volume/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
-import { buildTree } from "../../services/tree.ts";
+import { buildTree } from "../tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { receivedChanges } from "./received_changes.ts";
 

@@ -9,17 +9,19 @@ import {
   unsubscribedIn,
 } from "../../node/config/mod.ts";
 import type { VolumeMounts } from "../../node/mounts/mod.ts";
-import { snapshotsOrigin, volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
-import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
-import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
-import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
-import { Volumes } from "../volumes/volumes.ts";
+import { volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
+import { answerQuery, VOLUME_USAGE, volumeLines } from "./control_lines.ts";
+import { changeAt, receivedChanges } from "./received_changes.ts";
+import { haveSameSettings, localGlobsOf, settingChanges } from "./settings.ts";
+import { Volumes } from "./volumes.ts";
 import { runAll, valueChanges } from "../../node/service/changes.ts";
 import { log } from "../log/service.ts";
 import { declareService, DESCRIPTION, type Server, type Service } from "../../node/service/declaration.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
+import type { Origin } from "../../namespace/mod.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
+  readonly volumes: Volumes;
   /** Resolves when the changes that other copies have sent so far are events of the tree. */
   announced(): Promise<void>;
   /** Removes a volume with its history, wherever it is mounted. */
@@ -120,7 +122,12 @@ export const volumes = declareService({
 
     async function showPast(name: string, into = namespace): Promise<void> {
       if (placesOfLabel(pastLabel(name), into).length > 0) return;
-      const past = { label: pastLabel(name), isExportable: true, origin: snapshotsOrigin(name, volumes) };
+      const origin: Origin = {
+        kind: "snapshots",
+        store: volumeStore(name),
+        present: (file) => volumes.presentPaths(name, file),
+      };
+      const past = { label: pastLabel(name), isExportable: true, origin };
       await into.mount(await volumes.past(name), `/snap/${name}`, call, past);
     }
 

@@ -440,10 +440,10 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/damage/": ["state/"],
   "tests/devices/": ["servers/dev/", "services/hosting/", "cli/devices"],
   "tests/docs/": ["docs/", "README.md", "CONTRIBUTING.md", "cli/"],
-  "tests/swaps/": ["services/hosting/", "sdk/", "servers/remote/", "supervisor/"],
-  "tests/update/": ["releases/", "services/update/", "cli/node/"],
-  "tests/folders/": ["folders/", "services/folders/"],
-  "tests/stages/": ["stages/", "services/folders/", "services/vaults/"],
+  "tests/swaps/": ["services/hosting/", "sdk/", "servers/remote/", "lib/supervisor/"],
+  "tests/update/": ["node/releases/", "services/update/", "cli/node/"],
+  "tests/folders/": ["services/folders/"],
+  "tests/stages/": ["lib/stages/", "services/folders/", "services/vaults/"],
   "tests/ways_in/": ["faces/fuse/", "servers/", "sdk/"],
   "tests/fuzz/": ["9p/", "servers/"],
   "tests/http/": ["faces/", "services/http/", "services/http/certificates/"],
@@ -472,7 +472,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Tests here call no program that `.ci/run` installs, so they run while it installs. */
-const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "signing/", "state/"];
+const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "state/"];
 
 export function cpuSecOf(file: string): number {
   for (let place = file; place !== ""; place = place.replace(/[^/]+\/?$/, "")) {

@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
 import type { DrawnBlock } from "../../../mesh/agreed/mod.ts";
-import { dagSvg } from "../../mesh/dag_svg.ts";
-import { readMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { dagSvg } from "../dag_svg.ts";
+import { readMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

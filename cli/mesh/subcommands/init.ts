@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { recoverySigner, recoveryText } from "../../../mesh/member/mod.ts";
 import { control } from "../../control.ts";
-import { usualNodeName } from "../../mesh/node_name.ts";
-import { withHome } from "../../mesh/take_home.ts";
+import { usualNodeName } from "../node_name.ts";
+import { withHome } from "../take_home.ts";
 import { print, printJson } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { Exit } from "../../exit.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
 import { print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

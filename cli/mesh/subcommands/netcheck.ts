@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { meshStatusOf, readMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 

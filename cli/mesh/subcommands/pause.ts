@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
 import { note, print, shellWord, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

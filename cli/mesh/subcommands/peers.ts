@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import type { MemberStatus } from "../../../services/mod.ts";
-import { readMesh } from "../../mesh/order_mesh.ts";
-import { peerRow } from "../../mesh/peer_row.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { readMesh } from "../order_mesh.ts";
+import { peerRow } from "../peer_row.ts";
+import { withMesh } from "../with_mesh.ts";
 import { print, printJson, printTable } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { meshStatusOf, readMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";

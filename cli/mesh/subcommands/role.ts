@@ -1,7 +1,7 @@
 import { Argument, type Command } from "commander";
-import { orderMesh } from "../../mesh/order_mesh.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
-import { recoveryWords } from "../../mesh/recovery_key.ts";
+import { orderMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
+import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

@@ -1,13 +1,13 @@
 import type { Command } from "commander";
 import type { MeshStatus } from "../../../services/mod.ts";
-import { meshStatusOf } from "../../mesh/order_mesh.ts";
-import { transferRows } from "../../mesh/transfer_rows.ts";
-import { volumeRow } from "../../mesh/volume_row.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { meshStatusOf } from "../order_mesh.ts";
+import { transferRows } from "../transfer_rows.ts";
+import { volumeRow } from "../volume_row.ts";
+import { withMesh } from "../with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
-import { unattestedText } from "../../mesh/attestation_lines.ts";
-import { peerRow } from "../../mesh/peer_row.ts";
+import { unattestedText } from "../attestation_lines.ts";
+import { peerRow } from "../peer_row.ts";
 
 export function defineStatus(command: Command): void {
   withWhere(command)

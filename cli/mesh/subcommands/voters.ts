@@ -1,9 +1,9 @@
 import { Argument, type Command } from "commander";
 import type { VotersStatus } from "../../../mesh/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
-import { orderMesh, readMesh } from "../../mesh/order_mesh.ts";
-import { recoveryWords } from "../../mesh/recovery_key.ts";
-import { withMesh } from "../../mesh/with_mesh.ts";
+import { orderMesh, readMesh } from "../order_mesh.ts";
+import { recoveryWords } from "../recovery_key.ts";
+import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

@@ -1,4 +1,4 @@
-/** The launcher and the limits, for sandbox/, which starts its processes with other fences. */
+/** The launcher and the limits, for faces/sandbox, which starts its processes with other fences. */
 export { Cgroup } from "./cgroup.ts";
 export { checked, readable } from "./descriptors.ts";
 export { aboveChannel, addSending, Launch, launcherDescriptor } from "./launch.ts";
