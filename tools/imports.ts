@@ -3,14 +3,13 @@
  *
  * Deno itself reads the imports (`deno info`), so types, re-exports and dynamic imports count like any other.
  */
-import { dirname, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { exists, PROGRAM_ROOT as root } from "../os/mod.ts";
 import { cyclesBetweenFolders } from "./import_cycles.ts";
-import { IMPORT_RULES, type ImportRule, SIDE_DOORS } from "./import_rules.ts";
+import { LIMITS, ORDER, SIDE_DOORS, UNCHECKED } from "./import_rules.ts";
+import { brokenPaths } from "./paths_in_strings.ts";
 import { sourceFiles } from "./source_files.ts";
-
-/** Every part may import these without naming them. Among themselves, each may import the ones before it. */
-const SHARED_LAYERS = ["os", "os/*", "lib"];
 
 /** One import as it stands in a file. Paths are relative to the repository's folder. */
 export interface Import {
@@ -27,13 +26,15 @@ export interface Violation extends Import {
 }
 
 if (import.meta.main) {
-  const root = dirname(dirname(fileURLToPath(import.meta.url)));
   const files = await sourceFiles(root);
   const imports = await importsOf(root, files).catch((thrown) => {
     console.error(thrown instanceof Error ? thrown.message : thrown);
     Deno.exit(1);
   });
-  const violations = check(imports);
+  const violations = [
+    ...check(imports),
+    ...files.flatMap((file) => brokenPaths(file, Deno.readTextFileSync(join(root, file)))),
+  ];
   for (const { file, line, column, specifier, reason } of violations) {
     console.error(`${file}:${line}:${column}: import of "${specifier}": ${reason}`);
   }
@@ -53,50 +54,60 @@ if (import.meta.main) {
 }
 
 /** The imports that a rule forbids, each with the reason. */
-export function check(imports: readonly Import[], rules: readonly ImportRule[] = IMPORT_RULES): Violation[] {
+export function check(imports: readonly Import[]): Violation[] {
   return imports.flatMap((found) => {
-    const reason = reasonAgainst(found, rules);
+    const reason = reasonAgainst(found);
     return reason === undefined ? [] : [{ ...found, reason }];
   });
 }
 
-/** The cycles between folders of the product. Tests, benchmarks and tools may import anything. */
-export function checkCycles(
-  imports: readonly Import[],
-  rules: readonly ImportRule[] = IMPORT_RULES,
-): Import[][] {
-  return cyclesBetweenFolders(
-    imports.filter(({ file }) => !isTest(file) && !partOf(file, rules)?.rule.pastDoors),
-  );
+/** The cycles between folders of the product. */
+export function checkCycles(imports: readonly Import[]): Import[][] {
+  return cyclesBetweenFolders(imports.filter(({ file }) => !UNCHECKED.test(file)));
 }
 
-function reasonAgainst(
-  { file, specifier, target }: Import,
-  rules: readonly ImportRule[],
-): string | undefined {
+function reasonAgainst({ file, specifier, target }: Import): string | undefined {
   if (target === undefined) return reasonAgainstForeign(specifier);
-  if (isTest(file)) return undefined;
-  const source = partOf(file, rules);
-  if (!source) return `${file} is in no part that tools/import_rules.ts knows; add a row for its folder`;
-  const wanted = partOf(target, rules);
-  if (!wanted) return `${target} is in no part that tools/import_rules.ts knows; add a row for its folder`;
-  if (wanted.name === source.name) return undefined;
-  const layer = SHARED_LAYERS.findIndex((pattern) => fits(pattern, source.name));
-  const common = layer < 0 ? SHARED_LAYERS : SHARED_LAYERS.slice(0, layer);
-  if (![...common, ...source.rule.mayImport].some((pattern) => fits(pattern, wanted.name))) {
-    const allowed = source.rule.mayImport.join(", ") || "nothing of ours";
-    return `${source.name} may import ${allowed}: ${source.rule.reason}`;
+  if (UNCHECKED.test(file)) return undefined;
+  if (UNCHECKED.test(target)) return `${target} is not shipped`;
+  return againstOrder(file, target) ?? againstLimit(file, target) ?? againstDoor(file, target);
+}
+
+function againstOrder(file: string, target: string): string | undefined {
+  const order = [...ORDER, "docs"];
+  const [from, to] = [file, target].map((path) => path.split("/")[0]);
+  const unknown = [from, to].find((top) => !order.includes(top));
+  if (unknown) return `${unknown} is not in ORDER of tools/import_rules.ts: add it there`;
+  if (order.indexOf(to) <= order.indexOf(from)) return undefined;
+  return `${from}/ comes before ${to}/: move the shared code down, or pass it in`;
+}
+
+function againstLimit(file: string, target: string): string | undefined {
+  for (const [folders, allowed, reason] of LIMITS) {
+    const own = folderOf(file, folders);
+    if (own === undefined) continue;
+    if (folderOf(target, `os lib ${own} ${allowed}`)) return undefined;
+    return `${own} may import only ${`os lib ${allowed}`.trim()}: ${reason}`;
   }
-  const door = `${wanted.name}/mod.ts`;
-  if (target === door || SIDE_DOORS.includes(target) || source.rule.pastDoors || wanted.rule.isOpen) {
+}
+
+/**
+ * A part is a top folder with a mod.ts, or else a folder in a top folder. Other parts enter it by a mod.ts, or by a side
+ * door. The files of node/, services/ and cli/ are loaded one by one, to keep a start short.
+ */
+function againstDoor(file: string, target: string): string | undefined {
+  if (folderOf(target, "node services cli") || folderOf(file, "faces/page/worker")) return undefined;
+  const part = ["*", "*/*"].map((depth) => folderOf(target, depth))
+    .find((folder) => folder && exists(`${root}/${folder}/mod.ts`));
+  if (!part || folderOf(file, part) || target.endsWith("/mod.ts") || SIDE_DOORS.includes(target)) {
     return undefined;
   }
-  return `${wanted.name} is entered by ${door} only, so that what is behind it can change`;
+  return `${part} is entered by ${part}/mod.ts, so that the files behind it can change`;
 }
 
-/** A test beside the code may take what it tests with from anywhere: nobody who uses the part gets it along. */
-function isTest(file: string): boolean {
-  return /_(?:test|bench)\.ts$|\/_[a-z_]+\.ts$/.test(file);
+/** The first of the folders, separated by spaces, that holds the file: `servers/mem` for `servers/*` and servers/mem/inode.ts. */
+function folderOf(file: string, folders: string): string | undefined {
+  return new RegExp(`^(${folders.replaceAll(" ", "|").replaceAll("*", "[^/]+")})/`).exec(file)?.[1];
 }
 
 /** Packages come by the names in deno.json, which pins each to one version. */
@@ -104,27 +115,6 @@ function reasonAgainstForeign(specifier: string): string | undefined {
   if (specifier.startsWith("node:")) return undefined;
   if (!/^[a-z]+:/.test(specifier)) return undefined;
   return "packages are named and pinned in deno.json, under imports, and imported by that name";
-}
-
-interface Part {
-  readonly name: string;
-  readonly rule: ImportRule;
-}
-
-/** `servers/mem` for `servers/mem/inode.ts`, by the row `servers/*`. */
-function partOf(file: string, rules: readonly ImportRule[]): Part | undefined {
-  const folders = file.split("/").slice(0, -1);
-  for (const rule of rules) {
-    const name = folders.slice(0, rule.part.split("/").length).join("/");
-    if (fits(rule.part, name)) return { name, rule };
-  }
-}
-
-function fits(pattern: string, name: string): boolean {
-  if (pattern === "**") return true;
-  const wanted = pattern.split("/");
-  const given = name.split("/");
-  return wanted.length === given.length && wanted.every((word, i) => word === "*" || word === given[i]);
 }
 
 /** Asks Deno what the files import. A file that does not parse, or an import of nothing, is an error here. */

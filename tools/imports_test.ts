@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { IMPORT_RULES } from "./import_rules.ts";
+import { exists, PROGRAM_ROOT } from "../os/mod.ts";
+import { LIMITS, ORDER, SIDE_DOORS } from "./import_rules.ts";
+import { brokenPaths } from "./paths_in_strings.ts";
 import { check, checkCycles, type Import, importsOf } from "./imports.ts";
 
 const at = (file: string, target: string | undefined, specifier = `./${target}`): Import => ({
@@ -34,26 +36,29 @@ Deno.test("checkCycles finds a cycle between sibling folders, also through a fil
   const there = at("node/a/deep/x.ts", "node/b/y.ts");
   assert.deepEqual(filesOf(there, at("node/b/z.ts", "node/a/mod.ts")), [["node/a/deep/x.ts", "node/b/z.ts"]]);
   assert.deepEqual(
-    filesOf(there, at("node/b/z.ts", "services/tree.ts"), at("services/tree.ts", "node/a/mod.ts")),
-    [["node/a/deep/x.ts", "node/b/z.ts", "services/tree.ts"]],
+    filesOf(there, at("node/b/z.ts", "node/tree.ts"), at("node/tree.ts", "node/a/mod.ts")),
+    [["node/a/deep/x.ts", "node/b/z.ts", "node/tree.ts"]],
   );
   assert.deepEqual(filesOf(at("mesh/net/a.ts", "node/b/y.ts"), at("node/c.ts", "mesh/dag/d.ts")).length, 1);
   assert.deepEqual(filesOf(there, at("node/b/z_test.ts", "node/a/mod.ts")), []);
-  assert.deepEqual(filesOf(at("node/a/x.ts", "services/tree.ts"), at("services/tree.ts", "node/a/x.ts")), []);
+  assert.deepEqual(filesOf(at("node/a/x.ts", "node/tree.ts"), at("node/tree.ts", "node/a/x.ts")), []);
 });
 
 Deno.test("check names what points the wrong way, with the reason", () => {
   const forbidden: [string, string, RegExp][] = [
-    ["9p/mod.ts", "servers/mem/mod.ts", /9p may import nothing of ours: the protocol stands alone/],
-    ["servers/mem/mem.ts", "servers/host/mod.ts", /servers\/mem may import 9p: .*never another server/],
-    ["servers/mem/mem.ts", "9p/server/engine.ts", /9p is entered by 9p\/mod\.ts only/],
-    ["servers/mem/mem.ts", "namespace/mod.ts", /servers\/mem may import 9p/],
-    ["namespace/mount.ts", "servers/mem/mod.ts", /namespace may import 9p, policies/],
-    ["policies/may.ts", "9p/mod.ts", /policies may import nothing of ours/],
-    ["cli/main.ts", "tests/interop/command.ts", /cli may import/],
-    ["cli/main.ts", "servers/mem/mem.ts", /servers\/mem is entered by servers\/mem\/mod\.ts only/],
-    ["misc/x.ts", "9p/mod.ts", /misc\/x\.ts is in no part .* add a row/],
-    ["servers/x.ts", "9p/mod.ts", /servers\/x\.ts is in no part/],
+    ["9p/mod.ts", "servers/mem/mod.ts", /9p\/ comes before servers\//],
+    ["node/config/config.ts", "services/cpu/service.ts", /node\/ comes before services\//],
+    [
+      "servers/mem/mem.ts",
+      "servers/host/mod.ts",
+      /servers\/mem may import only os lib 9p: .*no other server/,
+    ],
+    ["servers/mem/mem.ts", "9p/server/engine.ts", /9p is entered by 9p\/mod\.ts/],
+    ["servers/mem/mem.ts", "namespace/mod.ts", /servers\/mem may import only/],
+    ["policies/may.ts", "9p/mod.ts", /policies may import only os lib:/],
+    ["cli/main.ts", "tests/interop/command.ts", /is not shipped/],
+    ["cli/main.ts", "servers/mem/mem.ts", /servers\/mem is entered by servers\/mem\/mod\.ts/],
+    ["misc/x.ts", "9p/mod.ts", /misc is not in ORDER/],
   ];
   for (const [file, target, reason] of forbidden) {
     const violations = check([at(file, target)]);
@@ -113,15 +118,28 @@ Deno.test("importsOf refuses a file that does not parse and an import of nothing
   }
 });
 
-Deno.test("every row of the import table holds for its folder: no earlier one takes it", () => {
-  for (const [i, { part }] of IMPORT_RULES.entries()) {
-    const rows = IMPORT_RULES.slice(0, i + 1).map(({ part }) => ({
-      part,
-      mayImport: [],
-      reason: `row ${part}`,
-    }));
-    const rules = [...rows, { part: "elsewhere", mayImport: [], reason: "" }];
-    const [found] = check([at(`${part.replaceAll("*", "any")}/a.ts`, "elsewhere/mod.ts")], rules);
-    assert.ok(found.reason.endsWith(`row ${part}`), found.reason);
-  }
+Deno.test("the rules name only folders and files that exist", () => {
+  const named = [
+    ...ORDER,
+    ...SIDE_DOORS,
+    ...LIMITS.flatMap(([own, others]) => `${own} ${others}`.split(" ")),
+  ];
+  assert.deepEqual(named.filter((path) => !exists(`${PROGRAM_ROOT}/${path.replace("*", "")}`)), []);
+});
+
+Deno.test("brokenPaths finds strings that name no file, and a root that is found by depth", () => {
+  const url = (path: string) => `new URL("${path}", import.meta.url)`;
+  const lines = [
+    url("main.ts"),
+    url("gone.ts"),
+    '"./main.ts" "../gone.ts"',
+    '"os/mod.ts" "os/gone.ts"',
+    url("../"),
+  ];
+  assert.deepEqual(brokenPaths("cli/a.ts", lines.join("\n")).map(({ line, reason }) => `${line} ${reason}`), [
+    "2 cli/gone.ts does not exist",
+    "3 gone.ts does not exist",
+    "4 os/gone.ts does not exist",
+    "5 use PROGRAM_ROOT of os/mod.ts",
+  ]);
 });
