@@ -1,5 +1,5 @@
 /**
- * Runs tests: `./lux9 test [PATH…] [--checks | --all [--part K/N] [--again] [--summary]] [--filter TEXT] [--list] [--verbose]`.
+ * Runs tests: `./lux9 test [PATH…] [--checks | --all [--part K/N] [--again] [--summary]] [--filter TEXT] [--record] [--list] [--verbose]`.
  * docs/testing.md describes the tiers.
  *
  * Each file of tests/ runs in a process of its own, and unit tests, which stand beside the code, some files together. The last line is
@@ -28,6 +28,7 @@ import { hasPassed, readResults, saveResult, standingOf } from "./test/results.t
 import { runJob } from "./test/run_job.ts";
 import { Surroundings } from "./test/surroundings.ts";
 import { ALL, NAMED, QUICK, SHORT } from "./test/tiers.ts";
+import { recordTime } from "./test/times.ts";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { values, positionals } = parseArgs({
@@ -40,6 +41,7 @@ const { values, positionals } = parseArgs({
     again: { type: "boolean", default: false },
     summary: { type: "boolean", default: false },
     filter: { type: "string" },
+    record: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
     // For .ci/run: a file that exists while the programs that tests call are being installed, and the seconds that it has used.
@@ -99,6 +101,8 @@ const outcomes = await runInLanes(jobs.filter((job) => !earlier.some(({ name }) 
     const outcome = await runJob(job, { root, many: tier === ALL, signal, ...surroundings.forJob() });
     printOutcome(outcome, values.verbose);
     if (keepsResults) saveResult(resultsFile, { ...outcome, version });
+    const isWhole = job.files.length === 1 && hasPassed(outcome) && values.filter === undefined;
+    if (values.record && tier === NAMED && isWhole && outcome.cpuMs) recordTime(job.files[0], outcome.cpuMs);
     return outcome;
   },
 });

@@ -1,8 +1,9 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
 import { chooseHeavy, lot } from "./rotation.ts";
-import { ALWAYS, cpuSecOf, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
+import { ALWAYS, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
 import { ALL, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
+import { cpuSecOf } from "./times.ts";
 
 /** One process of the suite. */
 export interface Job {

@@ -4,8 +4,9 @@ import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
 import { type Job, partOf, plan } from "./plan.ts";
 import { chooseHeavy, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
-import { ALWAYS, cpuSecOf, isHeavy, PLACES } from "./suites.ts";
+import { ALWAYS, isHeavy, PLACES } from "./suites.ts";
 import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
+import { cpuSecOf } from "./times.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const SOURCES = await sourceFiles(ROOT);

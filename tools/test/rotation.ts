@@ -1,7 +1,8 @@
 /** Chooses the heavy suites of the short tier. */
 import { createHash } from "node:crypto";
 import type { History } from "./history.ts";
-import { cpuSecOf, watchedBy } from "./suites.ts";
+import { watchedBy } from "./suites.ts";
+import { cpuSecOf } from "./times.ts";
 
 /** A large change touches every suite's folders. The rest of the time is for the rotation, so that it goes on even then. */
 const CHANGED_PART = 0.75;

@@ -32,7 +32,7 @@ export const SHORT: Tier = {
   jobMsMax: 10 * MINUTE,
 };
 
-/** The processor time that the short tier plans for, in the seconds of suites.ts. */
+/** The processor time that the short tier plans for, in the seconds of times.json. */
 export const SHORT_CPU_SEC = 1800;
 
 /** `./lux9 test --all`. */
