@@ -1,0 +1,67 @@
+/** docs/release-contract.md. The paths here are those that 16372cea has in its code: they never follow a move. */
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+import { packedBy } from "../../cli/machine/program.ts";
+import { VERSION } from "../../cli/version.ts";
+import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
+import { FORMAT } from "../../state/store/mod.ts";
+import { mustRun } from "../interop/command.ts";
+import { inFolder } from "../scenarios/lux9_command.ts";
+import { releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+
+const read = (path: string) => Deno.readTextFileSync(`${PROGRAM_ROOT}/${path}`);
+
+Deno.test("the paths that installed nodes look for are packed", () => {
+  const { files, bin } = JSON.parse(read("package.json"));
+  const isPacked = packedBy(files);
+  const paths =
+    "cli/main.ts cli/version.ts state/store/schema.ts deno.json os/no_inspector.ts machine/main.ts";
+  for (const path of paths.split(" ")) assert.ok(isPacked(path) && exists(`${PROGRAM_ROOT}/${path}`), path);
+  assert.ok(isPacked(".lux9/deno-dir/npm/lux9-packages") && !isPacked("release.json"));
+  const { isFile, mode } = Deno.lstatSync(LAUNCHER);
+  assert.ok(bin.lux9 === "lux9" && isFile && mode! & 0o100);
+});
+
+Deno.test("the version and the storage format can be read as text", () => {
+  assert.equal(/^export const VERSION = "(.*)";$/m.exec(read("cli/version.ts"))?.[1], VERSION);
+  assert.equal(/^export const FORMAT = (\d+);$/m.exec(read("state/store/schema.ts"))?.[1], String(FORMAT));
+});
+
+Deno.test("16372cea can use this tree", async (t) => {
+  const missing = await releaseMissing(VAULT_RELEASE);
+  if (missing) return console.log(`SKIP ${t.name}: ${missing}`);
+  await inFolder(async (folder) => {
+    const launcher = await unpackRelease(VAULT_RELEASE, folder);
+    const old = new URL(".", pathToFileURL(Deno.realPathSync(launcher)));
+
+    await t.step("its keeper starts it with and without a shell", async () => {
+      const { programOf } = await import(`${old}releases/versions/program.ts`);
+      for (const hasShell of [true, false]) {
+        const { command, args, env } = programOf(PROGRAM_ROOT, hasShell);
+        assert.equal(await mustRun(command, [...args, "--version"], { env }), `${VERSION}\n`);
+      }
+    });
+
+    await t.step("its exports are in the same files", () => {
+      const released = JSON.parse(Deno.readTextFileSync(new URL("deno.json", old))).exports;
+      const { exports } = JSON.parse(read("deno.json"));
+      assert.deepEqual({ ...exports, ...released }, exports);
+    });
+
+    await t.step(
+      "its server project passes the type check and its test, once this tree is installed",
+      async () => {
+        const cwd = `${folder}/weather`;
+        await mustRun(launcher, ["server", "new", "weather", "--dir", cwd]);
+        const config = Deno.readTextFileSync(`${cwd}/deno.json`);
+        assert.ok(config.includes(old.href));
+        Deno.writeTextFileSync(
+          `${cwd}/deno.json`,
+          config.replaceAll(old.href, `${pathToFileURL(PROGRAM_ROOT)}/`),
+        );
+        await mustRun(Deno.execPath(), ["check", "main.ts"], { cwd, timeoutMs: 120_000 });
+        assert.match(await mustRun(LAUNCHER, ["server", "test", cwd], { timeoutMs: 120_000 }), /1 passed/);
+      },
+    );
+  });
+});

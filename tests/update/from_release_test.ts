@@ -1,0 +1,70 @@
+/** Release 16372cea publishes today's bundle, updates itself to it, and finds it again at its next start. */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { LAUNCHER } from "../../os/mod.ts";
+import { mustRun, run, which } from "../interop/command.ts";
+import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
+import { inFolder } from "../scenarios/lux9_command.ts";
+import { statusWhen } from "./updates.ts";
+
+const timeoutMs = 400_000;
+const NEXT = "90.0.0";
+const UNSHARE = ["--map-root-user", "--net", "--mount", "sh", "-ec"];
+
+async function whyNot(): Promise<string | undefined> {
+  if (!which("npm")) return "needs npm";
+  if (Deno.uid() !== 0 || !which("unshare") || (await run("unshare", [...UNSHARE, "true"])).code !== 0) {
+    return "needs root and namespaces, to hide /bin/sh";
+  }
+  return await releaseMissing(VAULT_RELEASE);
+}
+
+Deno.test("16372cea updates itself to today's bundle", async (t) => {
+  const missing = await whyNot();
+  if (missing) return console.log(`SKIP ${t.name}: ${missing}`);
+  await inFolder(async (folder) => {
+    const old = await unpackRelease(VAULT_RELEASE, folder);
+    const { programOf } = await import(`${dirname(old)}/releases/versions/program.ts`);
+    const bundle = (await mustRun(LAUNCHER, ["task", "bundle", folder], { timeoutMs })).trim();
+    await mustRun("tar", ["-xzf", bundle, "-C", folder], { timeoutMs });
+    Deno.writeTextFileSync(`${folder}/lux9/cli/version.ts`, `export const VERSION = "${NEXT}";\n`);
+    await mustRun("tar", ["-I", "gzip -1", "-cf", "next.tar.gz", "lux9"], { cwd: folder, timeoutMs });
+
+    for (const hasShell of [true, false]) {
+      await t.step(hasShell ? "with a shell" : "without a shell", async () => {
+        const home = `${folder}/home-${hasShell}`;
+        const lux9 = (...words: string[]) => mustRun(old, ["--home", home, ...words], { timeoutMs });
+        const runs = (wanted: string) =>
+          statusWhen(home, `${wanted} runs`, ({ version }) => version === wanted, timeoutMs);
+        function start() {
+          const { command, args, env } = programOf(dirname(old), hasShell);
+          const script = `${hasShell ? "" : "mount -t tmpfs none /bin; "}exec "$@"`;
+          return new Deno.Command("unshare", {
+            args: [...UNSHARE, script, "sh", command, ...args, "up", "--home", home],
+            env,
+            stdin: "null",
+          }).spawn();
+        }
+        Deno.mkdirSync(home);
+        Deno.writeTextFileSync(
+          `${home}/lux9.yaml`,
+          "update: {channel: manual, soakSeconds: 2, timeoutSeconds: 300}\n",
+        );
+        {
+          await using _node = start();
+          await runs("0.1.0");
+          await lux9("put", old, "/data/file");
+          await lux9("release", "init", "--root-key", `${home}.key`);
+          await lux9("release", "publish", `${folder}/next.tar.gz`);
+          await lux9("update", "roll", NEXT, "--wait");
+          await runs(NEXT);
+        }
+        await using _node = start();
+        await runs(NEXT);
+        assert.equal(await lux9("cat", "/data/file"), Deno.readTextFileSync(old));
+        const [sum] = (await mustRun("sha256sum", [old])).split(" ");
+        assert.ok((await lux9("cat", "/x/sha256/data/file")).startsWith(sum));
+      });
+    }
+  });
+});
