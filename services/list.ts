@@ -19,7 +19,6 @@ import { policyFiles } from "./policies/service.ts";
 import { proc } from "./proc/service.ts";
 import { quota } from "./quotas/service.ts";
 import { remoteChanges } from "./remote_changes/service.ts";
-import { keysOf } from "../node/service/running_services.ts";
 import { scheduler } from "./scheduler/service.ts";
 import { search } from "./search/service.ts";
 import { servers } from "./hosting/service.ts";
@@ -30,6 +29,8 @@ import { update } from "./update/service.ts";
 import { users } from "./users/service.ts";
 import { vaults } from "./vaults/service.ts";
 import { volumes } from "./volumes/service.ts";
+import { declaredBy } from "../node/service/declared.ts";
+import type { Declared } from "../node/service/declaration.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */
 export const SERVICES = [
@@ -66,5 +67,7 @@ export const SERVICES = [
   http,
 ];
 
+export const DECLARED: Declared = declaredBy(SERVICES);
+
 /** The schema of `lux9.yaml`, for `parseConfig`. */
-export const SERVICE_KEYS: ConfigKeys = keysOf(SERVICES);
+export const SERVICE_KEYS: ConfigKeys = DECLARED.keys;

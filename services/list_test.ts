@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { Tree as Client } from "../9p/mod.ts";
 import { search } from "../faces/files/listing.ts";
 import { Policy, Zone } from "../policies/mod.ts";
 import { freePort } from "../tools/test/free_port.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { liveNode } from "./_live_node.ts";
-import { SERVICE_KEYS, SERVICES } from "./list.ts";
-import { pathsOf, RunningServices } from "../node/service/running_services.ts";
+import { DECLARED, SERVICE_KEYS, SERVICES } from "./list.ts";
+import { RunningServices } from "../node/service/running_services.ts";
 import { declareService, type Server, type ServiceContext } from "../node/service/declaration.ts";
+import { declaredBy } from "../node/service/declared.ts";
 
 Deno.test("services start after their needs, and all apply and stop although one fails", async () => {
   const calls: string[] = [];
@@ -41,7 +42,7 @@ Deno.test("every key of lux9.yaml belongs to exactly one service", () => {
 
 Deno.test("every top-level name is declared, and policies, translators, exports and search follow that", async () => {
   await using node = await liveNode();
-  const declared = pathsOf(SERVICES);
+  const declared = DECLARED.paths;
   for await (const { name } of node.client.list("/")) {
     assert.ok(declared.has(name), `/${name} is not declared`);
   }
@@ -67,6 +68,32 @@ Deno.test("every top-level name is declared, and policies, translators, exports 
   assert.equal((await search(node.client, "/", "only-a", 10)).entries[0].path, "/configuration/only-a");
   await node.apply("");
   assert.deepEqual([zone("configuration"), await isComputable("configuration")], [Zone.CONTROL, false]);
+});
+
+Deno.test("two services cannot declare one name", () => {
+  assert.throws(() => declaredBy([...SERVICES, { paths: { log: {} } }]), /Two services declare the path log/);
+});
+
+Deno.test("every name in a used home, or in the manual's list, is declared and cannot be granted", async () => {
+  await using node = await liveNode("servers: {kv: {builtin: kv, at: /kv}}");
+  await node.write("/data/file", "text");
+  await node.write("/agreed/file", "text");
+  await node.write("/kv/key", "text");
+  await node.write("/policies/none.yaml", "rules: []");
+  await node.read("/x/wc/data/file");
+  const used = readdirSync(node.home).filter((name) => !/^[abc]$/.test(name));
+  const manual = Deno.readTextFileSync(new URL("../docs/deployment.md", import.meta.url));
+  const cells = /(^\|.*\n)+/m.exec(manual)![0].split("\n").map((row) => row.split("|")[1] ?? "").join();
+  const listed = Array.from(cells.matchAll(/`([^`/]+)[^`]*`/g), ([, name]) => name);
+  assert.ok(used.length > 8 && listed.length > 10);
+  assert.deepEqual([...used, ...listed].filter((name) => !DECLARED.home.includes(name)), ["data"]);
+
+  const granting = (name: string) => node.plan(`servers: {other: {builtin: kv, grants: {read: [${name}]}}}`);
+  await granting("a");
+  for (const name of DECLARED.home) {
+    if (!existsSync(`${node.home}/${name}`)) Deno.mkdirSync(`${node.home}/${name}`);
+    await assert.rejects(granting(name), /node's own files/, name);
+  }
 });
 
 Deno.test("a lux9.yaml that a release accepted starts, and its mounts win over new names", async () => {

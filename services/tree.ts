@@ -7,9 +7,9 @@ import { auditFolder } from "../node/home/mod.ts";
 import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
-import { SERVICES } from "./list.ts";
+import { DECLARED, SERVICES } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
-import { pathsOf, RunningServices } from "../node/service/running_services.ts";
+import { RunningServices } from "../node/service/running_services.ts";
 import type { Server, ServiceContext } from "../node/service/declaration.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";
 
@@ -39,10 +39,10 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const audit = new AuditLog(auditFolder(options.home), options.config.audit);
   const namespace = new Namespace(owned, (server) => servers.close(server), nameOf(options.home), audit);
   const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
-  const paths = new TopPaths(pathsOf(services.declarations));
+  const paths = new TopPaths(DECLARED.paths);
   const policies = new NodePolicies(namespace, audit, owner, (name) => paths.isControl(name));
   const configuration: Configuration = new Configuration(options.home, {
-    keys: services.keys,
+    keys: DECLARED.keys,
     verify: (next, isEdit) => services.verify(next, isEdit),
     apply: (config, isEdit) => services.apply(config, isEdit, configuration.purpose === "force"),
     snapshot: () => services.get(configurationService).snapshot(),
@@ -52,6 +52,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const context: ServiceContext = {
     ...options,
     ...{ users, paths, owned, call, namespace, servers, policies, audit, services, configuration },
+    declared: DECLARED,
     get config() {
       return services.config;
     },

@@ -1,5 +1,11 @@
 import { exists, joinPath } from "../../os/mod.ts";
 
+/** The names in a home that no service declares: the node's core writes them, or only commands do. */
+// deno-fmt-ignore
+export const NAMES_WITHOUT_SERVICE: readonly string[] = [
+  "lock", "lux9.log", "lux9.log.1", "ask", "images", "in-place", "mcp", "workspaces",
+];
+
 /** The unix socket of the node with that home; its folder is for the owner only. */
 export function socketOf(home: string): string {
   return joinPath(home, "run", "9p");

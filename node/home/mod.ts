@@ -9,6 +9,7 @@ export {
   httpFolder,
   isInMesh,
   modulesFolder,
+  NAMES_WITHOUT_SERVICE,
   socketOf,
   versionsFolder,
 } from "./folder.ts";

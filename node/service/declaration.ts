@@ -10,7 +10,7 @@ import type { KeeperLink } from "../releases/versions/mod.ts";
 
 export type Server = FileServer<object>;
 
-/** A part of a node. A new one is a file or folder beside this file, and one line in `list.ts`. */
+/** A part of a node. A new one is a folder in `services/`, and one line in `services/list.ts`. */
 export interface Declaration<
   Running = unknown,
   Needs extends Declarations = Declarations,
@@ -23,8 +23,19 @@ export interface Declaration<
   readonly paths?: Readonly<Record<string, TopPath>>;
   /** Its top-level keys of `lux9.yaml`, with their schemas. */
   readonly keys?: Keys;
+  /** Its files and folders at the top of the home. No server can be granted them. */
+  readonly home?: readonly string[];
   /** Mounts its file servers. Import large modules only when they are used: every node runs this. */
   start(node: ServiceContext<Keys>, needs: Started<Needs>): Later<Running & Service<Keys>>;
+}
+
+/** The sum of all declarations. */
+export interface Declared {
+  readonly paths: ReadonlyMap<string, TopPath>;
+  /** The schema of `lux9.yaml`, for `parseConfig`. */
+  readonly keys: ConfigKeys;
+  /** The node's own names at the top of its home. Others, such as `data`, are the user's. */
+  readonly home: readonly string[];
 }
 
 type Declarations = Readonly<Record<string, { readonly name: string; start(...args: never[]): unknown }>>;
@@ -42,7 +53,7 @@ export function declareService<Running, Needs extends Declarations, Keys extends
 /** Control files of the first releases that only tell how things are, so that a translator may read them. */
 export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"], isReserved: true };
 
-/** A running service. Leave out what it does not have. */
+/** A running service. Every member is optional. */
 export interface Service<Keys = ConfigKeys> {
   /** Files at the top of the tree, such as `status`. */
   readonly files?: Readonly<Record<string, CtlFile>>;
@@ -83,7 +94,7 @@ export interface ServiceState {
 
 /** All services of a node. The caller runs one `verify` or `apply` at a time. */
 export interface Services {
-  /** What clients see. Complete once the services that wrap it have started. */
+  /** The tree that clients see. Complete once the services that wrap it have started. */
   readonly tree: FileServer<object, unknown>;
   /** Resolves when all have started. */
   readonly started: Promise<void>;
@@ -91,7 +102,7 @@ export interface Services {
   onError(report: ErrorReport): void;
 }
 
-/** What the command that runs a node adds to `lux9.yaml`. */
+/** The options that the command which runs a node adds to `lux9.yaml`. */
 export interface Launch {
   /** Beside the home's own unix socket and what `lux9.yaml` lists. */
   readonly listen: readonly string[];
@@ -110,7 +121,7 @@ export interface Launch {
   readonly isKept?: boolean;
 }
 
-/** What every service of a node has to work with. */
+/** The parts of a node that every service is given. */
 export interface ServiceContext<Keys = ConfigKeys> {
   readonly home: string;
   /** The configuration in force, or being applied. It changes, so read it at each use. */
@@ -120,6 +131,7 @@ export interface ServiceContext<Keys = ConfigKeys> {
   /** Absent for a tree that is served on no socket. */
   readonly launch?: Launch;
   readonly services: Services;
+  readonly declared: Declared;
   readonly paths: TopPaths;
   readonly users: ChangingUsers;
   /** Who owns the files that a node makes itself. */
@@ -133,7 +145,7 @@ export interface ServiceContext<Keys = ConfigKeys> {
   /** The rules that are in force. */
   readonly policies: NodePolicies;
   readonly audit: AuditLog;
-  /** What `/status.json` says of the process. */
+  /** The fields of `/status.json`. */
   status(): Record<string, unknown>;
   /** Serves the whole tree to a client that came by no listener. Closes the connection until the node listens. */
   serve(duplex: Duplex, who: Listener): void;

@@ -1,20 +1,10 @@
 import type { Duplex, ErrorReport, Listener } from "../../9p/mod.ts";
-import { type Config, type ConfigKeys, exportsOutside, KEYS } from "../config/mod.ts";
+import type { Config } from "../config/mod.ts";
 import { runAll } from "./changes.ts";
-import type {
-  Change,
-  Declaration,
-  Service,
-  ServiceContext,
-  Services,
-  ServiceState,
-  TopPath,
-} from "./declaration.ts";
+import type { Change, Declaration, Service, ServiceContext, Services, ServiceState } from "./declaration.ts";
 
 /** Starts services in the order of their needs, changes their configuration, and stops them in reverse. */
 export class RunningServices implements Services {
-  /** The keys of all declarations, for `parseConfig`. */
-  readonly keys: ConfigKeys;
   readonly declarations: readonly Declaration[];
   readonly #running = new Map<object, Service>();
   readonly #states = new Map<object, ServiceState["state"]>();
@@ -23,7 +13,6 @@ export class RunningServices implements Services {
 
   constructor(declarations: readonly object[], public config: Config, public tree: Services["tree"]) {
     this.declarations = inOrderOfNeeds(declarations as Declaration[]);
-    this.keys = keysOf(this.declarations);
   }
 
   /** Those that have started, in that order. */
@@ -94,18 +83,6 @@ export class RunningServices implements Services {
       }),
     );
   }
-}
-
-/** The schema of `lux9.yaml` for these services. */
-export function keysOf(declarations: readonly Pick<Declaration, "keys" | "paths">[]): ConfigKeys {
-  const reserved = [...pathsOf(declarations)].flatMap(([name, { isReserved }]) => isReserved ? [name] : []);
-  return Object.assign({}, KEYS, ...declarations.map(({ keys }) => keys), {
-    export: exportsOutside(reserved),
-  });
-}
-
-export function pathsOf(declarations: readonly Pick<Declaration, "paths">[]): Map<string, TopPath> {
-  return new Map(declarations.flatMap(({ paths }) => Object.entries(paths ?? {})));
 }
 
 /** Needs are the declarations themselves, which must exist first, so they cannot form a cycle. */

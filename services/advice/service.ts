@@ -26,6 +26,7 @@ export const advice = declareService({
     "advice.count": { kind: "control" },
     "health.json": { kind: "control" },
   },
+  home: ["advice.muted"],
   start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders }) {
     let samples: readonly DiskSample[] = [];
     function sampleDisk(timeMs = Date.now()): void {

@@ -41,6 +41,7 @@ export const agreed = declareService({
   name: "agreed",
   needs: { log },
   paths: { agreed: { kind: "control", openTo: ["translators"] } },
+  home: ["agreed.d"],
   async start(node, { log }): Promise<AgreedService> {
     const { home, paths, namespace, owned, call, audit, policies } = node;
     let mesh: RunningMesh | undefined;

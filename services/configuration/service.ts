@@ -13,6 +13,7 @@ export const configuration = declareService({
   name: "configuration",
   needs: { log, volumes, mounts },
   paths: { configuration: { kind: "control" } },
+  home: ["lux9.yaml", "generations", "rights.reserve"],
   async start(node, { log, volumes: { volumes } }) {
     const user = node.owned.uid;
     new RightsReserve(node.home).fill();

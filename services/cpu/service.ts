@@ -23,6 +23,7 @@ export const cpu = declareService({
   needs: { mesh, volumes, exported },
   paths: { "cpu.ctl": { kind: "control" } },
   keys: { cpu: SETTINGS },
+  home: ["cpu-offers.json"],
   async start(node, needs) {
     const host: CpuHost = {
       node,

@@ -25,6 +25,7 @@ export const folders = declareService({
     "folders.ctl": { kind: "control" },
   },
   keys: { folders: FOLDERS },
+  home: ["folders"],
   start(node, needs) {
     const { home, namespace, call, configuration, owned } = node;
     let declared: readonly FolderEntry[] = [];

@@ -64,7 +64,7 @@ export class HostedServers {
       } else add("change", `change the server ${name}: ${keys.join(", ")}`);
       if (running && !needsNewProcess(keys, entry)) continue;
       try {
-        await checkGrants(machineGrants(entry, this.node.home), this.node.home);
+        await checkGrants(machineGrants(entry, this.node.home), this.node.home, this.node.declared.home);
         await checkCode(this.node.home, name, entry);
       } catch (thrown) {
         const mount = [...isolatedMounts(next)].find(([, other]) => other === name)?.[0];

@@ -4,6 +4,7 @@ import type { AuditLog } from "../../node/audit/mod.ts";
 import type { Config, Configuration } from "../../node/config/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import type { Users } from "../../node/users/mod.ts";
+import type { Declared } from "../../node/service/declaration.ts";
 
 export type Server = FileServer<object>;
 
@@ -13,6 +14,7 @@ export interface Hosting {
   readonly config: Config;
   readonly configuration: Configuration;
   readonly services: { readonly started: Promise<void> };
+  readonly declared: Declared;
   readonly users: Users;
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   readonly namespace: Namespace;

@@ -31,7 +31,7 @@ export interface Launch {
 export async function launchOf(
   name: string,
   entry: WantedServer,
-  { home, users: { owner, principals }, owned }: Hosting,
+  { home, users: { owner, principals }, owned, declared }: Hosting,
   log: ServerLog,
 ): Promise<Launch> {
   const { state, cache, packages } = foldersOf(home, name);
@@ -51,7 +51,7 @@ export async function launchOf(
     : undefined;
   const grants = { ...machineGrants(entry, home), ...driver?.grants };
   const attach = { ...claimOf(owner, entry, principals), aname: entry.aname };
-  const process = { name, home, stateFolder: state, limits: entry.limits, grants };
+  const process = { name, home, ownNames: declared.home, stateFolder: state, limits: entry.limits, grants };
   const launch = { attach, version: version?.digest, onReady: version?.pin, watch: driver?.watch };
   if (entry.exec) {
     const at = codeIndex(entry.exec);

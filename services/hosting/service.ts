@@ -11,6 +11,7 @@ export const servers = declareService({
   // Every server is also below /srv. As a control path, that would keep policies and borrows off all their files.
   paths: { srv: { kind: "blocking", isView: true }, "servers.ctl": { kind: "control" } },
   keys: { servers: KEYS.servers, devices: KEYS.devices },
+  home: ["servers", "secrets"],
   async start(node) {
     const ready = new Subscribers();
     let hosted: HostedServers | undefined;

@@ -15,6 +15,7 @@ export const http = declareService({
   name: "http",
   needs: { listeners, users },
   keys: { http: KEYS.http },
+  home: ["http"],
   async start({ home, config, launch, onRested }, needs) {
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };

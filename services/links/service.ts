@@ -17,6 +17,7 @@ export const links = declareService({
   needs: { folders, volumes, log, mesh },
   paths: { links: { kind: "control" }, "links.json": { kind: "control" }, "links.ctl": { kind: "control" } },
   keys: { links: LINKS },
+  home: ["links.d"],
   async start(node, { folders, volumes, log }) {
     let running: Links | undefined;
     async function loaded(): Promise<Links> {

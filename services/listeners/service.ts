@@ -13,6 +13,7 @@ export const listeners = declareService({
   name: "listeners",
   needs: { scheduler },
   keys: { listen: KEYS.listen },
+  home: ["run"],
   async start({ home, config, launch, users, call, servers, services }, { scheduler: { accounts } }) {
     let bulk: Promise<BulkStreams> | undefined;
     const engine: Engine = new Engine(servers.ownMounts.listenTo(services.tree), {

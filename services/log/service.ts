@@ -20,6 +20,7 @@ export const log = declareService({
   name: "log",
   paths: { log: { kind: "blocking", isReserved: true } },
   keys: { audit: KEYS.audit },
+  home: ["audit.d"],
   async start({ namespace, owned, call, audit, paths }): Promise<LogService> {
     const changed: LogService["changed"] = new Subscribers();
     const watched: LogService["watched"] = new Subscribers();

@@ -21,6 +21,7 @@ export const mesh = declareService({
   needs: { volumes, log, exported, agreed, mounts, policyFiles, servers, translators },
   paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
+  home: ["mesh"],
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
     const entered = new Subscribers<[RunningMesh]>();
     const vaults: { firstCopy?: VolumeHost["copyFromVault"] } = {};

@@ -8,6 +8,7 @@ const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolv
 export const packages = declareService({
   name: "packages",
   keys: PACKAGE_KEYS,
+  home: ["packages", "registry"],
   async start(node) {
     const { home } = node;
     let { registries = {}, translators = {} } = node.config;

@@ -16,6 +16,7 @@ export const policyFiles = declareService({
   name: "policies",
   needs: { log, exported, mounts },
   paths: { policies: { kind: "control", openTo: ["translators"] } },
+  home: ["policies.d"],
   async start(node, { log, exported: { exports } }) {
     const { home, policies, owned } = node;
     // Not `policies`: lux9.yaml may serve a folder of that name in the home.

@@ -16,6 +16,7 @@ export const quota = declareService({
   needs: { volumes, mounts, scheduler },
   paths: { quota: { kind: "control", openTo: ["translators"] } },
   keys: { quotas: declaredLimits },
+  home: ["quotas.json"],
   async start(node, { volumes: { volumes }, scheduler }) {
     const file = join(node.home, "quotas.json");
     let declared = node.config.quotas;

@@ -11,6 +11,7 @@ export const search = declareService({
   name: "search",
   needs: { mounts },
   paths: { search: { kind: "control" } },
+  home: ["search"],
   async start(node) {
     const { home, namespace, owned, launch, onRested } = node;
     const socket = launch?.onlySocket ?? socketOf(home);

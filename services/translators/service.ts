@@ -12,6 +12,7 @@ export const translators = declareService({
   name: "translators",
   needs: { volumes, log, scheduler },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
+  home: ["translators", "cache", "refused", "grants.json"],
   async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log, scheduler }) {
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });

@@ -19,6 +19,7 @@ export const update = declareService({
   needs: { log, volumes, agreed, mesh },
   paths: { update: { kind: "control" }, "update.json": { kind: "control" } },
   keys: { update: UPDATE.optional() },
+  home: ["versions", "release"],
   start(node, { log, volumes: { volumes }, agreed }) {
     const { home, launch, users, configuration } = node;
     const isKept = launch?.isKept === true;

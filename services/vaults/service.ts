@@ -22,6 +22,7 @@ export const vaults = declareService({
     "vaults.json": { kind: "control" },
     "vaults.ctl": { kind: "control" },
   },
+  home: ["vaults"],
   async start(node, needs) {
     const folder = `${node.home}/vaults`;
     let loading: Promise<NodeVaults> | undefined;

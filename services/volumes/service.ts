@@ -49,6 +49,7 @@ export const volumes = declareService({
     merge: KEYS.merge,
     local: KEYS.local,
   },
+  home: ["volumes", "key"],
   start(node, { log }): VolumeService {
     const { home, users, namespace, owned, call, configuration, onRested, restMs } = node;
     /** Keeps the events of other replicas' changes in arrival order. */

@@ -32,6 +32,8 @@ export interface ConfinedOptions {
   readonly cacheFolder?: string;
   /** The node's home, which no grant may open. */
   readonly home: string;
+  /** The node's names at the top of its home. If they are given, other folders there can be granted. */
+  readonly ownNames?: readonly string[];
   readonly grants?: Grants;
   readonly limits?: Limits;
   /** Uses no more of Landlock than an older kernel has. For tests. */
@@ -98,7 +100,7 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
   const [program, system, granted, code, state, cache, home] = await Promise.all([
     findProgram(options.command[0]),
     systemRules(grants),
-    checkGrants(grants, options.home),
+    checkGrants(grants, options.home, options.ownNames),
     existingRules((options.code ?? []).map((path) => resolve(path)), "read"),
     stateFolder === undefined ? undefined : pathRule(resolve(stateFolder), "write"),
     existingRules(options.cacheFolder === undefined ? [] : [resolve(options.cacheFolder)], "write"),

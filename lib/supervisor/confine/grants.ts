@@ -13,14 +13,18 @@ const SYSTEM = [
   "/etc", "/boot", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/local/bin",
   "/usr/local/sbin", "/usr/local/lib", "/bin", "/sbin", "/lib", "/lib64", "/var/spool/cron", "/run/systemd",
 ];
-/** The folders of a home that are the node's. Others, such as `data`, are the user's. */
-const OF_NODE =
-  /^(ask|cache|folders|generations|http|images|in-place|mcp|mesh|packages|refused|registry|release|run|search|secrets|servers|translators|vaults|versions|volumes|workspaces|.*\.d)$/;
 /** The kernel follows no more. */
 const SYMLINKS_MAX = 40;
 
-/** Resolves the granted paths, which are absolute. Throws the reason if a grant is missing, or would undo the isolation. */
-export async function checkGrants(grants: Grants | undefined, home: string): Promise<PathRule[]> {
+/**
+ * Resolves the granted paths, which are absolute. Throws the reason if a grant is missing, or would undo the isolation.
+ * `ownNames` are the node's names at the top of its home. Without them, nothing in the home can be granted.
+ */
+export async function checkGrants(
+  grants: Grants | undefined,
+  home: string,
+  ownNames?: readonly string[],
+): Promise<PathRule[]> {
   for (const address of grants?.listen ?? []) {
     if (!isIP(parseAddress(address)?.host ?? "")) {
       refuse(address, "a server listens on an IP address, such as 127.0.0.1 or 0.0.0.0");
@@ -45,7 +49,7 @@ export async function checkGrants(grants: Grants | undefined, home: string): Pro
   const realHome = await Deno.realPath(home).catch(() => resolve(home));
   await checkRules(rules, realHome);
   for (const rule of rules) {
-    const reason = isOfNode(rule, realHome)
+    const reason = isOfNode(rule, realHome, ownNames)
       ? `it is one of the node's own files in its home ${home}`
       : rule.use === "device"
       ? await deviceDanger(rule.path)
@@ -73,10 +77,11 @@ export async function checkRules(rules: readonly PathRule[], realHome: string): 
   }));
 }
 
-function isOfNode({ path, isFolder }: PathRule, realHome: string): boolean {
+function isOfNode({ path, isFolder }: PathRule, realHome: string, ownNames?: readonly string[]): boolean {
   if (!isWithin(path, realHome)) return false;
   const [top, ...below] = path.slice(realHome.length + 1).split("/");
-  return OF_NODE.test(top) || below.length === 0 && !isFolder;
+  // After a rollback, the home may have a later release's files, and its folders NAME.d.
+  return !ownNames || ownNames.includes(top) || top.endsWith(".d") || below.length === 0 && !isFolder;
 }
 
 function kernelDanger({ path, use }: PathRule): string | undefined {

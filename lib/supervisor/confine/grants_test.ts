@@ -32,27 +32,14 @@ Deno.test("a grant that would undo the isolation is refused with its reason", as
     [{ listen: ["localhost:80"] }, /IP address/],
   ];
   for (const [grants, reason] of refused) {
-    await assert.rejects(checkGrants(grants, home), reason, JSON.stringify(grants));
+    await assert.rejects(checkGrants(grants, home, ["servers"]), reason, JSON.stringify(grants));
   }
   const fine = { read: ["/etc/passwd", `${root}/indirect`], write: [`${home}/data`], devices: ["/dev/full"] };
+  await assert.rejects(checkGrants(fine, home), /node's own files/);
   assert.deepEqual(
-    (await checkGrants(fine, home)).map(({ path }) => path),
+    (await checkGrants(fine, home, ["servers"])).map(({ path }) => path),
     ["/etc/passwd", `${root}/other`, `${home}/data`, "/dev/full"],
   );
-});
-
-Deno.test("nothing that the manual lists in a home can be granted, but the folder data", async () => {
-  using here = place();
-  const { home } = here.options;
-  const manual = Deno.readTextFileSync(new URL("../../../docs/deployment.md", import.meta.url));
-  const cells = /(^\|.*\n)+/m.exec(manual)![0].split("\n").map((row) => row.split("|")[1] ?? "").join();
-  const names = Array.from(cells.matchAll(/`([^`/]+)(\/?)[^`]*`/g)).filter(([, name]) => name !== "data");
-  assert.ok(names.length > 10);
-  for (const [, name, slash] of names) {
-    if (slash) Deno.mkdirSync(`${home}/${name}`, { recursive: true });
-    else Deno.writeTextFileSync(`${home}/${name}`, "");
-    await assert.rejects(checkGrants({ read: [`${home}/${name}`] }, home), /node's own files/, name);
-  }
 });
 
 Deno.test("addresses and limits have one form", () => {
