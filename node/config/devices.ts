@@ -2,7 +2,6 @@
 import { z } from "zod";
 import { parseAddress } from "../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
-import type { PartServer } from "./part_servers.ts";
 
 export const DRIVERS = ["serial", "modbus", "sensors", "sys", "block"] as const;
 
@@ -120,18 +119,4 @@ export const DEVICES = z.record(DEVICE_NAME, DEVICE_ENTRY).superRefine((all, con
 /** Its file on the machine, if it has one. */
 export function pathOfDevice(entry: DeviceEntry): string | undefined {
   return "device" in entry ? entry.device : undefined;
-}
-
-/** A server for each device. Its rights on the machine's files are found at each start, as devices come and go. */
-export function driverServers(
-  { devices = {} }: { devices?: Readonly<Record<string, DeviceEntry>> },
-): PartServer[] {
-  return Object.entries(devices).map(([name, entry]) => ({
-    part: `/dev/${name}`,
-    builtin: `dev/${entry.driver}` as const,
-    options: entry,
-    ...entry.driver === "modbus" && entry.address && { grants: { connect: [entry.address] } },
-    // A disk may have to spin up.
-    ...entry.driver === "block" && { hangSeconds: 60 },
-  }));
 }

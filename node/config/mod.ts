@@ -46,10 +46,16 @@ export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";
 export { PACKAGE_KEYS, packageFolder, type Pin, PIN_FILE, pinIn, REGISTRY_NAME } from "./package_pins.ts";
-export { PART_NAMES, partServers } from "./part_servers.ts";
 export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
 export { codeIndex, SERVER_ENTRY, SERVER_NAME, type ServerEntry } from "./server_entry.ts";
 export { startingConfig } from "./starting_config.ts";
 export { answerWithoutNode } from "./stopped_node.ts";
 export type { Change } from "./types.ts";
-export { isolatedMounts, type WantedServer, wantedServers } from "./wanted_servers.ts";
+export {
+  isolatedMounts,
+  namedParts,
+  type PartServer,
+  type PartServers,
+  type WantedServer,
+  wantedServers,
+} from "./wanted_servers.ts";

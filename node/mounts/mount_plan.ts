@@ -9,7 +9,7 @@ import {
   type Config,
   isolatedMounts,
   type MountConfig,
-  PART_NAMES,
+  type PartServers,
   partServers,
   refusal,
 } from "../config/mod.ts";
@@ -17,7 +17,7 @@ import { folderOrigin } from "../policies/origins.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
-import { bindsIntoServer, ServerMounts, serverPlaces } from "./server_mounts.ts";
+import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
 
 /** What `/data` is unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
@@ -46,6 +46,7 @@ interface Surroundings {
   readonly namespace: Namespace;
   readonly servers: FileServers;
   readonly paths: TopPaths;
+  readonly declared: { readonly partServers: PartServers };
 }
 
 interface Opened {
@@ -81,7 +82,7 @@ export class MountPlan {
   waiting: readonly string[] = [];
 
   constructor(node: Surroundings, stored: VolumeMounts, filesOf: ServerMounts["running"]) {
-    this.#servers = new ServerMounts(node.owned, node.call, filesOf);
+    this.#servers = new ServerMounts(node.owned, node.call, filesOf, node.declared.partServers);
     this.#node = node;
     this.#stored = stored;
     this.#base = node.namespace.draft(node.call);
@@ -96,7 +97,7 @@ export class MountPlan {
 
   isCurrent(config: Config, isEdit = false): boolean {
     if (JSON.stringify([...subscribedPlaces(config)]) !== JSON.stringify([...this.#subscribed])) return false;
-    if (serverPlaces(config) !== this.#serverPlaces) return false;
+    if (this.#servers.places(config) !== this.#serverPlaces) return false;
     const changes = entryChanges(this.#running, entriesOf(config.mounts));
     return changes.size + this.#missing(config).length === 0 && (isEdit || this.#unmounted().length === 0);
   }
@@ -142,7 +143,7 @@ export class MountPlan {
     for (const [name, { openTo }] of Object.entries(config.servers ?? {})) {
       paths.closedServers[openTo?.includes("translators") ? "delete" : "add"](this.#servers.filesOf(name));
     }
-    const parts = partServers(config);
+    const parts = this.#servers.parts(config);
     for (const name of parts.keys()) paths.closedServers.add(this.#servers.filesOf(name));
     const { draft, mounted, failures, waiting } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
@@ -160,11 +161,11 @@ export class MountPlan {
     }
     await this.#mountDefaults(draft);
     await this.#servers.mountSrv(draft, config);
-    [this.#serverPlaces, this.waiting] = [serverPlaces(config), waiting];
+    [this.#serverPlaces, this.waiting] = [this.#servers.places(config), waiting];
     // A folder that is mounted at / may have such a name, as `dev`. It is the user's while the part is off.
     const found: string[] = [];
-    for (const name of PART_NAMES) {
-      if ([...parts.values()].some(({ part }) => isBelow({ at: part }, name))) continue;
+    for (const [name, { isPart }] of paths.declared) {
+      if (!isPart || [...parts.values()].some(({ part }) => isBelow({ at: part }, name))) continue;
       if (await draft.walkPath(`/${name}`, call).then(() => true, () => false)) found.push(name);
     }
     namespace.merge(this.#planned, draft, call);
@@ -224,7 +225,7 @@ export class MountPlan {
     const failures: unknown[] = [];
     for (const [i, entry] of entriesOf(config.mounts).entries()) {
       try {
-        if (isTrial && bindsIntoServer(entry.mount, config)) continue;
+        if (isTrial && this.#servers.isBoundBy(entry.mount, config)) continue;
         if ("bind" in entry.mount && isBelow({ at: entry.mount.bind }, "srv")) {
           await this.#servers.mountSrv(draft, config);
         }
@@ -234,7 +235,7 @@ export class MountPlan {
       } catch (thrown) {
         if (isTrial && isComputed(entry.mount)) continue;
         const failure = refusal(config, ["mounts", i], thrown, `the mount at ${entry.mount.at}`);
-        if (bindsIntoServer(entry.mount, config)) waiting.push(reasonOf(failure));
+        if (this.#servers.isBoundBy(entry.mount, config)) waiting.push(reasonOf(failure));
         else failures.push(failure);
       }
     }

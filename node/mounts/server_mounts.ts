@@ -1,7 +1,7 @@
 import { type Call, type FileServer, plainAttr, type Principal, S } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
-import { type Config, isolatedMounts, type MountConfig, partServers } from "../config/mod.ts";
+import { type Config, isolatedMounts, type MountConfig, type PartServers } from "../config/mod.ts";
 import { fixedTree } from "./fixed_tree.ts";
 import { isBelow } from "./entries.ts";
 
@@ -17,6 +17,7 @@ export class ServerMounts {
     readonly owned: Owned,
     readonly call: Call,
     readonly running: (name: string) => Server | undefined,
+    readonly parts: PartServers,
   ) {
     const empty = ctl({}, owned) as Server;
     // Only the owner enters, so that /srv opens no second way to a server.
@@ -31,7 +32,7 @@ export class ServerMounts {
 
   async mountAll(draft: Namespace, config: Config): Promise<void> {
     const { servers = {} } = config;
-    for (const [name, { part }] of partServers(config)) {
+    for (const [name, { part }] of this.parts(config)) {
       await draft.mount(this.filesOf(name), part, this.call, {
         label: `srv:${name}`,
         isExportable: "by grant",
@@ -57,21 +58,21 @@ export class ServerMounts {
       await draft.mount(this.filesOf(name), `/srv/${name}`, this.call, { label: `srv:${name}` });
     }
   }
-}
 
-/** Changes whenever `ServerMounts` would mount something else. */
-export function serverPlaces(config: Config): string {
-  const places = Object.entries(config.servers ?? {}).map(([name, { at, openTo }]) => [name, at, openTo]);
-  const parts = [...partServers(config)].map(([name, { part }]) => [name, part]);
-  return JSON.stringify([places, [...isolatedMounts(config).values()], parts]);
-}
+  /** A text that changes whenever other mounts would be made. */
+  places(config: Config): string {
+    const places = Object.entries(config.servers ?? {}).map(([name, { at, openTo }]) => [name, at, openTo]);
+    const parts = [...this.parts(config)].map(([name, { part }]) => [name, part]);
+    return JSON.stringify([places, [...isolatedMounts(config).values()], parts]);
+  }
 
-/** Whether it binds a path inside a server, which exists only while that server works. */
-export function bindsIntoServer(mount: MountConfig, config: Config): boolean {
-  const roots = [
-    ...Object.entries(config.servers ?? {}).flatMap(([name, { at }]) => [`/srv/${name}`, at ?? []].flat()),
-    ...[...isolatedMounts(config).keys()].map(({ at }) => at),
-    ...[...partServers(config).values()].map(({ part }) => part),
-  ];
-  return "bind" in mount && roots.some((root) => mount.bind.startsWith(`${root}/`));
+  /** Whether the entry binds a path inside a server, which exists only while that server works. */
+  isBoundBy(mount: MountConfig, config: Config): boolean {
+    const roots = [
+      ...Object.entries(config.servers ?? {}).flatMap(([name, { at }]) => [`/srv/${name}`, at ?? []].flat()),
+      ...[...isolatedMounts(config).keys()].map(({ at }) => at),
+      ...[...this.parts(config).values()].map(({ part }) => part),
+    ];
+    return "bind" in mount && roots.some((root) => mount.bind.startsWith(`${root}/`));
+  }
 }

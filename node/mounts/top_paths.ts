@@ -13,6 +13,8 @@ export interface TopPath {
   readonly isReserved?: boolean;
   /** It shows other files of the tree, so a policy's `allow` holds here as it does for these. */
   readonly isView?: boolean;
+  /** Declared servers show a part of the machine here. Only `allow` opens it to others than the owner. */
+  readonly isPart?: boolean;
 }
 
 /** The declared paths of all services. Every rule about top-level names is derived from this. */

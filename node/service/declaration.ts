@@ -2,7 +2,14 @@ import type { Call, Duplex, ErrorReport, FileServer, Later, Listener, Principal 
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
-import type { Change, ConfigKeys, Configuration, ConfigWith } from "../config/mod.ts";
+import type {
+  Change,
+  ConfigKeys,
+  Configuration,
+  ConfigWith,
+  PartServer,
+  PartServers,
+} from "../config/mod.ts";
 import type { FileServers, TopPath, TopPaths } from "../mounts/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { ChangingUsers } from "../users/mod.ts";
@@ -25,6 +32,8 @@ export interface Declaration<
   readonly keys?: Keys;
   /** Its files and folders at the top of the home. No server can be granted them. */
   readonly home?: readonly string[];
+  /** Its file servers that run in processes of their own. Each is at or below a path that it declares as `PART`. */
+  servers?(config: ConfigWith<Keys>): readonly PartServer[];
   /** Mounts its file servers. Import large modules only when they are used: every node runs this. */
   start(node: ServiceContext<Keys>, needs: Started<Needs>): Later<Running & Service<Keys>>;
 }
@@ -36,6 +45,7 @@ export interface Declared {
   readonly keys: ConfigKeys;
   /** The node's own names at the top of its home. Others, such as `data`, are the user's. */
   readonly home: readonly string[];
+  readonly partServers: PartServers;
 }
 
 type Declarations = Readonly<Record<string, { readonly name: string; start(...args: never[]): unknown }>>;
@@ -52,6 +62,9 @@ export function declareService<Running, Needs extends Declarations, Keys extends
 
 /** Control files of the first releases that only tell how things are, so that a translator may read them. */
 export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"], isReserved: true };
+
+/** A part of the machine, such as `/net`. */
+export const PART: TopPath = { kind: "blocking", isPart: true };
 
 /** A running service. Every member is optional. */
 export interface Service<Keys = ConfigKeys> {

@@ -1,4 +1,4 @@
-import { exportsOutside, KEYS } from "../config/mod.ts";
+import { exportsOutside, KEYS, namedParts } from "../config/mod.ts";
 import { NAMES_WITHOUT_SERVICE } from "../home/mod.ts";
 import type { Declaration, Declared } from "./declaration.ts";
 
@@ -12,6 +12,7 @@ export function declaredBy(services: readonly object[]): Declared {
     paths,
     keys: { ...KEYS, ...keys, export: exportsOutside(reserved) },
     home: [...NAMES_WITHOUT_SERVICE, ...all.flatMap(({ home = [] }) => home)],
+    partServers: (config) => namedParts(config, all.flatMap((one) => one.servers?.(config) ?? [])),
   };
 }
 

@@ -2,12 +2,12 @@ import { z } from "zod";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
-import { type Config, partServers } from "../../node/config/mod.ts";
+import type { Config, PartServer } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
 import { valueChanges } from "../../node/service/changes.ts";
 import { exported } from "../exported/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { declareService } from "../../node/service/declaration.ts";
+import { declareService, PART } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 
 type Module = typeof import("./mod.ts");
@@ -17,13 +17,22 @@ const SETTINGS = z.lazy(() =>
   z.strictObject({ jobs: z.int().min(1).max(256).optional(), limits: LIMITS.optional() })
 ).optional();
 
+/** It mounts and starts sandboxes, which no confined process can. It is not lazy, so that the first job starts as fast as any. */
+const SERVER: PartServer = {
+  part: "/cpu",
+  builtin: "cpu",
+  main: import.meta.resolve("./server/main.ts"),
+  grants: { unconfined: true },
+};
+
 /** The node's side of `lux9 cpu`: `/cpu.ctl` offers folders to jobs elsewhere, and the server of `/cpu` gets its jobs admitted. */
 export const cpu = declareService({
   name: "cpu",
   needs: { mesh, volumes, exported },
-  paths: { "cpu.ctl": { kind: "control" } },
+  paths: { cpu: PART, "cpu.ctl": { kind: "control" } },
   keys: { cpu: SETTINGS },
   home: ["cpu-offers.json"],
+  servers: ({ allow = {} }) => Object.values(allow).some(({ cpu }) => cpu) ? [SERVER] : [],
   async start(node, needs) {
     const host: CpuHost = {
       node,
@@ -57,7 +66,7 @@ export const cpu = declareService({
     if (needs.mesh.running) attach(needs.mesh.running);
 
     async function apply(config: Config): Promise<void> {
-      const [name] = [...partServers(config)].find(([, { part }]) => part === "/cpu") ?? [];
+      const [name] = [...node.declared.partServers(config)].find(([, { part }]) => part === "/cpu") ?? [];
       const folder = name && `${node.home}/servers/${name}/state`;
       desk?.review();
       if (desk?.stateFolder === folder) return;

@@ -1,4 +1,4 @@
-import { type Allow, grantedPaths, KEYS, PART_NAMES, refusal, rightsOf } from "../../node/config/mod.ts";
+import { type Allow, grantedPaths, KEYS, refusal, rightsOf } from "../../node/config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../../node/mounts/mod.ts";
@@ -17,7 +17,6 @@ export interface ExportService extends Service {
 export const exported = declareService({
   name: "exports",
   needs: { translators },
-  paths: Object.fromEntries(PART_NAMES.map((name) => [name, { kind: "blocking" }])),
   keys: { export: KEYS.export, allow: KEYS.allow },
   start({ config, namespace, users, paths }, { translators: { computed } }): ExportService {
     type Node = Parameters<typeof namespace.path>[0];

@@ -1,10 +1,11 @@
 /** The lines of `/servers.ctl` that add, list and remove the drivers of `/dev`. */
 import { rm } from "node:fs/promises";
 import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { type DeviceEntry, deviceIn, partServers, pathOfDevice, withdrawnIn } from "../../node/config/mod.ts";
+import { type DeviceEntry, deviceIn, namedParts, pathOfDevice, withdrawnIn } from "../../node/config/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf } from "./server_home.ts";
+import { driverServers } from "./part_servers.ts";
 
 export interface DeviceRow {
   readonly name: string;
@@ -48,7 +49,7 @@ export async function addDevice(
     if (Object.hasOwn(config.devices ?? {}, name)) {
       throw new NineError("EEXIST", `There is a device ${name} already: lux9 dev rm ${name} removes it`);
     }
-    const parts = partServers({ ...config, devices: { [name]: entry } }).values();
+    const parts = namedParts(config, driverServers({ devices: { [name]: entry } })).values();
     if (!parts.some(({ part }) => part === `/dev/${name}`)) throw new NineError("EEXIST", HIDDEN);
     return deviceIn(text, name, entry);
   });

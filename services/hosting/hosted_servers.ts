@@ -31,7 +31,7 @@ export class HostedServers {
   }
 
   async verify(next: Config): Promise<Change[]> {
-    const wanted = wantedServers(next);
+    const wanted = wantedServers(next, this.node.declared.partServers);
     const changes: Change[] = [];
     const add = (action: Change["action"], text: string, stopped?: HostedServer) =>
       changes.push({
@@ -80,7 +80,7 @@ export class HostedServers {
    * start shows in the status. Swaps come first, since undoing them loses no state, as undoing a stop would.
    */
   async apply(config: Config): Promise<void> {
-    const wanted = wantedServers(config);
+    const wanted = wantedServers(config, this.node.declared.partServers);
     for (const { gate } of this.all.values()) gate?.review();
     const removed = [...this.all.values()].filter(({ name, entry }) =>
       !wanted.has(name) || wanted.get(name)!.part !== entry.part

@@ -79,9 +79,9 @@ export async function launchOf(
     process: { ...process, command: words, env, code: [...runtime, ...own], cacheFolder: cache },
     load: {
       ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isTrusted },
-      module: version ? pathToFileURL(version.main).href : import.meta.resolve(
-        entry.builtin === "cpu" ? "../cpu/server/main.ts" : `../../servers/${entry.builtin}/main.ts`,
-      ),
+      module: version
+        ? pathToFileURL(version.main).href
+        : entry.main ?? import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),
       options: isHost ? { folder: grants.write![0] } : { ...entry.options, ...driver?.options },
       owner: {
         name: attach.uname,

@@ -1,7 +1,8 @@
 import { NineError, Subscribers } from "../../os/mod.ts";
 import { type Config, KEYS, wantedServers } from "../../node/config/mod.ts";
 import type { HostedServers } from "./mod.ts";
-import { declareService } from "../../node/service/declaration.ts";
+import { declareService, PART } from "../../node/service/declaration.ts";
+import { driverServers, netServer } from "./part_servers.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -9,9 +10,15 @@ const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolv
 export const servers = declareService({
   name: "servers",
   // Every server is also below /srv. As a control path, that would keep policies and borrows off all their files.
-  paths: { srv: { kind: "blocking", isView: true }, "servers.ctl": { kind: "control" } },
+  paths: {
+    srv: { kind: "blocking", isView: true },
+    "servers.ctl": { kind: "control" },
+    dev: PART,
+    net: PART,
+  },
   keys: { servers: KEYS.servers, devices: KEYS.devices },
   home: ["servers", "secrets"],
+  servers: (config) => [...driverServers(config), ...netServer(config)],
   async start(node) {
     const ready = new Subscribers();
     let hosted: HostedServers | undefined;
@@ -19,7 +26,8 @@ export const servers = declareService({
       const { HostedServers } = await load();
       return hosted ??= new HostedServers(node, () => ready.emit());
     }
-    const isUsed = (config: Config) => hosted !== undefined || wantedServers(config).size > 0;
+    const isUsed = (config: Config) =>
+      hosted !== undefined || wantedServers(config, node.declared.partServers).size > 0;
     async function apply(config: Config): Promise<void> {
       if (!isUsed(config)) return;
       node.policies.setGranted((await load()).grantRules(config));
