@@ -76,6 +76,8 @@ export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream
   readonly folder: MeshFolder;
   readonly kept: StoredMembership;
   readonly config: MeshConfig | undefined;
+  /** The kinds of streams that the node's services declare. */
+  readonly streams?: ReadonlyMap<string, RegExp>;
   /** The version of lux9. */
   readonly version: string;
   /** The name of an agreed policy with the action `borrow`, which a newcomer has to know. */
@@ -332,6 +334,7 @@ export class RunningMesh {
       relay: config.relay,
       mdns: config.discover,
       members: this.kept.self && this.kept.members.length,
+      streams: this.#options.streams,
       onStream: (stream) => this.#take(stream),
       about: this.#version(),
       onPeer: (peer) => this.#moved(peer),

@@ -4,13 +4,13 @@ import type { OldMembers } from "../legacy/net/mod.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Comparisons } from "./presence/comparisons.ts";
 import type { Contact } from "./presence/contact.ts";
-import { type AnyKind, isKind } from "./kinds.ts";
+import { isKnownKind } from "./kinds.ts";
 import { isMisdeed } from "./presence/records.ts";
 import type { Requests } from "./requests.ts";
 import type { Routes } from "./routes.ts";
-import type { Key, Kind, NetReport, PeerStream } from "./types.ts";
+import type { Key, Kind, NetOptions, NetReport, PeerStream } from "./types.ts";
 
-export interface AdmissionOptions {
+export interface AdmissionOptions extends Pick<NetOptions, "streams"> {
   readonly relays: boolean;
   readonly contacts: ReadonlyMap<Key, Contact>;
   readonly callBacks: CallBacks;
@@ -42,16 +42,16 @@ export class Admission {
   constructor(readonly options: AdmissionOptions) {}
 
   judge(key: Key, kind: string): Refusal | undefined {
-    const { contacts, callBacks, relays } = this.options;
+    const { contacts, callBacks, relays, streams } = this.options;
     const isFull = this.#joins.size >= JOINING_MAX;
     if (kind === "join") return isFull ? "too many streams" : undefined;
-    if (relays && isKind(kind) && kind.startsWith(JOIN)) {
+    if (relays && isKnownKind(kind, streams) && kind.startsWith(JOIN)) {
       if (!contacts.get(kind.slice(JOIN.length))?.isThere) return "no member";
       return isFull ? "too many streams" : undefined;
     }
     const contact = contacts.get(key);
     if (!contact) return "no member";
-    if (!isKind(kind) || (kind === "libp2p" && !relays)) return "no such kind";
+    if (!isKnownKind(kind, streams) || (kind === "libp2p" && !relays)) return "no such kind";
     if (kind.startsWith(BACK) && !callBacks.isAwaited(key, kind.slice(BACK.length))) return "no such kind";
     if (contact.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
   }
@@ -63,7 +63,7 @@ export class Admission {
   }
 
   /** Dispatches an incoming stream. */
-  take(key: Key, kind: AnyKind, stream: MemberStream): void {
+  take(key: Key, kind: Kind, stream: MemberStream): void {
     const { contacts, callBacks, closing, old, requests, comparisons, report } = this.options;
     if (closing.aborted) return stream.close();
     if (old.take(key, kind, stream, () => this.hold(key, kind, stream))) return;
@@ -79,11 +79,11 @@ export class Admission {
     if (kind.startsWith(JOIN)) return void this.#bringIn(key, kind.slice(JOIN.length), stream);
     if (kind.startsWith(JOINS)) return this.#give(kind.slice(JOINS.length), "join", stream);
     if (kind === "try") return stream.close();
-    this.#give(key, kind as Kind, stream);
+    this.#give(key, kind, stream);
   }
 
   /** Registers a stream, opened by either end, so that it is closed when its member is removed. */
-  hold(key: Key, kind: AnyKind, stream: MemberStream): void {
+  hold(key: Key, kind: Kind, stream: MemberStream): void {
     if (kind === "join" || kind.startsWith(JOIN) || kind.startsWith(JOINS)) return this.#holdJoining(stream);
     const streams = this.options.contacts.get(key)?.streams;
     // The member was removed a moment ago.
@@ -95,7 +95,7 @@ export class Admission {
   async callBack(key: Key, id: string, kind: string): Promise<void> {
     const refusal = kind === "join" ? "no such kind" : this.judge(key, kind);
     if (refusal) throw new NineError("EACCES", refusal);
-    this.take(key, kind as AnyKind, await this.options.routes.openDirect(key, `${BACK}${id}`));
+    this.take(key, kind, await this.options.routes.openDirect(key, `${BACK}${id}`));
   }
 
   close(): void {

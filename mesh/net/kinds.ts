@@ -1,7 +1,9 @@
-import type { Kind } from "./types.ts";
+import type { Kind, NetOptions } from "./types.ts";
 
 /**
- * The kinds of `Kind`, and those that the network uses itself:
+ * The kinds of streams that the mesh uses itself:
+ * - `9p`, `member`, `join`: a member's tree, the membership, and a request to join.
+ * - `sync ID`: an exchange of the shared volume with that id.
  * - `records`: compares presence records (comparisons.ts).
  * - `call`, `check`: requests on a link (requests.ts).
  * - `hold`, `libp2p`: the held link with an old member, and libp2p carried for it (mesh/legacy/net).
@@ -11,21 +13,12 @@ import type { Kind } from "./types.ts";
  * - `joins STRANGER`: the relay passes that on. The inviter need not trust the stranger's key here, as the join request
  *   signs it with the invitation.
  */
-export type AnyKind =
-  | Kind
-  | "records"
-  | "call"
-  | "check"
-  | "hold"
-  | "libp2p"
-  | "try"
-  | `back ${string}`
-  | `join ${string}`
-  | `joins ${string}`;
+const OWN_KINDS =
+  /^(?:9p|member|join|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/;
 
-export function isKind(text: string): text is AnyKind {
-  return /^(?:9p|admin|attest|member|join|module|vault|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|cpu [0-9a-f]{32}|sync [!-~]{1,100})$/
-    .test(
-      text,
-    );
+/** Whether this is one of the mesh's own kinds, or a declared word with an argument of its form. */
+export function isKnownKind(kind: Kind, declared: NetOptions["streams"]): boolean {
+  if (OWN_KINDS.test(kind)) return true;
+  const [, word = "", argument = ""] = /^(\S+)(?: (.+))?$/.exec(kind) ?? [];
+  return declared?.get(word)?.test(argument) ?? false;
 }

@@ -9,7 +9,6 @@ import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
 import type { Contact } from "./presence/contact.ts";
 import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
-import type { AnyKind } from "./kinds.ts";
 import { LinkRoutes } from "./link_routes.ts";
 import { Listeners } from "./listeners.ts";
 import { Presence } from "./presence/presence.ts";
@@ -87,7 +86,7 @@ export class Net implements AsyncDisposable {
     const addresses = () => this.addresses();
     const incoming: Incoming = {
       judge: (key, kind) => this.#admission.judge(key, kind),
-      take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
+      take: (key, kind, stream) => this.#admission.take(key, kind, stream),
       report,
     };
     this.#listeners = new Listeners({
@@ -158,6 +157,7 @@ export class Net implements AsyncDisposable {
       ...{ relays, callBacks, closing, old, requests, comparisons, report },
       contacts: members.contacts,
       routes: this.#routes,
+      streams: options.streams,
       onStream: (stream) => options.onStream(stream),
     });
     this.#checks = new WayChecks(members.contacts, probe);

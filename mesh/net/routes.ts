@@ -8,11 +8,10 @@ import type { P2p } from "../p2p/mod.ts";
 import type { AddressBook } from "./address_book.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Entrance } from "./entrances.ts";
-import type { AnyKind } from "./kinds.ts";
 import { DIAL_MS, type LinkRoutes, OTHER_WAY_MS } from "./link_routes.ts";
 import type { Members } from "./presence/members.ts";
 import type { Requests } from "./requests.ts";
-import type { ConnectOptions, Key } from "./types.ts";
+import type { ConnectOptions, Key, Kind } from "./types.ts";
 
 export interface RouteOptions {
   readonly identity: Identity;
@@ -48,7 +47,7 @@ export class Routes {
   constructor(readonly options: RouteOptions) {}
 
   /** Opens a stream by any route: first the one that is likely to work, and the others soon after. */
-  async open(key: Key, kind: AnyKind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
+  async open(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
     this.#check(key, kind);
     if (kind === "join") return await this.#join(key, signal);
     const { members, old, links } = this.options;
@@ -84,7 +83,7 @@ export class Routes {
     this.options.members.contacts.get(key)?.reached({ way: "direct", address: stream.address });
   }
 
-  async openDirect(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
+  async openDirect(key: Key, kind: Kind, signal?: AbortSignal): Promise<MemberStream> {
     this.#check(key, kind);
     const known = this.options.book.of(key);
     if (known.length === 0) {
@@ -133,7 +132,7 @@ export class Routes {
     return await firstOf([direct, ...through], stretched(OTHER_WAY_MS), this.#within(signal));
   }
 
-  async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
+  async #callBack(key: Key, kind: Kind, signal: AbortSignal): Promise<MemberStream> {
     const { callBacks, links, old, requests } = this.options;
     const late = this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)));
     const held = old.callable(key);
@@ -148,7 +147,7 @@ export class Routes {
     return this.#checked(key, kind, stream);
   }
 
-  async #openOnLink(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
+  async #openOnLink(key: Key, kind: Kind, signal: AbortSignal): Promise<MemberStream> {
     const late = this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)));
     const { links, members } = this.options;
     // No relay is to take the place of a direct link that is being made again.
@@ -160,7 +159,7 @@ export class Routes {
   /** Races a member's addresses, and takes the first stream. */
   async #dialOne(
     key: Key,
-    kind: AnyKind,
+    kind: Kind,
     addresses: readonly TcpAddress[],
     signal?: AbortSignal,
   ): Promise<MemberStream> {
@@ -199,14 +198,14 @@ export class Routes {
   }
 
   /** Throws if this node may not open such a stream, or no longer. */
-  #check(key: Key, kind: AnyKind): void {
+  #check(key: Key, kind: Kind): void {
     if (this.options.closing.aborted) throw new NineError("ENOTCONN", "The mesh is closed on this node");
     if (kind === "join" || this.options.members.contacts.has(key)) return;
     throw new NineError("EACCES", `${key.slice(0, 8)} is no member of this mesh`);
   }
 
   /** The member may have been removed while it answered. */
-  #checked(key: Key, kind: AnyKind, stream: MemberStream): MemberStream {
+  #checked(key: Key, kind: Kind, stream: MemberStream): MemberStream {
     try {
       this.#check(key, kind);
       return stream;

@@ -4,17 +4,8 @@ import type { ListenReport as NetReport } from "../tls/mod.ts";
 
 export type { Key, NetReport };
 
-/** What a stream is for. Only `join` is open to non-members; `sync ID` is an exchange of the shared volume with that id. */
-export type Kind =
-  | "9p"
-  | "admin"
-  | "attest"
-  | "member"
-  | "join"
-  | "module"
-  | "vault"
-  | `cpu ${string}`
-  | `sync ${string}`;
+/** The purpose of a stream: a word, and maybe a blank and an argument. Only `join` is open to non-members. */
+export type Kind = string;
 
 /** An incoming stream. */
 export interface PeerStream {
@@ -50,6 +41,8 @@ export interface NetOptions {
   readonly members?: number;
   /** A small value that JSON can hold. Other members read it with `Net.about`. */
   readonly about?: unknown;
+  /** The kinds that members may open besides the mesh's own: each word with the form of its argument. */
+  readonly streams?: ReadonlyMap<string, RegExp>;
   /** Takes incoming streams: those of members, and those of the kind `join`. */
   onStream(stream: PeerStream): void;
   /** Called when a member has come or gone, when a neighbour is reached another way, and when `isLegacy` has changed. */

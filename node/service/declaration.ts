@@ -32,6 +32,8 @@ export interface Declaration<
   readonly keys?: Keys;
   /** Its files and folders at the top of the home. No server can be granted them. */
   readonly home?: readonly string[];
+  /** Its kinds of mesh streams, each with the form of its argument: `/^$/` for none. The words are on the wire. */
+  readonly streams?: Readonly<Record<string, RegExp>>;
   /** Its file servers that run in processes of their own. Each is at or below a path that it declares as `PART`. */
   servers?(config: ConfigWith<Keys>): readonly PartServer[];
   /** Mounts its file servers. Import large modules only when they are used: every node runs this. */
@@ -45,6 +47,7 @@ export interface Declared {
   readonly keys: ConfigKeys;
   /** The node's own names at the top of its home. Others, such as `data`, are the user's. */
   readonly home: readonly string[];
+  readonly streams: ReadonlyMap<string, RegExp>;
   readonly partServers: PartServers;
 }
 

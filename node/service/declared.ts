@@ -12,6 +12,7 @@ export function declaredBy(services: readonly object[]): Declared {
     paths,
     keys: { ...KEYS, ...keys, export: exportsOutside(reserved) },
     home: [...NAMES_WITHOUT_SERVICE, ...all.flatMap(({ home = [] }) => home)],
+    streams: merged("stream", all.map(({ streams }) => streams)),
     partServers: (config) => namedParts(config, all.flatMap((one) => one.servers?.(config) ?? [])),
   };
 }

@@ -1,14 +1,4 @@
-import {
-  type Call,
-  errnoName,
-  errnoOf,
-  NineError,
-  plainAttr,
-  Qt,
-  reasonOf,
-  S,
-  type User,
-} from "../../9p/mod.ts";
+import { type Call, NineError, plainAttr, Qt, reasonOf, S, type User } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
@@ -54,7 +44,7 @@ export const agreed = declareService({
       const [reason, ms] = [reasonOf(thrown), performance.now()];
       if (reason === logged.reason && ms < logged.ms + REPEAT_MS) return;
       logged = { reason, ms };
-      log.error({ user: owned.uid, request: "agreed", path, code: errnoName(errnoOf(thrown)), reason });
+      log.failure("agreed", path, thrown);
     }
 
     function onDeed({ action, path, effect, reason }: Deed, user: User): void {

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
 import type { Config, PartServer } from "../../node/config/mod.ts";
@@ -33,6 +32,7 @@ export const cpu = declareService({
   keys: { cpu: SETTINGS },
   home: ["cpu-offers.json"],
   servers: ({ allow = {} }) => Object.values(allow).some(({ cpu }) => cpu) ? [SERVER] : [],
+  streams: { cpu: /^[0-9a-f]{32}$/ },
   async start(node, needs) {
     const host: CpuHost = {
       node,
@@ -51,19 +51,11 @@ export const cpu = declareService({
         return { ...module, offers, restored: offers.restore().then(() => offers, () => offers) };
       });
 
-    const attach = (running: RunningMesh) =>
-      running.use({
-        changed: () => desk?.review(),
-        take({ kind, duplex }, { key }) {
-          if (!kind.startsWith("cpu ")) return false;
-          loaded().then(async ({ restored }) =>
-            (await restored).serve(kind.slice("cpu ".length), key, duplex)
-          );
-          return true;
-        },
-      });
-    needs.mesh.entered.subscribe(attach);
-    if (needs.mesh.running) attach(needs.mesh.running);
+    needs.mesh.use({ changed: () => desk?.review() });
+    needs.mesh.accept("cpu", async (duplex, { key }, ticket) => {
+      const { restored } = await loaded();
+      (await restored).serve(ticket, key, duplex);
+    });
 
     async function apply(config: Config): Promise<void> {
       const [name] = [...node.declared.partServers(config)].find(([, { part }]) => part === "/cpu") ?? [];

@@ -1,4 +1,4 @@
-import { errnoName, errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
 import type { Call } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
@@ -24,14 +24,7 @@ export const links = declareService({
       const { Links } = await load();
       return running ??= new Links({
         ...{ home: node.home, started: node.services.started, events: node.namespace.events, folders },
-        report: (path, thrown) =>
-          log.error({
-            user: node.owned.uid,
-            request: "link",
-            path,
-            code: errnoName(errnoOf(thrown)),
-            reason: reasonOf(thrown),
-          }),
+        report: (path, thrown) => log.failure("link", path, thrown),
         serveOwner: (duplex) =>
           node.serve(duplex, { address: "links", strict: false, identify: () => node.users.owner }),
         volumePlaces: () => volumes.volumes.served().flatMap((name) => volumes.placesOf(name)),

@@ -1,5 +1,5 @@
 import type { ChangeEvent, View } from "../../namespace/mod.ts";
-import { Errno, errnoName, NineError, Subscribers } from "../../os/mod.ts";
+import { Errno, errnoName, errnoOf, NineError, reasonOf, Subscribers } from "../../os/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
 import { type Log, log as logServer } from "../../servers/log/mod.ts";
 import { AUDIT_FILES } from "../../node/audit/mod.ts";
@@ -9,6 +9,8 @@ import { valueChanges } from "../../node/service/changes.ts";
 import { declareService, type Server, type Service } from "../../node/service/declaration.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {
+  /** Logs a failure of the node's own work in `/log/errors`. */
+  failure(request: string, path: string, thrown: unknown): void;
   /** Each change of a file, as long as somebody reads events. */
   readonly changed: Subscribers<[event: ChangeEvent, view: View]>;
   /** A client of this node has begun to read events, or the last one has stopped. */
@@ -66,6 +68,14 @@ export const log = declareService({
     return {
       event: logs.event,
       error: logs.error,
+      failure: (request, path, thrown) =>
+        logs.error({
+          user: owned.uid,
+          request,
+          path,
+          code: errnoName(errnoOf(thrown)),
+          reason: reasonOf(thrown),
+        }),
       changed,
       watched,
       verify({ audit: next = {} }) {

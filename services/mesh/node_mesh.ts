@@ -33,12 +33,15 @@ import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { type AdminHost, RemoteAdmin } from "./remote_admin.ts";
 import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
+import type { Declared } from "../../node/service/declaration.ts";
+import { inNoMesh } from "./mesh_access.ts";
 
 /** The parts of the node that the mesh needs. */
 export interface MeshHost extends AdminHost, PeerHost {
   readonly home: string;
   readonly config: Config;
   readonly configuration: Configuration;
+  readonly declared: Declared;
   readonly policies: NodePolicies;
   status(): Record<string, unknown>;
 }
@@ -107,12 +110,7 @@ export class NodeMesh {
     if (line.verb === "join") return await this.#join(line);
     const mesh = this.#mesh;
     const volumes = this.#volumes;
-    if (mesh === undefined || volumes === undefined) {
-      throw new NineError(
-        "ENOENT",
-        "This node is in no mesh: lux9 mesh init NAME founds one, lux9 join INVITATION joins one",
-      );
-    }
+    if (mesh === undefined || volumes === undefined) throw inNoMesh();
     switch (line.verb) {
       case "leave":
         return await this.#leave(mesh, volumes);
@@ -185,6 +183,7 @@ export class NodeMesh {
       folder,
       kept,
       config: this.#node.config.mesh,
+      streams: this.#node.declared.streams,
       version: String(this.#node.status().version),
       borrowPolicy: () => [...this.#node.policies.agreed].find(([, file]) => file.namesBorrow)?.[0],
       onStream: (key) => this.#parts.agreed.loaded?.links?.renew(key),

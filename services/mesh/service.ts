@@ -14,6 +14,7 @@ import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { translators } from "../translators/service.ts";
 import { volumes } from "../volumes/service.ts";
+import { meshAccess } from "./mesh_access.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({
@@ -22,6 +23,7 @@ export const mesh = declareService({
   paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
   home: ["mesh"],
+  streams: { admin: /^$/, attest: /^$/, module: /^$/ },
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
     const entered = new Subscribers<[RunningMesh]>();
     const vaults: { firstCopy?: VolumeHost["copyFromVault"] } = {};
@@ -40,8 +42,11 @@ export const mesh = declareService({
 
     if (isInMesh(node.home)) await (await load()).start();
     return {
-      /** The node has founded or joined a mesh. For one that it started in, read `running`. */
-      entered,
+      ...meshAccess(
+        () => nodeMesh?.running,
+        entered,
+        (word, { name }, thrown) => log.failure(word, `/mesh/peers/${name}`, thrown),
+      ),
       /** Filled in by the service `vaults`, which starts later. */
       vaults,
       /** Filled in by the service `folders`. */

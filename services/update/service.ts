@@ -1,4 +1,4 @@
-import { type Call, Client, errnoName, errnoOf, NineError, reasonOf, Tree } from "../../9p/mod.ts";
+import { type Call, Client, NineError, Tree } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/duplex_pair.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
@@ -26,11 +26,7 @@ export const update = declareService({
     let loading: Promise<Updater> | undefined;
     let loaded: Updater | undefined;
     let isStopped = false;
-
-    function onTrouble(thrown: unknown): void {
-      const [code, reason] = [errnoName(errnoOf(thrown)), reasonOf(thrown)];
-      log.error({ user: node.owned.uid, request: "update", path: "/update", code, reason });
-    }
+    const onTrouble = (thrown: unknown) => log.failure("update", "/update", thrown);
 
     async function make(): Promise<Updater> {
       await node.services.started;

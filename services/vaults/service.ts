@@ -1,5 +1,4 @@
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { type Call, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Call, NineError } from "../../9p/mod.ts";
 import { exists } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
@@ -23,16 +22,13 @@ export const vaults = declareService({
     "vaults.ctl": { kind: "control" },
   },
   home: ["vaults"],
+  streams: { vault: /^$/ },
   async start(node, needs) {
     const folder = `${node.home}/vaults`;
     let loading: Promise<NodeVaults> | undefined;
     let loaded: NodeVaults | undefined;
     let isStopped = false;
-
-    function onTrouble(thrown: unknown): void {
-      const [code, reason] = [errnoName(errnoOf(thrown)), reasonOf(thrown)];
-      needs.log.error({ user: node.owned.uid, request: "vault", path: "/vaults", code, reason });
-    }
+    const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
     function load(): Promise<NodeVaults> {
       if (isStopped) return Promise.reject(new NineError("EINTR", "The node stops"));
@@ -62,23 +58,16 @@ export const vaults = declareService({
 
     const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;
 
-    function attach(running: RunningMesh): void {
-      const changed = () =>
-        void (loaded ? loaded.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
-      running.use({
-        ...{ changed, met: changed },
-        take({ kind, duplex }, { key }) {
-          if (kind !== "vault" || !running.kept.self?.isVault) return false;
-          load().then((vaults) => vaults.serve(key, duplex), () => duplex.close());
-          return true;
-        },
-      });
-    }
-
+    const changed = () =>
+      void (loaded ? loaded.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
+    needs.mesh.use({ changed, met: changed });
+    needs.mesh.accept(
+      "vault",
+      async (duplex, { key }) =>
+        needs.mesh.running?.kept.self?.isVault ? (await load()).serve(key, duplex) : duplex.close(),
+    );
     needs.mesh.vaults.firstCopy = async (...args) =>
       hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
-    needs.mesh.entered.subscribe(attach);
-    if (needs.mesh.running) attach(needs.mesh.running);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
 
     const file = (text: (vaults: NodeVaults) => Promise<string>) => ({
