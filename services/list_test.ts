@@ -78,7 +78,7 @@ Deno.test("every name in a used home, or in the manual's list, is declared and c
   await using node = await liveNode("servers: {kv: {builtin: kv, at: /kv}}");
   await node.write("/data/file", "text");
   await node.write("/agreed/file", "text");
-  await node.write("/kv/key", "text");
+  await Array.fromAsync(node.client.list("/kv"));
   await node.write("/policies/none.yaml", "rules: []");
   await node.read("/x/wc/data/file");
   const used = readdirSync(node.home).filter((name) => !/^[abc]$/.test(name));

@@ -10,7 +10,6 @@ import {
   isolatedMounts,
   type MountConfig,
   type PartServers,
-  partServers,
   refusal,
 } from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";

@@ -7,6 +7,7 @@ import type { Config } from "../../node/config/mod.ts";
 import type { FileServers } from "../../node/mounts/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import type { Users } from "../../node/users/mod.ts";
+import type { MeshAccess } from "../mesh/mesh_access.ts";
 
 /** The key `cpu` of lux9.yaml. */
 export interface CpuSettings {
@@ -15,7 +16,7 @@ export interface CpuSettings {
 }
 
 /** The parts of a node that jobs need. */
-export interface CpuHost {
+export interface CpuHost extends Pick<MeshAccess, "dial"> {
   /** `ServiceContext` describes these. */
   readonly node: {
     readonly home: string;

@@ -133,7 +133,7 @@ export class JobDesk {
     if ("ticket" in source) {
       if (!caller) return await this.#offers.serve(source.ticket, mesh?.kept.key, lines.duplex);
       const timeout = AbortSignal.timeout(CONNECT_MS_MAX);
-      return await splice(lines.duplex, await mesh!.connect(caller.key, `cpu ${source.ticket}`, timeout));
+      return await splice(lines.duplex, await this.#host.dial(caller.name, `cpu ${source.ticket}`, timeout));
     }
     if (!caller) {
       throw new NineError("EACCES", "A job of a local user names its files by tickets of /cpu.ctl");

@@ -39,6 +39,7 @@ export const cpu = declareService({
       offersFile: `${node.home}/cpu-offers.json`,
       mesh: () => needs.mesh.running,
       exportsTo: (name) => needs.exported.exports.to(name),
+      dial: needs.mesh.dial,
       isAttested: needs.mesh.isAttested,
       placesOf: (volume) => needs.volumes.placesOf(volume),
       hasLocalFiles: (volume) => needs.volumes.volumes.hasLocalFiles(volume),
