@@ -5,6 +5,14 @@
  */
 export { ChangingUsers } from "./changing_users.ts";
 export { delegatedUname, delegatedUser } from "./delegation.ts";
+export {
+  isDirectOwner,
+  isOwnerByName,
+  isUnscopedOwner,
+  requireDirectOwner,
+  requireUnscopedOwner,
+  unscopedOwnerFile,
+} from "./owner_only.ts";
 export { processClaim, type ProcessUser, processUser } from "./process_user.ts";
 export { userFolder, withUserFolder } from "./user_folder.ts";
 export {

@@ -1,20 +1,45 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+/** The forms of "only the owner", from the widest to the narrowest. No policy widens them. */
+import { type Call, NineError, type User } from "../../9p/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 
-/** A file that only the owner may read. */
-export function readable(text: () => string | Promise<string>): CtlFile {
+/** The owner, or a trusted client with the owner's name. A token's scopes are left to the guard, so they can name the file. */
+export function isOwnerByName(user: User, ownerName: string): boolean {
+  return user.standing === "owner" || user.name === ownerName;
+}
+
+/** The owner, also by a token without scopes, as on the page. For files that show or command the whole node. */
+export function isUnscopedOwner({ standing, scopes }: User): boolean {
+  return standing === "owner" && scopes === undefined;
+}
+
+/** The owner, by no token, agent or sandbox. For files that reach the machine's folders, network or devices. */
+export function isDirectOwner(user: User): boolean {
+  return isUnscopedOwner(user) && !user.isDelegated;
+}
+
+/** `action` ends the sentence "Only the node's owner may". */
+export function requireUnscopedOwner(
+  { user }: Call,
+  action = "use this file, and not by a token with scopes",
+): void {
+  if (!isUnscopedOwner(user)) throw refusal(action);
+}
+
+export function requireDirectOwner({ user }: Call, action: string): void {
+  if (!isDirectOwner(user)) throw refusal(action);
+}
+
+/** A file that only the unscoped owner may read, since it may quote any file's name. */
+export function unscopedOwnerFile(text: () => string | Promise<string>): CtlFile {
   return {
     mode: 0o400,
     text(call) {
-      checkOwner(call);
+      requireUnscopedOwner(call);
       return text();
     },
   };
 }
 
-/** Reasons may quote any file's name, and a command affects all users. */
-export function checkOwner({ user }: Call): void {
-  if (user.standing !== "owner" || user.scopes !== undefined) {
-    throw new NineError("EACCES", "Only the node's owner may use this file, and not by a token with scopes");
-  }
+function refusal(action: string): NineError {
+  return new NineError("EACCES", `Only the node's owner may ${action}`);
 }

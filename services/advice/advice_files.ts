@@ -7,6 +7,7 @@ import type { Health } from "./health.ts";
 import { Mutes } from "./mutes.ts";
 import { CHECKS, observe } from "./observe.ts";
 import { asObserver } from "./observer_session.ts";
+import { requireUnscopedOwner } from "../../node/users/mod.ts";
 
 /** The contents and commands of `/advice`, `/advice.json`, `/advice.count` and `/health.json`. */
 export interface AdviceFiles {
@@ -23,7 +24,7 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
   const mutes = new Mutes(node.home);
 
   async function advice(call: Call): Promise<Advice> {
-    checkOwner(call);
+    checkAccess(call);
     const muted = await mutes.read();
     return await asObserver(node, (tree) => observe(tree, muted));
   }
@@ -31,11 +32,11 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
   return {
     advice,
     health(call) {
-      if (!call.user.isObserver) checkOwner(call);
+      if (!call.user.isObserver) checkAccess(call);
       return measure("thorough");
     },
     async count(call) {
-      checkOwner(call);
+      checkAccess(call);
       const [muted, health] = [await mutes.read(), await measure("quick")];
       return (await asObserver(node, (tree) => observe(tree, muted, health))).findings.length;
     },
@@ -48,7 +49,7 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
         `  ${on ?? ""}$ ${command}`,
       ]).map((line) => `${escapeText(line)}\n`).join(""),
     async command(line, call) {
-      checkOwner(call);
+      checkAccess(call);
       const [verb, id, ...more] = splitWords(line);
       if (verb !== "mute" && verb !== "unmute" || id === undefined || more.length > 0) {
         throw new NineError("EINVAL", `${JSON.stringify(line)}: write mute ID or unmute ID`);
@@ -78,11 +79,6 @@ function unmute(muted: Set<string>, id: string): void {
 }
 
 /** Findings quote the names of anybody's files. */
-function checkOwner({ user }: Call): void {
-  if (user.standing !== "owner" || user.scopes !== undefined) {
-    throw new NineError(
-      "EACCES",
-      "Only the node's owner may read its advice, and not by a token with scopes",
-    );
-  }
+function checkAccess(call: Call): void {
+  requireUnscopedOwner(call, "read its advice, and not by a token with scopes");
 }

@@ -13,6 +13,7 @@ import {
 } from "../../node/config/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
+import { isOwnerByName } from "../../node/users/mod.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();
@@ -111,7 +112,7 @@ export function configurationFiles(
     open(node, flags, call) {
       // Changing the configuration can mount any folder of the machine, so no policy can grant it.
       if (
-        call.user.standing !== "owner" && call.user.name !== owned.uid && files.name(node) !== "/" &&
+        !isOwnerByName(call.user, owned.uid) && files.name(node) !== "/" &&
         files.name(node) !== "texts"
       ) {
         throw new NineError("EACCES", `Only ${owned.uid} may see and change the configuration`);

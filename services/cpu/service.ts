@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { exists, NineError } from "../../os/mod.ts";
+import { exists } from "../../os/mod.ts";
 import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
 import type { Config, PartServer } from "../../node/config/mod.ts";
 import type { CpuHost, JobDesk, Offers } from "./mod.ts";
@@ -8,6 +8,7 @@ import { exported } from "../exported/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService, PART } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { requireDirectOwner } from "../../node/users/mod.ts";
 
 type Module = typeof import("./mod.ts");
 const load = (): Promise<Module> => import(import.meta.resolve("./mod.ts"));
@@ -78,11 +79,9 @@ export const cpu = declareService({
           mode: 0o600,
           isListed: false,
           isDialogue: true,
-          stream({ user }) {
+          stream(call) {
             // An offer hands out files with the rights of the node's process.
-            if (user.standing !== "owner" || user.scopes || user.isDelegated) {
-              throw new NineError("EACCES", "Only the node's owner may offer folders to jobs");
-            }
+            requireDirectOwner(call, "offer folders to jobs");
             const control = loaded().then(({ offerControl, restored }) => offerControl(restored));
             return {
               read: async (max, signal) => (await control).read(max, signal),

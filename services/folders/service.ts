@@ -1,6 +1,6 @@
 import type { Call } from "../../9p/mod.ts";
 import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
-import { exists, NineError } from "../../os/mod.ts";
+import { exists } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
 import type { NodeFolders } from "./mod.ts";
@@ -12,6 +12,7 @@ import { mesh } from "../mesh/service.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { requireDirectOwner } from "../../node/users/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -63,13 +64,10 @@ export const folders = declareService({
     }
 
     /** The files name the machine's folders, and a line makes the node write to one. */
-    function checkOwner({ user }: Call): void {
-      if (user.standing === "owner" && !user.scopes && !user.isDelegated) return;
-      throw new NineError("EACCES", "Only the node's owner may see and change its plain folders");
-    }
+    const checkAccess = (by: Call) => requireDirectOwner(by, "see and change its plain folders");
 
     async function rows(by: Call) {
-      checkOwner(by);
+      checkAccess(by);
       await starting;
       return await loaded?.rows() ?? [];
     }
@@ -102,7 +100,7 @@ export const folders = declareService({
           mode: 0o200,
           isListed: false,
           async command(line, by) {
-            checkOwner(by);
+            checkAccess(by);
             await starting;
             await (await all()).command(line, by);
           },

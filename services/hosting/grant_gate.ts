@@ -14,6 +14,7 @@ import {
 import { isWithin } from "../../os/mod.ts";
 import { type Allow, grantedPaths, principalOf } from "../../node/config/mod.ts";
 import type { Hosting, Server } from "./hosting.ts";
+import { isDirectOwner } from "../../node/users/mod.ts";
 
 /** A request that may wait, or an open file, of a user whose grant can be withdrawn. */
 interface Use {
@@ -62,7 +63,7 @@ export class GrantGate {
     const shown = (attr: Attr, { user }: Call) =>
       user.standing === "owner" || user.exports ? attr : { ...attr, uid: user.name };
     const opened = (node: object, handle: unknown, writes: boolean, { user }: Call) => {
-      if (isUnrestricted(user)) return;
+      if (isDirectOwner(user)) return;
       const end = () => {
         this.#open.delete(handle);
         this.#ended.add(handle as object);
@@ -116,7 +117,7 @@ export class GrantGate {
   /** Runs a request that may wait without end, under a signal that a withdrawal aborts too. */
   #wait<R>(call: Call, writes: boolean, handle: unknown, request: (call: Call) => R): R {
     const { user, signal } = call;
-    if (isUnrestricted(user)) return request(call);
+    if (isDirectOwner(user)) return request(call);
     this.#check(user, writes, handle);
     const aborter = new AbortController();
     const result = request(new CallUnder(aborter.signal, call) as Call);
@@ -149,7 +150,7 @@ export class GrantGate {
   }
 
   #admits(user: User, writes: boolean): boolean {
-    if (isUnrestricted(user)) return true;
+    if (isDirectOwner(user)) return true;
     if (user.scopes || user.isDelegated) {
       const isNamed = user.scopes?.some(({ path, write }) =>
         path !== "/" && (isWithin(path, this.#path) || isWithin(this.#path, path)) && (write || !writes)
@@ -176,10 +177,6 @@ export class GrantGate {
     }
     return this.#rights.writes;
   }
-}
-
-function isUnrestricted({ standing, scopes, isDelegated }: User): boolean {
-  return standing === "owner" && !scopes && !isDelegated;
 }
 
 /** A call with another signal. `Object.create(call)` would leave a hidden class in V8's old generation for each request. */

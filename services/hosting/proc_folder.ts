@@ -1,8 +1,8 @@
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
 import { procDetails } from "../../node/proc/proc_details.ts";
-import { checkOwner, readable } from "../../node/users/owner_only.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import type { HostedServer } from "./server.ts";
+import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
 
 /** Lists a server in /proc, with the files and fields that only servers have. */
 export function showInProc(server: HostedServer): void {
@@ -23,12 +23,16 @@ export function showInProc(server: HostedServer): void {
       };
     },
     files: {
-      log: readable(() => log.text()),
-      "log.follow": { mode: 0o400, isListed: false, stream: (call) => (checkOwner(call), log.follow()) },
-      history: readable(() => history.text()),
-      "history.json": readable(() => jsonText(history.steps)),
-      fences: readable(() => fences() ? fencesText(fences()!) : "no process\n"),
-      "fences.json": readable(() => jsonText(fences() ?? null)),
+      log: unscopedOwnerFile(() => log.text()),
+      "log.follow": {
+        mode: 0o400,
+        isListed: false,
+        stream: (call) => (requireUnscopedOwner(call), log.follow()),
+      },
+      history: unscopedOwnerFile(() => history.text()),
+      "history.json": unscopedOwnerFile(() => jsonText(history.steps)),
+      fences: unscopedOwnerFile(() => fences() ? fencesText(fences()!) : "no process\n"),
+      "fences.json": unscopedOwnerFile(() => jsonText(fences() ?? null)),
     },
   });
 }

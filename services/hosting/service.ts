@@ -1,8 +1,9 @@
-import { NineError, Subscribers } from "../../os/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { type Config, KEYS, wantedServers } from "../../node/config/mod.ts";
 import type { HostedServers } from "./mod.ts";
 import { declareService, PART } from "../../node/service/declaration.ts";
 import { driverServers, netServer } from "./part_servers.ts";
+import { requireUnscopedOwner } from "../../node/users/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -57,10 +58,8 @@ export const servers = declareService({
           // A device comes with its register map.
           lineBytesMax: 512 * 1024,
           async answer(line, call) {
-            // A server is code that runs on this machine, so no policy and no token can grant this.
-            if (call.user.standing !== "owner" || call.user.scopes !== undefined) {
-              throw new NineError("EACCES", "Only the node's owner may command servers");
-            }
+            // A server is code that runs on this machine, so no policy and no scope can grant this.
+            requireUnscopedOwner(call, "command servers");
             return (await load()).answerControl(await loaded(), line, call);
           },
         },

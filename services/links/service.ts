@@ -1,4 +1,4 @@
-import { exists, NineError } from "../../os/mod.ts";
+import { exists } from "../../os/mod.ts";
 import type { Call } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
@@ -8,6 +8,7 @@ import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { folders } from "../folders/service.ts";
+import { requireDirectOwner } from "../../node/users/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -35,13 +36,9 @@ export const links = declareService({
       if (running || links.length > 0 || exists(`${node.home}/links.d`)) await (await loaded()).apply(links);
     }
     /** A link reads and writes files with the rights of the node's process. */
-    function requireOwner({ user }: Call): void {
-      if (user.standing !== "owner" || user.scopes || user.isDelegated) {
-        throw new NineError("EACCES", "Only the node's owner may see and change links");
-      }
-    }
+    const checkAccess = (call: Call) => requireDirectOwner(call, "see and change links");
     function statuses(call: Call) {
-      requireOwner(call);
+      checkAccess(call);
       return Promise.all((running?.all ?? []).map((link) => link.status()));
     }
 
@@ -60,7 +57,7 @@ export const links = declareService({
           ...hidden,
           mode: 0o600,
           async answer(line, call) {
-            requireOwner(call);
+            checkAccess(call);
             const answer = await (await load()).answerLinks(await loaded(), node.configuration, line);
             if (!line.startsWith("review")) {
               node.audit.record({

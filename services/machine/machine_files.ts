@@ -4,8 +4,8 @@ import { POWER_SIGNALS, type PowerAction } from "../../machine/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
 import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
-import { checkOwner, readable } from "../proc/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
+import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
 
 const SYSLOG_ACTION_READ_ALL = 3;
 const LOG_BYTES_MAX = 256 * 1024;
@@ -18,14 +18,14 @@ export function machineFiles(
 ): FileServer<object> {
   const status = () => ({ ...JSON.parse(Deno.readTextFileSync(statusFile)), uptimeSec: Deno.osUptime() });
   return ctl({
-    status: readable(() => statusText(status())),
-    "status.json": readable(() => jsonText(status())),
-    log: readable(kernelLog),
+    status: unscopedOwnerFile(() => statusText(status())),
+    "status.json": unscopedOwnerFile(() => jsonText(status())),
+    log: unscopedOwnerFile(kernelLog),
     ctl: {
-      ...readable(() => ""),
+      ...unscopedOwnerFile(() => ""),
       mode: 0o600,
       command(line, call) {
-        checkOwner(call);
+        requireUnscopedOwner(call);
         const action = line.trim();
         if (!Object.hasOwn(POWER_SIGNALS, action)) {
           throw new NineError("EINVAL", `${JSON.stringify(line)}: write reboot or poweroff`);

@@ -1,6 +1,7 @@
-import { exists, NineError } from "../../os/mod.ts";
+import { exists } from "../../os/mod.ts";
 import { type Change, PACKAGE_KEYS, pinIn, refusal } from "../../node/config/mod.ts";
 import { declareService } from "../../node/service/declaration.ts";
+import { requireUnscopedOwner } from "../../node/users/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -21,12 +22,16 @@ export const packages = declareService({
     await apply(node.config);
     return {
       commands: {
-        async registry(line, { user }) {
-          if (user.standing !== "owner" || user.scopes !== undefined) {
-            throw new NineError("EACCES", "Only the node's owner may install packages");
-          }
+        async registry(line, call) {
+          requireUnscopedOwner(call, "install packages");
           await (await load()).obeyRegistry(node.configuration, line);
-          node.audit.record({ user: user.name, action: line, path: "/ctl", effect: "allow", rule: "owner" });
+          node.audit.record({
+            user: call.user.name,
+            action: line,
+            path: "/ctl",
+            effect: "allow",
+            rule: "owner",
+          });
           // A package that was fetched again changes nothing in lux9.yaml.
           if (troubles.length > 0) await apply(node.config);
         },

@@ -7,10 +7,10 @@ import type { AuditLog } from "../../node/audit/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import type { Dispatcher } from "../scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
-import { checkOwner, readable } from "../../node/users/owner_only.ts";
 import { procDetails } from "../../node/proc/proc_details.ts";
 import { procNames, procStatus, type Services } from "../../node/proc/proc_status.ts";
 import { schedulerFiles } from "./scheduler_files.ts";
+import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
 
 interface ProcOptions {
   readonly services: Services;
@@ -27,20 +27,22 @@ export function procFiles(
     const status = async () => ({ ...await procStatus(services, name) });
     if (name === "scheduler") return schedulerFiles(dispatcher, status, audit);
     const described = {
-      status: readable(() => status().then(statusText)),
-      "status.json": readable(() => status().then(jsonText)),
+      status: unscopedOwnerFile(() => status().then(statusText)),
+      "status.json": unscopedOwnerFile(() => status().then(jsonText)),
     };
     const child = children.get(name);
     if (child === undefined) return described;
     const fences = child.instance?.fences;
     return {
       ...described,
-      log: readable(() => child.log.map(({ time, text }) => `${time} ${escapeText(text)}\n`).join("")),
+      log: unscopedOwnerFile(() =>
+        child.log.map(({ time, text }) => `${time} ${escapeText(text)}\n`).join("")
+      ),
       ctl: {
-        ...readable(() => ""),
+        ...unscopedOwnerFile(() => ""),
         mode: 0o600,
         command(line, call) {
-          checkOwner(call);
+          requireUnscopedOwner(call);
           const command = COMMANDS.find((word) => word === line.trim());
           if (command === undefined) {
             throw new NineError("EINVAL", `${JSON.stringify(line)}: write one of ${COMMANDS.join(", ")}`);
@@ -62,8 +64,8 @@ export function procFiles(
         },
       },
       ...fences && {
-        fences: readable(() => fencesText(fences)),
-        "fences.json": readable(() => jsonText(fences)),
+        fences: unscopedOwnerFile(() => fencesText(fences)),
+        "fences.json": unscopedOwnerFile(() => jsonText(fences)),
       },
       ...procDetails.get(child)?.files,
     };
@@ -78,6 +80,6 @@ export function procFiles(
 
 /** The statuses of all, as a JSON array. */
 export async function procJson({ services }: ProcOptions, call: Call): Promise<string> {
-  checkOwner(call);
+  requireUnscopedOwner(call);
   return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
 }

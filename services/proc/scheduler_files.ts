@@ -3,8 +3,8 @@ import type { CtlTree } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
 import type { Dispatcher } from "../scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
-import { checkOwner, readable } from "../../node/users/owner_only.ts";
 import type { ProcStatus } from "../../node/proc/proc_status.ts";
+import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
 
 /** `/proc/scheduler`: `ctl` names the scheduler in use, and takes the name of another. */
 export function schedulerFiles(
@@ -14,13 +14,13 @@ export function schedulerFiles(
 ): CtlTree {
   const status = async () => ({ ...await asService(), ...(await dispatcher()).status() });
   return {
-    status: readable(() => status().then(statusText)),
-    "status.json": readable(() => status().then(jsonText)),
+    status: unscopedOwnerFile(() => status().then(statusText)),
+    "status.json": unscopedOwnerFile(() => status().then(jsonText)),
     ctl: {
-      ...readable(async () => `${(await status()).scheduler}\n`),
+      ...unscopedOwnerFile(async () => `${(await status()).scheduler}\n`),
       mode: 0o600,
       async command(line, call) {
-        checkOwner(call);
+        requireUnscopedOwner(call);
         const running = await dispatcher();
         const name = running.schedulers.find((one) => one === line.trim());
         if (name === undefined) {

@@ -4,7 +4,7 @@ import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/
 import { type Config, type Configuration, quotaIn } from "../../node/config/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
-import type { Users } from "../../node/users/mod.ts";
+import { isOwnerByName, type Users } from "../../node/users/mod.ts";
 import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";
 
@@ -57,7 +57,7 @@ export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> 
     function twins<T extends object>(file: string, state: () => Later<T>, text: (state: T) => string) {
       function read({ user }: Call): Later<T> {
         if (
-          kind === "volumes" || user.standing === "owner" || user.name === name || user.name === owned.uid
+          kind === "volumes" || user.name === name || isOwnerByName(user, owned.uid)
         ) {
           return state();
         }

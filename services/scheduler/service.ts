@@ -2,6 +2,7 @@ import { BORROWS_CTL_PATH } from "../../9p/client_only.ts";
 import { Accounts, type Job, reasonOf } from "../../9p/mod.ts";
 import type { Dispatcher } from "./mod.ts";
 import { declareService } from "../../node/service/declaration.ts";
+import { isUnscopedOwner } from "../../node/users/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -20,7 +21,7 @@ export const scheduler = declareService({
 
     /** No limit keeps the owner from the files that lift it, or that show and stop the node. */
     function isExempt(job: Job): boolean {
-      if (job.user?.standing !== "owner" || job.user.scopes !== undefined) return keepsBorrow(job);
+      if (!job.user || !isUnscopedOwner(job.user)) return keepsBorrow(job);
       const top = job.path()?.split("/")[1];
       if (top === undefined) return false;
       return top === "" || paths.of(top)?.kind === "control" ||

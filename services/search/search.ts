@@ -21,6 +21,7 @@ import { IndexWorker } from "./index_worker.ts";
 import { isStored, namesToStored, stampOf } from "./places.ts";
 import type { Cursor, Row } from "./search_index.ts";
 import { parseTerms, type Term } from "./terms.ts";
+import { isUnscopedOwner } from "../../node/users/mod.ts";
 
 export interface SearchOptions {
   readonly namespace: Namespace;
@@ -159,7 +160,7 @@ export class Search {
 
   /** The first candidates that the user may read. */
   async #readable(terms: readonly Term[], top: string, count: number, call: Call): Promise<Readable> {
-    const { scopes, standing } = call.user;
+    const { scopes } = call.user;
     const folders =
       scopes?.flatMap(({ path }) =>
         isWithin(top, path) ? [top] : isWithin(path, top) ? [path.slice(0, path.lastIndexOf("/")) || "/"] : []
@@ -183,7 +184,7 @@ export class Search {
           isStale = true;
           this.#notes?.mark(row.path, false);
           // The indexed text may be that of a file which had other permissions. The owner could read that one too.
-          if (attr === "gone" || standing !== "owner" || scopes) continue;
+          if (attr === "gone" || !isUnscopedOwner(call.user)) continue;
         }
         found.getOrInsert(attr.qid.path, { row, attr });
       }

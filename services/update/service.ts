@@ -1,4 +1,4 @@
-import { type Call, Client, NineError, Tree } from "../../9p/mod.ts";
+import { type Call, Client, Tree } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/duplex_pair.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
@@ -10,6 +10,7 @@ import { log } from "../log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { requireUnscopedOwner } from "../../node/users/mod.ts";
 
 const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -52,13 +53,8 @@ export const update = declareService({
       });
     }
 
-    function load({ user }: Call = node.call): Promise<Updater> {
-      if (user.standing !== "owner" || user.scopes !== undefined) {
-        throw new NineError(
-          "EACCES",
-          "Only the node's owner may use updates, and not by a token with scopes",
-        );
-      }
+    function load(call: Call = node.call): Promise<Updater> {
+      requireUnscopedOwner(call, "use updates, and not by a token with scopes");
       return loading ??= make().catch((thrown) => (loading = undefined, Promise.reject(thrown)));
     }
 

@@ -9,6 +9,7 @@ import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { requireDirectOwner } from "../../node/users/mod.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -50,10 +51,10 @@ export const vaults = declareService({
       }).catch((thrown) => (loading = undefined, Promise.reject(thrown)));
     }
 
-    function forOwner({ user }: Call): Promise<NodeVaults> {
+    function forOwner(call: Call): Promise<NodeVaults> {
       // Commands name folders of the machine, and restore whole volumes.
-      if (user.standing === "owner" && !user.scopes && !user.isDelegated) return load();
-      throw new NineError("EACCES", "Only the node's owner may use vaults");
+      requireDirectOwner(call, "use vaults");
+      return load();
     }
 
     const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;

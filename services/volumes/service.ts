@@ -19,6 +19,7 @@ import { log } from "../log/service.ts";
 import { declareService, DESCRIPTION, type Server, type Service } from "../../node/service/declaration.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { Origin } from "../../namespace/mod.ts";
+import { isOwnerByName } from "../../node/users/mod.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
   readonly volumes: Volumes;
@@ -235,7 +236,7 @@ export const volumes = declareService({
           isListed: false,
           async answer(line, { user }) {
             // The answers name every file that a volume ever had, whatever the policies say of it.
-            if (user.standing !== "owner" && user.name !== owned.uid) {
+            if (!isOwnerByName(user, owned.uid)) {
               throw new NineError("EACCES", `Only ${owned.uid} may ask what the volumes hold`);
             }
             return jsonText(await answerQuery(volumes, line));
