@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
-import type { MeshStatus } from "../../services/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { visible } from "../output.ts";
 import { meshStatusOf } from "./explain.ts";
 import type { Target } from "./remote_job.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 /** A holder that does not tell its load in this time is passed over. */
 const ANSWER_MS_MAX = 5000;

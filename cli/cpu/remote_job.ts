@@ -1,10 +1,10 @@
 import { O, type RemoteFile, type Tree } from "../../9p/client_only.ts";
-import type { OfferLine } from "../../services/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending, JobBind, JobRequest } from "../../services/cpu/server/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 import type { OfferedFolder } from "./offered.ts";
+import type { OfferLine } from "../../services/cpu/mod.ts";
 
 /** A node to run on, and how the job gets the data of `--near` there. */
 export interface Target {

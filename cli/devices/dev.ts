@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 import { askServers } from "../../faces/client/control/mod.ts";
-import type { DeviceRow } from "../../services/mod.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { defineAdd } from "./add.ts";
+import type { DeviceRow } from "../../services/hosting/mod.ts";
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import { Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import type { ProcStatus } from "../../services/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
 import { note, print } from "../output.ts";
 import { reach } from "../reach.ts";
+import type { ProcStatus } from "../../services/proc/mod.ts";
 
 interface Options {
   readonly home?: string;

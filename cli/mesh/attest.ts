@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { ask } from "../../faces/client/control/mod.ts";
-import type { Attestation } from "../../services/mod.ts";
 import { Exit } from "../exit.ts";
 import { attestationLines, requireOption } from "./attestation_lines.ts";
 import { meshStatusOf } from "./order_mesh.ts";
@@ -10,6 +9,7 @@ import { withMesh } from "./with_mesh.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printLines, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
+import type { Attestation } from "../../services/mesh/mod.ts";
 
 interface Options extends WhereAndJson {
   require?: Attestation["level"];

@@ -1,6 +1,6 @@
 import { Option } from "commander";
-import type { Attestation, MeshStatus } from "../../services/mod.ts";
 import { plural, table, visible } from "../output.ts";
+import type { Attestation, MeshStatus } from "../../services/mesh/mod.ts";
 
 /** As many as a server's version has. `--json` has all. */
 const DIGITS = 16;

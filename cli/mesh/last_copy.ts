@@ -1,9 +1,9 @@
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
-import type { VolumeStatus } from "../../services/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 import { meshStatusOf, orderMesh } from "./order_mesh.ts";
 import { amountText, shortfalls } from "./volume_row.ts";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 /** Sends a command that removes the local contents of a shared volume. Exit code 2 if they may be the last copy. */
 export async function orderIfKept(

@@ -1,6 +1,6 @@
-import type { MemberStatus } from "../../services/mod.ts";
 import { visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
+import type { MemberStatus } from "../../services/mesh/mod.ts";
 
 /** Name, role, route, and the reason why the peer is unreachable. */
 export function peerRow(member: MemberStatus): string[] {

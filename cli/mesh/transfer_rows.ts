@@ -1,6 +1,6 @@
-import type { VolumeStatus } from "../../services/mod.ts";
 import { visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 /** The transfers of a shared volume that are running, for `lux9 mesh status`. */
 export function transferRows({ name, here }: VolumeStatus): string[][] {

@@ -1,7 +1,7 @@
-import type { VolumeStatus } from "../../services/mod.ts";
 import { gapText, needsAttention } from "../../lib/stages/mod.ts";
 import { plural, visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];

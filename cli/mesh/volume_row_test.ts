@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { VolumeStatus } from "../../services/mod.ts";
 import { volumeRow } from "./volume_row.ts";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 

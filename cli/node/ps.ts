@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import type { ProcStatus } from "../../services/mod.ts";
 import { printBytes, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../text/file_size.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import type { ProcStatus } from "../../services/proc/mod.ts";
 
 export function define(command: Command): void {
   withWhere(command)

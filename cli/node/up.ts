@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
 import { isInMesh, prepareHome, socketOf } from "../../node/home/mod.ts";
-import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../services/mod.ts";
+import { type RunningNode, startNode } from "../../services/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -12,6 +12,7 @@ import { progress } from "../terminal/mod.ts";
 import { VERSION } from "../version.ts";
 import type { KeeperLink } from "../../node/releases/versions/mod.ts";
 import type { OwnKeeper } from "./keep.ts";
+import { returnLargeBuffers, returnMemory } from "../../node/free_memory.ts";
 
 export interface UpOptions {
   readonly home?: string;

@@ -1,12 +1,12 @@
 import { basename } from "node:path";
 import { Errno, errnoOf, NineError, O, phraseOf, pieces, type Tree } from "../../9p/mod.ts";
-import type { Draft } from "../../services/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
+import type { Draft } from "../../services/policies/mod.ts";
 
 const QUERY = "/policies/query";
 const DRAFT_BYTES_MAX = 1024 * 1024;

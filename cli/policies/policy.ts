@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { Difference, Explanation, Report } from "../../services/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, printTable } from "../output.ts";
@@ -8,6 +7,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "./ask.ts";
 import { subcommand } from "../command_line/subcommands.ts";
+import type { Difference, Explanation, Report } from "../../services/policies/mod.ts";
 
 interface Options extends Where, DraftOptions {
   json?: boolean;

@@ -2,7 +2,6 @@ import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
-import type { MeshStatus } from "../../services/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
@@ -25,6 +24,7 @@ import { note, print, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { transfer } from "../copy/transfer.ts";
 import { keepLocal, localOption } from "../local_globs.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 interface Options extends Where {
   with?: string;

@@ -1,6 +1,5 @@
 import { type Command, Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import type { VolumeStatus } from "../../services/mod.ts";
 import { Exit } from "../exit.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import { homeOf } from "../home.ts";
@@ -25,6 +24,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { keepLocal, localOption } from "../local_globs.ts";
 import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 interface Options extends Where {
   at?: string;

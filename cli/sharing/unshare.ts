@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import type { VolumeStatus } from "../../services/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { placementToRestore, restoreFolder } from "./placements/mod.ts";
@@ -9,6 +8,7 @@ import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
+import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 export function define(command: Command): void {
   withWhere(command)

@@ -1,4 +1,3 @@
-import type { MemberStatus, VolumeStatus } from "../../services/mod.ts";
 import { findingLines } from "../advice/finding_lines.ts";
 import { peerRow } from "../mesh/peer_row.ts";
 import { transferRows } from "../mesh/transfer_rows.ts";
@@ -7,6 +6,7 @@ import { plural, table, visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
 import { timeText } from "../text/file_text.ts";
 import type { Readings } from "./watch.ts";
+import type { MemberStatus, VolumeStatus } from "../../services/mesh/mod.ts";
 
 /** One topic of the screen. Its lines have no control characters, and the most important come first. */
 export interface Pane {

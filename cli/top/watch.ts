@@ -2,9 +2,10 @@ import { O, type Tree } from "../../9p/mod.ts";
 import { type Advice, readAdvice } from "../../faces/client/advice/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import type { Health } from "../../services/advice/mod.ts";
-import type { MeshStatus, ProcStatus } from "../../services/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { reach, type Where } from "../reach.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
+import type { ProcStatus } from "../../services/proc/mod.ts";
 
 /** The latest contents of the node's status files. One that is absent has not been read, or has a trouble. */
 export interface Readings {

@@ -1,10 +1,10 @@
 import { type Command, Option } from "commander";
-import type { VaultPlan } from "../../services/mod.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
+import type { VaultPlan } from "../../services/vaults/mod.ts";
 
 interface Options extends WhereAndJson {
   key?: string;

@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
-import type { VaultRow } from "../../services/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../text/file_size.ts";
+import type { VaultRow } from "../../services/vaults/mod.ts";
 
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;

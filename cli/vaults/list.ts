@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { VaultRow } from "../../services/mod.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
@@ -7,6 +6,7 @@ import { print, printJson, printTable, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { askVaults, vaultsOf } from "./client.ts";
+import type { VaultRow } from "../../services/vaults/mod.ts";
 
 /** A vault after an exchange, with the incidents that it met. */
 export type Synced = VaultRow & { readonly incidents: readonly string[] };

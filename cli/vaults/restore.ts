@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { RestoreRow } from "../../services/mod.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
@@ -8,6 +7,7 @@ import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../text/file_size.ts";
 import { askVaults, readPaperKey, vaultArgument, vaultsOf } from "./client.ts";
+import type { RestoreRow } from "../../services/vaults/mod.ts";
 
 interface Options extends WhereAndJson {
   key?: string;

@@ -46,7 +46,7 @@ const COMMAND = z.discriminatedUnion("do", [
 type Command<Do> = Extract<z.infer<typeof COMMAND>, { do: Do }>;
 
 /** The answer to `plan`, which precedes `add`. */
-export interface Plan {
+export interface VaultPlan {
   /** Neither the vault nor this home has a paper key yet. */
   readonly needsKey: boolean;
 }
@@ -171,7 +171,7 @@ export class NodeVaults {
     return [...this.#links.values()].filter(({ file }) => !file.isRemoved);
   }
 
-  async #plan({ volume, vault }: Command<"plan">, signal: AbortSignal): Promise<Plan> {
+  async #plan({ volume, vault }: Command<"plan">, signal: AbortSignal): Promise<VaultPlan> {
     const { place, folder } = await this.#fileFor(volume, vault);
     if ("path" in place) await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
     const store = await connect(this.host, place, signal);

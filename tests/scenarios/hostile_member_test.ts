@@ -6,11 +6,11 @@ import { writeAll } from "../../mesh/tls/tls_stream.ts";
 import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
-import type { MeshStatus } from "../../services/mod.ts";
 import { newSecret, pemOf } from "../../lib/signing/mod.ts";
 import { assertTook, until } from "../slowness.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false, relay: false}\n';
 const FLOOD_MS = 1500;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import type { MeshStatus } from "../../services/mod.ts";
 import { withKilledMeshHome, withMeshHome } from "../../state/simulated/released_homes.ts";
 import { ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 Deno.test("a home of format 6 opens whole: its mesh, merged texts, conflicts, snapshots and local folders", () =>
   withMeshHome(async (home) => {

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import type { AllowedNode, Explanation } from "../../../services/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
@@ -11,6 +10,8 @@ import { withMesh } from "../with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
 import { askIn } from "../../policies/ask.ts";
 import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
+import type { AllowedNode } from "../../../services/mesh/mod.ts";
+import type { Explanation } from "../../../services/policies/mod.ts";
 
 interface Options extends Where {
   write?: boolean;

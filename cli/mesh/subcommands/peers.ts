@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import type { MemberStatus } from "../../../services/mod.ts";
 import { readMesh } from "../order_mesh.ts";
 import { peerRow } from "../peer_row.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printJson, printTable } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
+import type { MemberStatus } from "../../../services/mesh/mod.ts";
 
 export function definePeers(command: Command): void {
   withWhere(command)

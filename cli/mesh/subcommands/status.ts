@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { MeshStatus } from "../../../services/mod.ts";
 import { meshStatusOf } from "../order_mesh.ts";
 import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
@@ -8,6 +7,7 @@ import { print, printJson, table, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 import { unattestedText } from "../attestation_lines.ts";
 import { peerRow } from "../peer_row.ts";
+import type { MeshStatus } from "../../../services/mesh/mod.ts";
 
 export function defineStatus(command: Command): void {
   withWhere(command)

@@ -1,7 +1,6 @@
 import { dirname } from "node:path";
 import { remoteSide, type Tree } from "../../../9p/mod.ts";
 import { isInMesh } from "../../../node/home/mod.ts";
-import type { VolumeStatus } from "../../../services/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
@@ -19,6 +18,7 @@ import {
   removePlacement,
   renameDurably,
 } from "./placements.ts";
+import type { VolumeStatus } from "../../../services/mesh/mod.ts";
 
 /** The folder of a volume, by the volume's name here or in the mesh, and the share if there still is one. */
 export async function placementToRestore(
