@@ -10,7 +10,7 @@ import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { type Configuration, folderIn } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import { type FolderHost, treeAccess, volumeAt } from "./tree_access.ts";
+import { type FolderHost, namespaceAccess, volumeAt } from "./namespace_access.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
@@ -42,7 +42,7 @@ export class NodeFolders {
     this.#options = options;
     // An encrypted home's ciphertext is beside it, and changes with every write.
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
-    this.#access = treeAccess(options);
+    this.#access = namespaceAccess(options);
     this.#engine = new Folders(`${options.home}/folders`, [this.#home]);
     this.#engine.troubled.subscribe(({ folder, path }, trouble) => options.onTrouble(folder, path, trouble));
   }

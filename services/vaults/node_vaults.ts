@@ -10,8 +10,8 @@ import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { folderGap, type Gap } from "../../lib/stages/mod.ts";
 import { HEAD_SCHEMA } from "./head/mod.ts";
 import { folderName } from "./store/mod.ts";
-import { Link } from "./link.ts";
-import { type LinkFile, linkName, readLink } from "./link_file.ts";
+import { Backup } from "./backup.ts";
+import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
 import { connect, isSamePlace, lockWhenFree, nameOf, type Place, shareOf, vaultsThere } from "./places.ts";
 import { Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
@@ -54,10 +54,10 @@ export interface VaultPlan {
 /** The vaults of one node. */
 export class NodeVaults {
   readonly restores: Restores;
-  readonly #links = new Map<string, Link>();
+  readonly #backups = new Map<string, Backup>();
   readonly #server: VaultServer;
   readonly #stop = new AbortController();
-  /** Links are made and removed one at a time. */
+  /** Backups are made and removed one at a time. */
   readonly #turn = new Serial();
   #secret: Promise<Uint8Array> | undefined;
   #isDiscoveryDue = false;
@@ -67,7 +67,7 @@ export class NodeVaults {
     this.#server = new VaultServer(`${host.folder}/stored`);
     this.restores = new Restores(
       host,
-      (place, folder) => this.#links.get(linkName({ place, folder }))?.file.memory.head,
+      (place, folder) => this.#backups.get(backupName({ place, folder }))?.file.memory.head,
     );
   }
 
@@ -76,7 +76,7 @@ export class NodeVaults {
     for (
       const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${host.folder}/links`))) ?? []
     ) {
-      await unless(["ENOENT"], readLink(`${host.folder}/links/${name}`))
+      await unless(["ENOENT"], readBackup(`${host.folder}/links/${name}`))
         .then((file) => file && vaults.#enter(file), host.onTrouble);
     }
     if (host.isLasting) vaults.#timer = setInterval(() => vaults.#discoverSoon(), DISCOVER_MS);
@@ -86,7 +86,7 @@ export class NodeVaults {
 
   /** The members, the shares or who is there have changed. */
   meshChanged(): void {
-    for (const link of this.#active) link.stir();
+    for (const backup of this.#active) backup.stir();
     if (this.host.isLasting) this.#discoverSoon();
   }
 
@@ -97,18 +97,18 @@ export class NodeVaults {
   }
 
   rows(): VaultRow[] {
-    return this.#active.map((link) => link.row());
+    return this.#active.map((backup) => backup.row());
   }
 
   /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. */
   report(): Promise<VaultRow[]> {
-    return Promise.all(this.#active.map(async (link) => {
+    return Promise.all(this.#active.map(async (backup) => {
       const [folders] = await Promise.all([
-        this.host.foldersOf(link.file.volume),
-        within(LOOK_MS, link.look()),
+        this.host.foldersOf(backup.file.volume),
+        within(LOOK_MS, backup.look()),
       ]);
       const sending = folders.filter(({ direction }) => direction !== "receive-only");
-      return withGaps(link.row(), sending.flatMap((one) => folderGap(one) ?? []));
+      return withGaps(backup.row(), sending.flatMap((one) => folderGap(one) ?? []));
     }));
   }
 
@@ -164,11 +164,11 @@ export class NodeVaults {
     clearInterval(this.#timer);
     this.#stop.abort(new NineError("EINTR", "The node stops"));
     await this.#turn.idle;
-    await Promise.all([this.restores.idle, ...this.#active.map((link) => link.stop(true))]);
+    await Promise.all([this.restores.idle, ...this.#active.map((backup) => backup.stop(true))]);
   }
 
-  get #active(): Link[] {
-    return [...this.#links.values()].filter(({ file }) => !file.isRemoved);
+  get #active(): Backup[] {
+    return [...this.#backups.values()].filter(({ file }) => !file.isRemoved);
   }
 
   async #plan({ volume, vault }: Command<"plan">, signal: AbortSignal): Promise<VaultPlan> {
@@ -177,7 +177,7 @@ export class NodeVaults {
     const store = await connect(this.host, place, signal);
     try {
       const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
-      const isKnown = this.#links.get(linkName({ place, folder }))?.file.memory.head !== undefined;
+      const isKnown = this.#backups.get(backupName({ place, folder }))?.file.memory.head !== undefined;
       return { needsKey: heads.length === 0 && !isKnown && await this.#paper() === undefined };
     } finally {
       store.close();
@@ -188,15 +188,15 @@ export class NodeVaults {
   async #add(
     { volume, vault, recipient, paperKey }: Command<"add">,
   ): Promise<VaultRow & { incidents: string[] }> {
-    const { link, isNew } = await this.#turn.run(async () => {
+    const { backup, isNew } = await this.#turn.run(async () => {
       const file = await this.#fileFor(volume, vault);
-      const before = this.#links.get(linkName(file));
+      const before = this.#backups.get(backupName(file));
       if (before && !before.file.isRemoved && before.file.volume === volume) {
-        return { link: before, isNew: false };
+        return { backup: before, isNew: false };
       }
       await before?.stop(false);
       return {
-        link: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false),
+        backup: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false),
         isNew: true,
       };
     });
@@ -205,19 +205,19 @@ export class NodeVaults {
     const paper = recipient ?? await this.#paper();
     try {
       const before = await this.host.flush(volume, this.#stop.signal);
-      const { incidents, gaps } = await link.sync({
+      const { incidents, gaps } = await backup.sync({
         creates: true,
         paper,
         paperKey,
         replacesPaper: recipient !== undefined,
         dropsReaders: isNewKey,
       });
-      await link.save({});
+      await backup.save({});
       if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
-      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
+      return withGaps({ ...backup.row(), incidents }, [...before, ...gaps]);
     } finally {
-      if (link.file.memory.head === undefined) await this.#forget(link);
-      else if (isNew) link.start();
+      if (backup.file.memory.head === undefined) await this.#forget(backup);
+      else if (isNew) backup.start();
     }
   }
 
@@ -226,74 +226,74 @@ export class NodeVaults {
     signal: AbortSignal,
   ): Promise<(VaultRow & { incidents: string[] })[]> {
     await this.#turn.run(() => this.#discover());
-    const links = this.#active.filter(({ file }) => volume === undefined || file.volume === volume);
-    if (links.length === 0) {
+    const backups = this.#active.filter(({ file }) => volume === undefined || file.volume === volume);
+    if (backups.length === 0) {
       throw new NineError(
         "ENOENT",
         `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
       );
     }
     const flushes = new Map<string, Promise<Gap[]>>();
-    return await Promise.all(links.map(async (link) => {
+    return await Promise.all(backups.map(async (backup) => {
       const before = await flushes.getOrInsertComputed(
-        link.file.volume,
+        backup.file.volume,
         (name) => this.host.flush(name, signal),
       );
-      const { incidents, gaps } = await link.sync(heals ? { audit: Infinity } : {})
+      const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : {})
         // The row has the failure.
         .catch(() => ({ incidents: [], gaps: [] }));
-      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
+      return withGaps({ ...backup.row(), incidents }, [...before, ...gaps]);
     }));
   }
 
   #remove({ volume, vault, drops }: Command<"rm">, signal: AbortSignal): Promise<object> {
     return this.#turn.run(async () => {
-      const links = [...this.#links.values()].filter(({ file }) =>
+      const backups = [...this.#backups.values()].filter(({ file }) =>
         file.volume === volume && (drops || !file.isRemoved) &&
         (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path }))
       );
-      if (links.length === 0) {
+      if (backups.length === 0) {
         throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
       }
-      for (const link of links) await (drops ? this.#drop(link, signal) : this.#leave(link));
+      for (const backup of backups) await (drops ? this.#drop(backup, signal) : this.#leave(backup));
       return {};
     });
   }
 
   /** The memory stays, so that an old state is still noticed if the vault is added again. */
-  async #leave(link: Link): Promise<void> {
-    await link.stop(false);
-    await link.save({ isRemoved: true });
+  async #leave(backup: Backup): Promise<void> {
+    await backup.stop(false);
+    await backup.save({ isRemoved: true });
   }
 
   /** Changes nothing if the vault is away, or refuses. */
-  async #drop(link: Link, signal: AbortSignal): Promise<void> {
-    const store = await connect(this.host, link.file.place, signal);
+  async #drop(backup: Backup, signal: AbortSignal): Promise<void> {
+    const store = await connect(this.host, backup.file.place, signal);
     try {
-      await lockWhenFree(store, link.file.folder, "write", signal);
-      await this.#leave(link);
+      await lockWhenFree(store, backup.file.folder, "write", signal);
+      await this.#leave(backup);
       await store.drop();
     } finally {
       store.close();
     }
-    await this.#forget(link);
+    await this.#forget(backup);
   }
 
-  async #forget(link: Link): Promise<void> {
-    await link.stop(false);
-    this.#links.delete(linkName(link.file));
-    await unless(["ENOENT"], Deno.remove(link.work, { recursive: true }));
+  async #forget(backup: Backup): Promise<void> {
+    await backup.stop(false);
+    this.#backups.delete(backupName(backup.file));
+    await unless(["ENOENT"], Deno.remove(backup.work, { recursive: true }));
   }
 
-  #enter(file: LinkFile, starts = true): Link {
-    const name = linkName(file);
-    const link = new Link(this.host, `${this.host.folder}/links/${name}`, file, () => this.#homeSecret());
-    this.#links.set(name, link);
-    if (starts && !file.isRemoved) link.start();
-    return link;
+  #enter(file: BackupFile, starts = true): Backup {
+    const name = backupName(file);
+    const backup = new Backup(this.host, `${this.host.folder}/links/${name}`, file, () => this.#homeSecret());
+    this.#backups.set(name, backup);
+    if (starts && !file.isRemoved) backup.start();
+    return backup;
   }
 
-  async #fileFor(volume: string, vault: z.infer<typeof VAULT>): Promise<LinkFile> {
+  async #fileFor(volume: string, vault: z.infer<typeof VAULT>): Promise<BackupFile> {
     const place = this.#placeOf(vault);
     const id = String((await this.host.volumes.store(volume)).index.meta("volume"));
     const share = shareOf(this.host.mesh(), volume);
@@ -311,9 +311,9 @@ export class NodeVaults {
   }
 
   /** A restored volume has the id of its original, and so the same folder in a vault. */
-  async #checkNoTwin(file: LinkFile, vault: string): Promise<void> {
+  async #checkNoTwin(file: BackupFile, vault: string): Promise<void> {
     const { volumes } = this.host;
-    const twin = this.#links.get(linkName(file))?.file;
+    const twin = this.#backups.get(backupName(file))?.file;
     if (twin === undefined || twin.isRemoved || twin.volume === file.volume || !volumes.has(twin.volume)) {
       return;
     }
@@ -358,7 +358,7 @@ export class NodeVaults {
     const { signal } = this.#stop;
     for (const node of vaultsThere(mesh)) {
       const place = { node };
-      const files = Object.values(mesh!.settings.copies).flatMap(({ name }): LinkFile[] => {
+      const files = Object.values(mesh!.settings.copies).flatMap(({ name }): BackupFile[] => {
         const share = shareOf(mesh, name);
         if (!share?.holders.has(mesh!.kept.key)) return [];
         return [{
@@ -368,7 +368,7 @@ export class NodeVaults {
           folder: folderName(share.id),
           memory: { admitted: [] },
         }];
-      }).filter((file) => !this.#links.has(linkName(file)));
+      }).filter((file) => !this.#backups.has(backupName(file)));
       // A vault that cannot be reached is asked again later.
       const store = files.length > 0 && await connect(this.host, place, signal).catch(() => undefined);
       if (!store) continue;

@@ -23,7 +23,7 @@ import { loadVolumeState } from "./settings.ts";
 
 type Server = FileServer<object>;
 
-const loadLocalFolders = (): Promise<typeof import("./annexes/mod.ts")> =>
+const loadAnnexes = (): Promise<typeof import("./annexes/mod.ts")> =>
   import(import.meta.resolve("./annexes/mod.ts"));
 
 export interface VolumesOptions {
@@ -270,7 +270,7 @@ export class Volumes {
   }
 
   async #localRule(name: string): Promise<LocalRule | undefined> {
-    const { localRule } = await loadLocalFolders();
+    const { localRule } = await loadAnnexes();
     return await localRule(this.options.localGlobs?.(name) ?? []);
   }
 
@@ -295,7 +295,7 @@ export class Volumes {
       typeof import("../../servers/volume/mod.ts") = await import(
         import.meta.resolve("../../servers/volume/mod.ts")
       );
-    const { Annexes, withLocalFolders } = await loadLocalFolders();
+    const { Annexes, withAnnexes } = await loadAnnexes();
     const rule = await this.#localRule(name);
     const store: VolumeStore = await VolumeStore.open(volumeFolder(this.options.home, name), {
       owned,
@@ -330,7 +330,7 @@ export class Volumes {
       store,
       usage,
       local,
-      server: withLocalFolders(annexes, () => local.rule) as unknown as Server,
+      server: withAnnexes(annexes, () => local.rule) as unknown as Server,
       past: withDifferences(snapshots(store, owned), store, owned) as unknown as Server,
     };
   }

@@ -5,4 +5,4 @@
  */
 export { Annexes } from "./annexes.ts";
 export { type LocalRule, localRule } from "./local_rule.ts";
-export { withLocalFolders } from "./with_local_folders.ts";
+export { withAnnexes } from "./with_annexes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type FileServer, Principals } from "../../../9p/mod.ts";
-import { Annexes, localRule, withLocalFolders } from "../../../services/volumes/annexes/mod.ts";
+import { Annexes, localRule, withAnnexes } from "../../../services/volumes/annexes/mod.ts";
 import { volume, type VolumeOptions } from "../../../servers/volume/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
@@ -18,7 +18,7 @@ export const startForgetfulVolume = (): Promise<Started> =>
     durable: "clunk",
   });
 /** A volume in which the folder of each test is a local one. Only root can give its files away. */
-export const startLocalFolders = (): Promise<Started> => start("local folders", {}, {}, ["conformance-R*"]);
+export const startAnnexes = (): Promise<Started> => start("local folders", {}, {}, ["conformance-R*"]);
 
 async function start(
   name: string,
@@ -36,7 +36,7 @@ async function start(
   const annexes = await Annexes.open(store, volume(store, more), new Principals(USERS, USERS));
   const rule = await localRule(local);
   const served = await serve(
-    withProbes(withLocalFolders(annexes, () => rule) as unknown as FileServer<object, unknown>),
+    withProbes(withAnnexes(annexes, () => rule) as unknown as FileServer<object, unknown>),
   );
   return {
     subject: {

@@ -27,7 +27,7 @@ import { pathOfBytes } from "../../../../9p/name_bytes.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { closeFd, lastEntry, LocalFile, NETWORK_MAGICS, opened, timesOf } from "./local_file.ts";
-import { serialOf } from "./serial.ts";
+import { serialOf } from "./serial_number.ts";
 
 const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC];
 /** Also FUSE, 9P and Ceph: others may change files there without an inotify event. */

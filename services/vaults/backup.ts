@@ -8,12 +8,12 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import { LACKING_MAX, paperName } from "./head/mod.ts";
 import { runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
 import { folderName, type VaultStore } from "./store/mod.ts";
-import { type LinkFile, writeLink } from "./link_file.ts";
+import { type BackupFile, writeBackup } from "./backup_file.ts";
 import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
 import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
-/** How often a link looks for a new head, or for a disk that has come back. */
+/** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000 };
 /** Changes gather for this long. Each update then costs a rest of a multiple of its time, of which some may be owed. */
 const GATHER_MS = 2000;
@@ -34,7 +34,7 @@ export type Request = Pick<UpdateJob, "paper" | "replacesPaper" | "dropsReaders"
 };
 
 /** Keeps one volume and one vault equal. */
-export class Link {
+export class Backup {
   readonly #turn = new Serial();
   readonly #stop = new AbortController();
   #wake = new AbortController();
@@ -55,7 +55,7 @@ export class Link {
   constructor(
     readonly host: VaultsHost,
     readonly work: string,
-    public file: LinkFile,
+    public file: BackupFile,
     readonly homeSecret: () => Promise<Uint8Array>,
   ) {}
 
@@ -112,8 +112,8 @@ export class Link {
     this.#store?.forget();
   }
 
-  async save(changes: Partial<LinkFile>): Promise<void> {
-    await writeLink(this.work, this.file = { ...this.file, ...changes });
+  async save(changes: Partial<BackupFile>): Promise<void> {
+    await writeBackup(this.work, this.file = { ...this.file, ...changes });
   }
 
   row(): VaultRow {
@@ -299,7 +299,7 @@ export class Link {
       : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
   }
 
-  /** The open volume, whose changes stir this link from then on. */
+  /** The open volume, whose changes stir this backup from then on. */
   async #volume(): Promise<VolumeStore> {
     const { volume, id } = this.file;
     const store = this.host.volumes.has(volume) ? await this.host.volumes.store(volume) : undefined;

@@ -37,7 +37,7 @@ type Server = Required<
  * 2. A local entry hides an entry of the volume that has its name.
  * 3. Local files are another file system: renames and links between the two are EXDEV, for which mv(1) copies.
  */
-export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undefined): Server {
+export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined): Server {
   const volume = annexes.volume as unknown as Server;
   const of = (node: Node) => node instanceof Place ? volume : annexes.server as unknown as Server;
   const annexOf = (node: Node, call: Call) => node instanceof Place ? annexes.of(node, call) : undefined;

@@ -29,7 +29,7 @@ const CHUNKS_MAX = 4_000_000;
 const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
 
 /** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
-export function treeAccess(host: FolderHost): TreeAccess {
+export function namespaceAccess(host: FolderHost): TreeAccess {
   const { namespace, call, volumes } = host;
   return {
     server: namespace.server as unknown as FileServer<object, unknown>,

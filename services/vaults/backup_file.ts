@@ -4,7 +4,7 @@ import { NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { MEMORY } from "./head/mod.ts";
 import { FOLDER } from "./store/mod.ts";
 
-const LINK = z.object({
+const BACKUP = z.object({
   /** The volume's name here, and its id. */
   volume: z.string(),
   id: z.string(),
@@ -19,22 +19,22 @@ const LINK = z.object({
 });
 
 /** A volume in a vault, as this node stores it in `vaults/links/NAME/link.json`. It has keys of the vault. */
-export type LinkFile = z.infer<typeof LINK>;
+export type BackupFile = z.infer<typeof BACKUP>;
 
-export function linkName({ place, folder }: Pick<LinkFile, "place" | "folder">): string {
+export function backupName({ place, folder }: Pick<BackupFile, "place" | "folder">): string {
   return createHash("sha256").update(JSON.stringify([place, folder])).digest("hex").slice(0, 16);
 }
 
-export async function readLink(work: string): Promise<LinkFile> {
+export async function readBackup(work: string): Promise<BackupFile> {
   const text = await Deno.readTextFile(`${work}/link.json`);
   try {
-    return LINK.parse(JSON.parse(text));
+    return BACKUP.parse(JSON.parse(text));
   } catch (thrown) {
     const reason = thrown instanceof z.ZodError ? thrown.issues[0].message : reasonOf(thrown);
     throw new NineError("EINVAL", `${work}/link.json is damaged (${reason}): run lux9 vault add again`);
   }
 }
 
-export function writeLink(work: string, file: LinkFile): Promise<void> {
+export function writeBackup(work: string, file: BackupFile): Promise<void> {
   return replaceFile(`${work}/link.json`, JSON.stringify(file));
 }
