@@ -11,4 +11,4 @@ export type { Found, Listing } from "./listing.ts";
 export type { OpenFile } from "./open_file.ts";
 export { isPartName, type PartJournal } from "./part.ts";
 export { isOutput, type TransferOptions } from "./transfer.ts";
-export { type Contents, Draft, type WriteOptions, type Written } from "./write.ts";
+export { type Contents, Draft, SaveRefused, type WriteOptions, type Written } from "./write.ts";

@@ -6,9 +6,11 @@ import {
   NineError,
   O,
   pathOf,
+  reasonOf,
   type RemoteFile,
   splitPath,
   type Tree,
+  VIEW_CTIME_NSEC,
   writeAll,
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
@@ -32,6 +34,13 @@ export interface Written {
   readonly info: FileInfo;
   /** Nothing was at the path before. */
   readonly created: boolean;
+}
+
+/** A view has refused a text. 9P says EIO for that, as for every translator that fails. */
+export class SaveRefused extends NineError {
+  constructor(override readonly cause: unknown) {
+    super("EIO", reasonOf(cause));
+  }
 }
 
 const FILE_MODE = 0o644;
@@ -59,7 +68,13 @@ export async function write(
   const file = isStored && await unless(REFUSALS, draft.create(old, options.mode));
   if (!file) {
     const bytes = await gather(tree, contents, path);
-    return await inTurn(draft.path, () => writeInPlace(tree, draft.path, bytes, options));
+    return await inTurn(draft.path, () => writeInPlace(tree, draft.path, bytes, options)).catch(
+      async (thrown) => {
+        throw errnoOf(thrown) === Errno.EIO && await isView(tree, draft.path)
+          ? new SaveRefused(thrown)
+          : thrown;
+      },
+    );
   }
   const dir = await tree.walk(splitPath(draft.part).dir, { follow: true }).catch(() => undefined);
   try {
@@ -258,4 +273,8 @@ async function writeInPlace(
   }
   // A control file may go with its command, as that of a transaction does at the commit.
   return { info: old ? await find(tree, path, false) ?? old : await stat(tree, path, false), created: !old };
+}
+
+function isView(tree: Tree, path: string): Promise<boolean> {
+  return tree.stat(path).then(({ ctimeNsec }) => ctimeNsec === VIEW_CTIME_NSEC, () => false);
 }

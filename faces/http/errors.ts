@@ -1,6 +1,6 @@
 import { type ErrnoName, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { escapeJson, escapeLines } from "../../lib/escape.ts";
-import { ConditionFailed } from "../files/mod.ts";
+import { ConditionFailed, SaveRefused } from "../files/mod.ts";
 
 /** An error whose status does not follow from its errno. */
 export class HttpError extends NineError {
@@ -41,6 +41,7 @@ const STATUSES: readonly (readonly [number, ...string[]])[] = [
 /** The HTTP status for anything thrown. */
 export function statusOf(thrown: unknown): number {
   if (thrown instanceof ConditionFailed) return 412;
+  if (thrown instanceof SaveRefused) return 422;
   if (thrown instanceof SuppressedError) return statusOf(thrown.suppressed);
   // Hono's own exceptions have a status too.
   if (thrown instanceof Error && "status" in thrown && typeof thrown.status === "number") {

@@ -1,8 +1,10 @@
 import { Errno, NineError, type Tree } from "../../9p/mod.ts";
+import { SaveRefused } from "../files/mod.ts";
 
 /** 9P answers with an errno only. This gives the error the node's reason for that very reply. */
 export async function explained(thrown: unknown, tree: Tree): Promise<unknown> {
   if (thrown instanceof SuppressedError) return await explained(thrown.suppressed, tree);
+  if (thrown instanceof SaveRefused) return new SaveRefused(await explained(thrown.cause, tree));
   if (!(thrown instanceof NineError) || thrown.errno === Errno.ENOENT) return thrown;
   const { replyNumber } = (thrown.cause ?? thrown) as { replyNumber?: number };
   if (replyNumber === undefined) return thrown;
