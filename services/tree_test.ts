@@ -4,6 +4,7 @@ import { VolumeStore } from "../state/volume/mod.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { buildTree } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
+import { SERVICE_KEYS } from "./list.ts";
 
 Deno.test("a volume that does not open is told of, and all else is served", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-tree-" });
@@ -14,7 +15,7 @@ Deno.test("a volume that does not open is told of, and all else is served", asyn
       if (name !== "good") Deno.writeTextFileSync(`${home}/volumes/${name}/index.sqlite`, "x".repeat(5000));
     }
     const users = loadUsers({ users: {}, groups: {} });
-    const config = parseConfig("mounts:\n  - { at: /listed, volume: listed }\n");
+    const config = parseConfig("mounts:\n  - { at: /listed, volume: listed }\n", "lux9.yaml", SERVICE_KEYS);
     const tree = await buildTree({ home, config, users });
     try {
       const call: Call = { user: users.owner, signal: new AbortController().signal };
@@ -49,6 +50,8 @@ Deno.test("everything in a node's tree has a time", async () => {
     const users = loadUsers({ users: {}, groups: {} });
     const config = parseConfig(
       "mounts:\n  - { at: /deep/in/it, mem: {} }\n  - { at: /vol/other, mem: {} }\n",
+      "lux9.yaml",
+      SERVICE_KEYS,
     );
     const tree = await buildTree({ home, config, users });
     const call: Call = { user: users.owner, signal: new AbortController().signal };

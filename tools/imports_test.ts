@@ -23,7 +23,7 @@ Deno.test("check allows what points the right way", () => {
       at("services/tree.ts", "servers/host/mod.ts"),
       at("tests/conformance/wire.ts", "9p/wire/codec.ts"),
       at("9p/client/tree_test.ts", "servers/mem/mod.ts"),
-      at("node/config/config.ts", undefined, "yaml"),
+      at("node/config/schema/config.ts", undefined, "yaml"),
       at("servers/host/host.ts", undefined, "node:path"),
     ]),
     [],
@@ -47,7 +47,7 @@ Deno.test("checkCycles finds a cycle between sibling folders, also through a fil
 Deno.test("check names what points the wrong way, with the reason", () => {
   const forbidden: [string, string, RegExp][] = [
     ["9p/mod.ts", "servers/mem/mod.ts", /9p\/ comes before servers\//],
-    ["node/config/config.ts", "services/cpu/service.ts", /node\/ comes before services\//],
+    ["node/config/schema/config.ts", "services/cpu/service.ts", /node\/ comes before services\//],
     [
       "servers/mem/mem.ts",
       "servers/host/mod.ts",

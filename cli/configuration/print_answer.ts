@@ -1,5 +1,6 @@
-import { type Answer, changeLines } from "../../node/config/mod.ts";
 import { plural, print, printJson, printLines, warn } from "../output.ts";
+import type { Answer } from "../../services/configuration/requests.ts";
+import { changeLines } from "../../services/configuration/descriptions.ts";
 
 /** Prints the changes of an answer and then `summary`, or all of it as JSON. */
 export function printAnswer(answer: Answer, json: boolean | undefined, summary: readonly string[]): void {

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { Errno, errnoOf, NineError, O, pieces, reasonOf, type Tree } from "../../9p/mod.ts";
-import { type Answer, answerWithoutNode, CONFIG_BYTES_MAX, parseRequest } from "../../node/config/mod.ts";
+import { CONFIG_BYTES_MAX } from "../../node/config/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
@@ -8,6 +8,8 @@ import { Exit } from "../exit.ts";
 import { homeOf, isHome } from "../home.ts";
 import { withHome } from "../mesh/take_home.ts";
 import { reach, type Where } from "../reach.ts";
+import { type Answer, parseRequest } from "../../services/configuration/requests.ts";
+import { answerWithoutNode } from "../../services/configuration/stopped_node.ts";
 
 const CTL = "/configuration/ctl";
 

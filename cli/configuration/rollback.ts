@@ -1,16 +1,16 @@
 import type { Command } from "commander";
-import {
-  generationLines,
-  Generations,
-  type ListedGeneration,
-  listGenerations,
-} from "../../node/config/mod.ts";
+import { Generations } from "../../node/config/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { printJson, printLines } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
+import {
+  generationLines,
+  type ListedGeneration,
+  listGenerations,
+} from "../../services/configuration/descriptions.ts";
 
 interface Options extends Where {
   list?: boolean;

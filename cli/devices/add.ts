@@ -1,12 +1,12 @@
 import { Argument, type Command, InvalidArgumentError } from "commander";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { DRIVERS, REGISTER_MAP } from "../../node/config/mod.ts";
 import { errnoOf, NineError, reasonOf, resolvePath } from "../../os/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import type { DeviceRow } from "../../services/hosting/mod.ts";
+import { DRIVERS, REGISTER_MAP } from "../../services/hosting/devices/settings.ts";
 
 type Driver = typeof DRIVERS[number];
 

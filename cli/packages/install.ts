@@ -2,7 +2,6 @@ import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { askServers, order } from "../../faces/client/control/mod.ts";
 import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
-import { packageFolder } from "../../node/config/mod.ts";
 import { exists, reasonOf, resolvePath } from "../../os/mod.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import {
@@ -23,6 +22,7 @@ import { print, visible, warn } from "../output.ts";
 import { confirmed } from "../signing/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
+import { packageFolder } from "../../services/packages/pins.ts";
 
 interface Options extends HomeOptions {
   readonly yes?: boolean;

@@ -1,13 +1,13 @@
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { REGISTRY_NAME } from "../../node/config/mod.ts";
 import { reasonOf, resolvePath } from "../../os/mod.ts";
 import { findPackage, packagesIn } from "../../services/packages/registry/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, printTable, visible, warn } from "../output.ts";
 import { fingerprintOf } from "../signing/mod.ts";
 import { type HomeOptions, Registries, withHomeOption } from "./registries.ts";
+import { REGISTRY_NAME } from "../../services/packages/pins.ts";
 
 export function defineSearch(command: Command): void {
   withHomeOption(command)

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { parse } from "yaml";
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { type Pin, pinIn, SERVER_ENTRY, type ServerEntry } from "../../node/config/mod.ts";
+import { SERVER_ENTRY, type ServerEntry } from "../../node/config/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { repositoryVolume } from "../../node/releases/client/mod.ts";
 import { treeStore, type Verified, verifyRepository } from "../../node/releases/repository/mod.ts";
@@ -12,6 +12,7 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import { reach } from "../reach.ts";
 import { type RepositoryKind, sourceAt } from "../signing/mod.ts";
 import { progress } from "../terminal/mod.ts";
+import { type Pin, pinIn } from "../../services/packages/pins.ts";
 
 export const REGISTRY: RepositoryKind = { command: "registry", volume: "registry" };
 /** The name of the volume `registry`, which needs no `lux9 registry add`. */

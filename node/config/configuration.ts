@@ -1,7 +1,7 @@
 import { Errno, errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
-import { type Config, parseConfig, textOf } from "./config.ts";
-import { configFileOf, readConfigFile, readConfigText } from "./config_file.ts";
+import { type Config, parseConfig, textOf } from "./schema/config.ts";
+import { configFileOf, readConfigFile, readConfigText } from "./schema/config_file.ts";
 import { versionsKeptIn } from "./edits/servers.ts";
 import { failuresOf, undone } from "./failures.ts";
 import { Generations } from "./generations.ts";

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { NineError } from "../../os/mod.ts";
-import { type Config, KEYS } from "./config.ts";
+import { type Config, KEYS } from "./schema/config.ts";
 import { Configuration } from "./configuration.ts";
 import { withdrawnIn } from "./edits/allow.ts";
-import { deniedIn } from "./edits/exports.ts";
+import { deniedIn } from "../../services/mesh/export_edits.ts";
 import { mountedIn } from "./edits/mounts.ts";
 import { GENERATIONS_MAX } from "./generations.ts";
-import { parseRequest } from "./requests.ts";
+import { parseRequest } from "../../services/configuration/requests.ts";
 import { startingConfig } from "./starting_config.ts";
-import { answerWithoutNode } from "./stopped_node.ts";
+import { answerWithoutNode } from "../../services/configuration/stopped_node.ts";
 import type { Change } from "./types.ts";
 
 const HOUR_MS = 3_600_000;

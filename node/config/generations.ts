@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { NineError, replaceFile } from "../../os/mod.ts";
-import { readConfigFile } from "./config_file.ts";
+import { readConfigFile } from "./schema/config_file.ts";
 
 /** How many generations are kept. */
 export const GENERATIONS_MAX = 50;

@@ -1,10 +1,14 @@
-import { rightsOf } from "./allow.ts";
-import type { Config } from "./config.ts";
+import { rightsOf } from "./schema/allow.ts";
+import type { Config } from "./schema/config.ts";
 
-type WithLinks = Config & { readonly links?: readonly { file: string; trusted?: boolean }[] };
+/** With the keys of services that give rights. */
+type WithRights = Config & {
+  readonly devices?: object;
+  readonly links?: readonly { file: string; trusted?: boolean }[];
+};
 
 /** The keys of `lux9.yaml` that give rights, each with a text for every right that can be withdrawn alone. */
-const RIGHTS: Readonly<Record<string, (config: WithLinks) => string[]>> = {
+const RIGHTS: Readonly<Record<string, (config: WithRights) => string[]>> = {
   export: ({ export: rules = [] }) =>
     rules.flatMap(({ path, to, write, compute, require }) => {
       const verbs = ["read", ...write ? ["change"] : [], ...compute ? ["compute with"] : []];

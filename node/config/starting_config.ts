@@ -1,5 +1,5 @@
-import { type Config, type ConfigKeys, parseConfig, readConfig } from "./config.ts";
-import { configFileOf } from "./config_file.ts";
+import { type Config, type ConfigKeys, parseConfig, readConfig } from "./schema/config.ts";
+import { configFileOf } from "./schema/config_file.ts";
 import { versionsKeptIn } from "./edits/servers.ts";
 import { Generations } from "./generations.ts";
 

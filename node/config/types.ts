@@ -1,5 +1,5 @@
 import type { Later } from "../../9p/mod.ts";
-import type { Config, ConfigKeys } from "./config.ts";
+import type { Config, ConfigKeys } from "./schema/config.ts";
 
 /** One difference between a configuration and what runs. */
 export interface Change {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parseDocument, stringify, type YAMLMap } from "yaml";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts";
-import { configFileOf, readConfigText } from "./config_file.ts";
+import { configFileOf, readConfigText } from "./schema/config_file.ts";
 import { withSection } from "./edits/list.ts";
 
 const RETRY_MS = 2000;

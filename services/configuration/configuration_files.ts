@@ -2,18 +2,12 @@ import { type Call, type FileServer, NineError, reasonOf } from "../../9p/mod.ts
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, splitWords } from "../../servers/ctl/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
-import {
-  answerRequest,
-  changeLines,
-  type Configuration,
-  generationLines,
-  listGenerations,
-  parseRequest,
-  type Request,
-} from "../../node/config/mod.ts";
+import type { Configuration } from "../../node/config/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { isOwnerByName } from "../../node/users/mod.ts";
+import { answerRequest, parseRequest, type Request } from "./requests.ts";
+import { changeLines, generationLines, listGenerations } from "./descriptions.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();

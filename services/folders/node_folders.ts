@@ -7,10 +7,11 @@ import { splitWords } from "../../lib/words.ts";
 import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
-import { type Configuration, folderIn } from "../../node/config/mod.ts";
+import type { Configuration } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { type FolderHost, namespaceAccess, volumeAt } from "./namespace_access.ts";
+import { folderIn } from "./edits.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;

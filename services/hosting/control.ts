@@ -2,14 +2,7 @@ import { rm } from "node:fs/promises";
 import { z } from "zod";
 import { type Call, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import {
-  DEVICE_ENTRY,
-  DEVICE_NAME,
-  SERVER_ENTRY,
-  SERVER_NAME,
-  serverIn,
-  serverRemovedIn,
-} from "../../node/config/mod.ts";
+import { SERVER_ENTRY, SERVER_NAME, serverIn, serverRemovedIn } from "../../node/config/mod.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { addDevice, listDevices, removeDevice } from "./device_control.ts";
@@ -18,6 +11,7 @@ import type { HostedServer } from "./server.ts";
 import { foldersOf, writeSecret } from "./server_home.ts";
 import { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
 import { keepVersion } from "./versions.ts";
+import { DEVICE_ENTRY, DEVICE_NAME } from "./devices/settings.ts";
 
 const USAGE =
   "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME";

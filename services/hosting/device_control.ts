@@ -1,11 +1,13 @@
 /** The lines of `/servers.ctl` that add, list and remove the drivers of `/dev`. */
 import { rm } from "node:fs/promises";
 import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { type DeviceEntry, deviceIn, namedParts, pathOfDevice, withdrawnIn } from "../../node/config/mod.ts";
+import { namedParts, withdrawnIn } from "../../node/config/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf } from "./server_home.ts";
 import { driverServers } from "./part_servers.ts";
+import { type DeviceEntry, devicesOf, pathOfDevice } from "./devices/settings.ts";
+import { deviceIn } from "./devices/edits.ts";
 
 export interface DeviceRow {
   readonly name: string;
@@ -22,7 +24,7 @@ export interface DeviceRow {
 const HIDDEN = "lux9.yaml mounts something at or below /dev, which hides the devices: move that mount";
 
 export function listDevices(servers: HostedServers): DeviceRow[] {
-  return Object.entries(servers.node.config.devices ?? {}).map(([name, entry]) => {
+  return Object.entries(devicesOf(servers.node.config)).map(([name, entry]) => {
     const server = serverOf(servers, name);
     const trouble = server ? server.instance?.trouble ?? server.trouble : HIDDEN;
     const phase = server?.child.state.phase.name ?? "hidden";
@@ -46,7 +48,7 @@ export async function addDevice(
   const { configuration } = servers.node;
   await configuration.edit(`dev add ${name}`, (text) => {
     const config = configuration.parse(text);
-    if (Object.hasOwn(config.devices ?? {}, name)) {
+    if (Object.hasOwn(devicesOf(config), name)) {
       throw new NineError("EEXIST", `There is a device ${name} already: lux9 dev rm ${name} removes it`);
     }
     const parts = namedParts(config, driverServers({ devices: { [name]: entry } })).values();
@@ -73,7 +75,7 @@ export async function addDevice(
 /** Its grants go with it, so that a later device of that name is closed. */
 export async function removeDevice(servers: HostedServers, name: string): Promise<object> {
   const { configuration, config } = servers.node;
-  if (!Object.hasOwn(config.devices ?? {}, name)) {
+  if (!Object.hasOwn(devicesOf(config), name)) {
     throw new NineError("ENOENT", `There is no device ${JSON.stringify(name)}: lux9 dev ls lists them`);
   }
   await takeOut(servers, name, (text) =>

@@ -4,14 +4,15 @@ import type { Load } from "../../sdk/control/mod.ts";
 import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../lib/supervisor/confine/mod.ts";
-import { codeIndex, type DeviceEntry, type WantedServer } from "../../node/config/mod.ts";
-import { type DeviceWatch, driverLaunch } from "./driver_launch.ts";
+import { codeIndex, type WantedServer } from "../../node/config/mod.ts";
+import { type DeviceWatch, driverLaunch } from "./devices/driver_launch.ts";
 import type { Hosting } from "./hosting.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
 import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
 import { versionOf } from "./versions.ts";
+import type { DeviceEntry } from "./devices/settings.ts";
 
 /** All that an instance needs to start. */
 export interface Launch {

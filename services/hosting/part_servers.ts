@@ -1,10 +1,5 @@
-import {
-  type Config,
-  type DeviceEntry,
-  parseAddressRange,
-  type PartServer,
-  principalOf,
-} from "../../node/config/mod.ts";
+import { type Config, parseAddressRange, type PartServer, principalOf } from "../../node/config/mod.ts";
+import type { DeviceEntry } from "./devices/settings.ts";
 
 /** A server for each device. Its rights on the machine's files are found at each start, as devices come and go. */
 export function driverServers(

@@ -4,6 +4,7 @@ import type { HostedServers } from "./mod.ts";
 import { declareService, PART } from "../../node/service/declaration.ts";
 import { driverServers, netServer } from "./part_servers.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
+import { DEVICES } from "./devices/settings.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -17,7 +18,7 @@ export const servers = declareService({
     dev: PART,
     net: PART,
   },
-  keys: { servers: KEYS.servers, devices: KEYS.devices },
+  keys: { servers: KEYS.servers, devices: DEVICES },
   home: ["servers", "secrets"],
   servers: (config) => [...driverServers(config), ...netServer(config)],
   async start(node) {

@@ -8,9 +8,10 @@ import { basename, join, relative, resolve } from "node:path";
 import { errnoOf, exists, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
-import { codeIndex, Generations, packageFolder, pinIn, type WantedServer } from "../../node/config/mod.ts";
+import { codeIndex, Generations, type WantedServer } from "../../node/config/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { foldersOf } from "./server_home.ts";
+import { packageFolder, pinIn } from "../packages/pins.ts";
 
 export interface Version {
   readonly digest: string;

@@ -25,7 +25,7 @@ import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
 import type { ComputedFiles } from "../translators/computed_files.ts";
-import { allowedIn, type Config, type Configuration, deniedIn } from "../../node/config/mod.ts";
+import type { Config, Configuration } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
@@ -35,6 +35,7 @@ import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 import type { Declared } from "../../node/service/declaration.ts";
 import { inNoMesh } from "./mesh_access.ts";
+import { allowedIn, deniedIn } from "./export_edits.ts";
 
 /** The parts of the node that the mesh needs. */
 export interface MeshHost extends AdminHost, PeerHost {

@@ -1,12 +1,13 @@
 import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
-import { type Config, type Configuration, quotaIn } from "../../node/config/mod.ts";
+import type { Config, Configuration } from "../../node/config/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { isOwnerByName, type Users } from "../../node/users/mod.ts";
 import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";
+import { quotaIn } from "./edits.ts";
 
 interface QuotaNode {
   readonly config: Config;

@@ -8,6 +8,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { buildTree } from "../tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { receivedChanges } from "./received_changes.ts";
+import { SERVICE_KEYS } from "../list.ts";
 
 Deno.test("/log/events tells what another copy changed like a change made here, each with its path", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-received-" });
@@ -20,7 +21,7 @@ Deno.test("/log/events tells what another copy changed like a change made here, 
     }
     copyFolder(`${home}/volumes/notes`, `${home}/other`);
     const users = loadUsers({ users: {}, groups: {} });
-    const tree = await buildTree({ home, config: parseConfig(""), users });
+    const tree = await buildTree({ home, config: parseConfig("", "lux9.yaml", SERVICE_KEYS), users });
     const other = await Volume.open(`${home}/other`);
     try {
       await other.put("folder/written", "again");

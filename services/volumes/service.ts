@@ -1,13 +1,6 @@
 import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
-import {
-  KEYS,
-  localIn,
-  retentionIn,
-  retentionOf,
-  undeclaredIn,
-  unsubscribedIn,
-} from "../../node/config/mod.ts";
+import { KEYS, retentionIn, retentionOf, undeclaredIn, unsubscribedIn } from "../../node/config/mod.ts";
 import type { VolumeMounts } from "../../node/mounts/mod.ts";
 import { volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "./control_lines.ts";
@@ -20,6 +13,7 @@ import { declareService, DESCRIPTION, type Server, type Service } from "../../no
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { Origin } from "../../namespace/mod.ts";
 import { isOwnerByName } from "../../node/users/mod.ts";
+import { localIn } from "./edits.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
   readonly volumes: Volumes;

@@ -2,7 +2,7 @@ import { served } from "../../9p/client/_served.ts";
 import { type Address, errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/exports/exports.ts";
-import { buildTree } from "../../services/mod.ts";
+import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 
@@ -30,7 +30,11 @@ export async function ruledNode(
 ): Promise<RuledNode> {
   await using stack = new AsyncDisposableStack();
   const home = given || stack.use(tempFolder()).path;
-  const config = parseConfig(USERS + (/^export:/m.test(yaml) ? "" : EXPORT_ALL) + yaml);
+  const config = parseConfig(
+    USERS + (/^export:/m.test(yaml) ? "" : EXPORT_ALL) + yaml,
+    "lux9.yaml",
+    SERVICE_KEYS,
+  );
   const users = loadUsers(config);
   const tree = stack.adopt(
     await buildTree({ home, users, config }),

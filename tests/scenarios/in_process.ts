@@ -1,6 +1,6 @@
 import { Engine, type EngineOptions, type FileServer, Service } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
-import { buildTree } from "../../services/mod.ts";
+import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import { type Believes, loadUsers } from "../../node/users/mod.ts";
 import { makeDataFolder, makeHome } from "./node.ts";
 import { freePort } from "../../tools/test/free_port.ts";
@@ -30,7 +30,7 @@ export async function serveHere(
   const home = await makeHome();
   await makeDataFolder(home);
   const users = loadUsers({ users: {}, groups: {} });
-  const tree = await buildTree({ home, config: parseConfig(config), users });
+  const tree = await buildTree({ home, config: parseConfig(config, "lux9.yaml", SERVICE_KEYS), users });
   const engine = new Engine(wrap(tree.server as FileServer), {
     ...options,
     principals: users.principals,

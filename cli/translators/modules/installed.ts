@@ -12,10 +12,10 @@ import {
 import { readErrors } from "../../../faces/client/control/mod.ts";
 import { escapeLines } from "../../../lib/escape.ts";
 import { removeTree } from "../../tree_paths.ts";
-import { PIN_FILE } from "../../../node/config/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
+import { PIN_FILE } from "../../../services/packages/pins.ts";
 
 /**
  * Checks before installing that the engine can run the module, and that its manifest is valid under the new name. Returns

@@ -1,6 +1,6 @@
 import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../../os/mod.ts";
-import type { Allowance } from "../allow.ts";
+import type { Allowance } from "../schema/allow.ts";
 import { unshare } from "./aliases.ts";
 import { withSection } from "./list.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { parseAddressRange } from "../address_range.ts";
-import { parseConfig } from "../config.ts";
+import { parseAddressRange } from "../schema/address_range.ts";
+import { parseConfig } from "../schema/config.ts";
 import { grantedIn, withdrawnIn } from "./allow.ts";
 
 Deno.test("grantedIn adds rights, and withdrawnIn takes exactly the named ones", () => {

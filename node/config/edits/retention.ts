@@ -1,4 +1,4 @@
-import type { Config, RetentionConfig } from "../config.ts";
+import type { Config, RetentionConfig } from "../schema/config.ts";
 import { EditedList } from "./list.ts";
 import { without } from "./mounts.ts";
 

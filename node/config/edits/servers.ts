@@ -2,8 +2,8 @@ import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../../os/mod.ts";
 import { unshare } from "./aliases.ts";
 import { withSection } from "./list.ts";
-import { type Config, textOf } from "../config.ts";
-import { codeIndex, type ServerEntry } from "../server_entry.ts";
+import { type Config, textOf } from "../schema/config.ts";
+import { codeIndex, type ServerEntry } from "../schema/server_entry.ts";
 
 /** The text of a `lux9.yaml` with these fields of a server set, or removed if undefined. A missing server is added. */
 export function serverIn(text: string, name: string, fields: Partial<ServerEntry>): string {

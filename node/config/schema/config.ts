@@ -1,13 +1,12 @@
 import { z } from "zod";
-import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { checkedYaml, yamlText } from "../../lib/yaml/mod.ts";
+import { errnoOf, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
+import { checkedYaml, yamlText } from "../../../lib/yaml/mod.ts";
 import { ALLOW } from "./allow.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
-import { DEVICES } from "./devices.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
 import { SERVERS } from "./server_entry.ts";
-import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
 
 const path = z.string().startsWith("/", "must be an absolute path in the tree, as /data").max(4096);
 const order = z.enum(["replace", "before", "after"]).default("replace");
@@ -96,13 +95,12 @@ const mesh = z.strictObject({
   bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
 });
 
-/** The keys that commands and several services read. A service may declare more. */
+/** The keys that the node's core reads, or commands without a node. Every other key has its schema in its service. */
 export const KEYS = {
   listen: z.array(textFor(parseListen)).max(64).default([]),
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
   servers: SERVERS,
-  devices: DEVICES,
   retention: retention.optional(),
   volumes: z.array(z.strictObject({ volume, retention: retention.optional() })).max(1000).optional(),
   subscriptions: z.array(subscription).max(1000).superRefine((all, context) => {

@@ -1,4 +1,4 @@
-import { NineError } from "../../os/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { LOOPBACK } from "./listen.ts";
 
 interface Endpoint {

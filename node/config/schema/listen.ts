@@ -1,5 +1,5 @@
-import { type Address, formatAddress, NineError, parseAddress } from "../../9p/mod.ts";
-import { type Believes, withUserFolder } from "../users/mod.ts";
+import { type Address, formatAddress, NineError, parseAddress } from "../../../9p/mod.ts";
+import { type Believes, withUserFolder } from "../../users/mod.ts";
 
 /** A listening address, and how it identifies its clients. */
 export interface Listen {

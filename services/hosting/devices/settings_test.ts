@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { parseConfig } from "./config.ts";
-import type { DeviceEntry } from "./devices.ts";
-import { deviceIn } from "./edits/devices.ts";
+import { KEYS, parseConfig } from "../../../node/config/schema/config.ts";
+import { type DeviceEntry, DEVICES, devicesOf } from "./settings.ts";
+import { deviceIn } from "./edits.ts";
+
+const parseDevices = (text: string) =>
+  devicesOf(parseConfig(text, "lux9.yaml", { ...KEYS, devices: DEVICES }));
 
 Deno.test("deviceIn adds and removes a device, with one line for each register", () => {
   const meter: DeviceEntry = {
@@ -10,7 +13,7 @@ Deno.test("deviceIn adds and removes a device, with one line for each register",
     registers: { "1": { input: 0, unit: "%" } },
   };
   const text = deviceIn(deviceIn("# mine\n", "007", meter), "sys", { driver: "sys" });
-  assert.deepEqual(parseConfig(text).devices, { "007": meter, sys: { driver: "sys" } });
+  assert.deepEqual(parseDevices(text), { "007": meter, sys: { driver: "sys" } });
   assert.match(text, /^ {6}"1": \{input: 0, unit: "%"\}$/m);
   assert.equal(deviceIn(deviceIn(text, "007"), "sys"), "# mine\n");
 });
@@ -43,7 +46,7 @@ Deno.test("a wrong device or register map is refused with its place", () => {
     [map("status: {coil: 0}"), /not status/],
   ];
   for (const [entry, problem] of rows) {
-    const parse = () => parseConfig(`devices: {d: ${entry}}`);
+    const parse = () => parseDevices(`devices: {d: ${entry}}`);
     assert.throws(parse, problem, entry);
     assert.throws(parse, /lux9.yaml:1:\d+: /, entry);
   }

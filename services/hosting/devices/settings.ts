@@ -1,7 +1,8 @@
 /** The key `devices`: the drivers below `/dev`. */
 import { z } from "zod";
-import { parseAddress } from "../../lib/supervisor/confine/schema.ts";
-import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import { parseAddress } from "../../../lib/supervisor/confine/schema.ts";
+import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../../node/home/mod.ts";
+import type { Config, ConfigWith } from "../../../node/config/mod.ts";
 
 export const DRIVERS = ["serial", "modbus", "sensors", "sys", "block"] as const;
 
@@ -115,6 +116,10 @@ export const DEVICES = z.record(DEVICE_NAME, DEVICE_ENTRY).superRefine((all, con
     if (path !== undefined && first !== name) refuse([name, "device"], `is the device of ${first} already`);
   }
 }).optional();
+
+export function devicesOf(config: Config): Readonly<Record<string, DeviceEntry>> {
+  return (config as ConfigWith<{ devices: typeof DEVICES }>).devices ?? {};
+}
 
 /** Its file on the machine, if it has one. */
 export function pathOfDevice(entry: DeviceEntry): string | undefined {

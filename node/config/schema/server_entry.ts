@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { GRANTS, LIMITS, parseAddress } from "../../lib/supervisor/confine/schema.ts";
-import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import { GRANTS, LIMITS, parseAddress } from "../../../lib/supervisor/confine/schema.ts";
+import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
 
 /** Names of /proc that are the node's own. */
 const RESERVED = /^(node|http|relay|state-.*)$/;

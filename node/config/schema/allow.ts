@@ -1,7 +1,7 @@
 /** The key `allow`: who may use this machine's network, processor and devices. */
 import { z } from "zod";
-import type { Export } from "../../9p/mod.ts";
-import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import type { Export } from "../../../9p/mod.ts";
+import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
 import { ADDRESS_RANGE_PROBLEM, parseAddressRange } from "./address_range.ts";
 
 function allowanceSchema() {

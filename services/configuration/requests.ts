@@ -1,10 +1,13 @@
 import { posix } from "node:path";
 import { NineError } from "../../os/mod.ts";
-import { withUserFolder } from "../users/mod.ts";
-import { CONFIG_BYTES_MAX } from "./config_file.ts";
-import type { Configuration } from "./configuration.ts";
-import { withMount } from "./edits/mounts.ts";
-import type { ConfigurationStatus, Outcome } from "./types.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
+import {
+  CONFIG_BYTES_MAX,
+  type Configuration,
+  type ConfigurationStatus,
+  type Outcome,
+  withMount,
+} from "../../node/config/mod.ts";
 
 const USAGE = "plan [name=FILE bytes=COUNT], apply [try=SECONDS] [name=FILE bytes=COUNT], confirm, " +
   "rollback [GENERATION] or serve FOLDER PATH";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { allowedIn, deniedIn } from "./exports.ts";
-import { localIn } from "./local.ts";
-import { mountedIn, unmountedIn } from "./mounts.ts";
-import { quotaIn } from "./quotas.ts";
-import { retentionIn, undeclaredIn } from "./retention.ts";
-import { subscriptionSetIn, unsubscribedIn } from "./subscriptions.ts";
+import { allowedIn, deniedIn } from "./mesh/export_edits.ts";
+import { localIn } from "./volumes/edits.ts";
+import { mountedIn, unmountedIn } from "../node/config/edits/mounts.ts";
+import { quotaIn } from "./quotas/edits.ts";
+import { retentionIn, undeclaredIn } from "../node/config/edits/retention.ts";
+import { subscriptionSetIn, unsubscribedIn } from "../node/config/edits/subscriptions.ts";
 
 const TEXT = `# 1
 mounts: # 2

@@ -1,4 +1,4 @@
-import { EditedList } from "./list.ts";
+import { EditedList } from "../../node/config/mod.ts";
 
 /** The text of a `lux9.yaml` in which exactly these globs name the local folders of a volume. */
 export function localIn(text: string, volume: string, folders: readonly string[]): string {

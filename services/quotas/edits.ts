@@ -1,6 +1,5 @@
 import { isMap, parseDocument } from "yaml";
-import { unshare } from "./aliases.ts";
-import { withSection } from "./list.ts";
+import { unshare, withSection } from "../../node/config/mod.ts";
 
 /** The text of a `lux9.yaml` with another limit at `path`, as `["users", "ann", "bytes"]`; undefined if it declares none there. */
 export function quotaIn(

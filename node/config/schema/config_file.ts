@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { yamlText } from "../../lib/yaml/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { yamlText } from "../../../lib/yaml/mod.ts";
 
 /** The largest configuration. */
 export const CONFIG_BYTES_MAX = 1024 * 1024;

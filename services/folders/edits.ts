@@ -1,4 +1,4 @@
-import { EditedList } from "./list.ts";
+import { EditedList } from "../../node/config/mod.ts";
 
 /** The text of a `lux9.yaml` with these settings for a plain folder, or without the folder. An undefined setting is removed. */
 export function folderIn(text: string, folder: string, settings: object | undefined): string {

@@ -1,8 +1,7 @@
 import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../../os/mod.ts";
-import type { DeviceEntry } from "../devices.ts";
-import { unshare } from "./aliases.ts";
-import { withSection } from "./list.ts";
+import type { DeviceEntry } from "./settings.ts";
+import { unshare, withSection } from "../../../node/config/mod.ts";
 
 /** The text of a `lux9.yaml` with this device, or without it if there is no `entry`. */
 export function deviceIn(text: string, name: string, entry?: DeviceEntry): string {

@@ -1,11 +1,16 @@
 import { resolve } from "node:path";
 import { NineError, statIfThere } from "../../os/mod.ts";
-import { withUserFolder } from "../users/mod.ts";
-import { type Config, type ConfigKeys, refusal } from "./config.ts";
-import { Configuration, endOfTrial } from "./configuration.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
-import { startingConfig } from "./starting_config.ts";
-import type { Change } from "./types.ts";
+import {
+  type Change,
+  type Config,
+  type ConfigKeys,
+  Configuration,
+  endOfTrial,
+  refusal,
+  startingConfig,
+} from "../../node/config/mod.ts";
 
 /**
  * Answers a request on a home where no node runs; the caller holds its lock. It starts no service, so it also works on a

@@ -1,6 +1,5 @@
 import { isSeq } from "yaml";
-import type { ExportConfig } from "../config.ts";
-import { EditedList } from "./list.ts";
+import { EditedList, type ExportConfig } from "../../node/config/mod.ts";
 
 export type ExportRights = Pick<ExportConfig, "write" | "compute" | "require">;
 

@@ -1,8 +1,8 @@
 /** What a driver of `/dev` may open. A grant names an inode, so a device that is plugged in again needs a new process. */
-import { NineError, unless } from "../../os/mod.ts";
-import { sensorFolders } from "../../servers/dev/mod.ts";
-import type { Grants } from "../../lib/supervisor/confine/mod.ts";
-import { type DeviceEntry, pathOfDevice } from "../../node/config/mod.ts";
+import { NineError, unless } from "../../../os/mod.ts";
+import { sensorFolders } from "../../../servers/dev/mod.ts";
+import type { Grants } from "../../../lib/supervisor/confine/mod.ts";
+import { type DeviceEntry, pathOfDevice } from "./settings.ts";
 
 export interface DriverLaunch {
   readonly grants: Grants;

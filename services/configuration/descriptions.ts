@@ -1,6 +1,5 @@
 import { escapeText } from "../../lib/escape.ts";
-import type { Generation, Generations } from "./generations.ts";
-import type { Change } from "./types.ts";
+import type { Change, Generation, Generations } from "../../node/config/mod.ts";
 
 export type ListedGeneration = Generation & { readonly isCurrent: boolean; readonly isOnTrial: boolean };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { parseConfig } from "../config.ts";
-import { allowedIn, deniedIn } from "./exports.ts";
-import { mountedIn, unmountedIn } from "./mounts.ts";
+import { parseConfig } from "../../node/config/schema/config.ts";
+import { allowedIn, deniedIn } from "./export_edits.ts";
+import { mountedIn, unmountedIn } from "../../node/config/edits/mounts.ts";
 
 const READ = { write: false, compute: false };
 const TEXT = `# My node
