@@ -42,7 +42,7 @@ export {
   UPTIME_XATTR,
   type Whence,
 } from "./xattrs.ts";
-export { type Lock, LockTable, LockType } from "./server/lock_table.ts";
+export { type Lock, LockTable, LockType } from "./server/locks/lock_table.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";
 export type {
@@ -75,7 +75,7 @@ export {
   type GateQueue,
   type Job,
 } from "./server/accounts.ts";
-export { Connection, type Duplex } from "./server/connection.ts";
+export { Connection, type Duplex } from "./server/transport/connection.ts";
 export { Engine, type EngineOptions, type ErrorReport } from "./server/engine.ts";
 export type { FidStream } from "./server/fid.ts";
 export type { Listener } from "./server/listener.ts";

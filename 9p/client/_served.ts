@@ -1,6 +1,6 @@
 import { type Address, formatAddress } from "../address.ts";
 import { Principals } from "../principal.ts";
-import { Connection } from "../server/connection.ts";
+import { Connection } from "../server/transport/connection.ts";
 import { Engine, type EngineOptions } from "../server/engine.ts";
 import type { FileServer } from "../server/file_server.ts";
 import type { Listener } from "../server/listener.ts";

@@ -3,7 +3,7 @@ import { escapeJson, escapeText } from "../../lib/escape.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
-import type { Duplex } from "../server/connection.ts";
+import type { Duplex } from "../server/transport/connection.ts";
 import { type Codec, codecOf, IOHDRSZ, NOTAG, PAGED_VERSION, typeName } from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
 import {

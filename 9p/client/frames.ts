@@ -1,4 +1,4 @@
-import type { Duplex } from "../server/connection.ts";
+import type { Duplex } from "../server/transport/connection.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";

@@ -5,7 +5,7 @@ import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, FidStream, OpenUse } from "./fid.ts";
 import { type Call, type FileServer, type Later, then, type User } from "./file_server.ts";
-import { LockQueue } from "./lock_queue.ts";
+import { LockQueue } from "./locks/lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
 

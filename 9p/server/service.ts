@@ -1,11 +1,11 @@
 import { type Address, formatAddress } from "../address.ts";
-import { accept } from "./accept.ts";
-import { Connection, type Duplex } from "./connection.ts";
+import { accept } from "./transport/accept.ts";
+import { Connection, type Duplex } from "./transport/connection.ts";
 import { Attention } from "./eager/mod.ts";
 import type { Engine } from "./engine.ts";
 import type { Listener } from "./listener.ts";
-import { openSocket } from "./socket.ts";
-import { isListenedOn } from "./unix_peer.ts";
+import { openSocket } from "./transport/socket.ts";
+import { isListenedOn } from "./transport/unix_peer.ts";
 
 /** How long `stop` waits for requests that are under way, ms. */
 const DRAIN_MS = 2000;

@@ -1,4 +1,4 @@
-import type { Cursor } from "./listing.ts";
+import type { Cursor } from "./operations/listing.ts";
 import type { WaitQueue } from "./stream.ts";
 import type { Window } from "./windows.ts";
 

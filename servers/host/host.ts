@@ -11,18 +11,18 @@ import {
   type Watcher,
 } from "../../9p/mod.ts";
 import { c, errno, failure, OPEN, SIG_IGN, SIGXFSZ } from "../../os/libc/mod.ts";
-import { setattr } from "./change.ts";
-import { create, make } from "./creation.ts";
-import { fsync, read, write } from "./data.ts";
+import { setattr } from "./operations/change.ts";
+import { create, make } from "./operations/creation.ts";
+import { fsync, read, write } from "./operations/data.ts";
 import type { Handle } from "./handle.ts";
 import { Inotify } from "./libc/inotify.ts";
-import { list } from "./listing.ts";
-import { link, readlink, remove, rename, walk } from "./names.ts";
-import { closeHandle, open } from "./open.ts";
+import { list } from "./operations/listing.ts";
+import { link, readlink, remove, rename, walk } from "./operations/names.ts";
+import { closeHandle, open } from "./operations/open.ts";
 import type { Place } from "./place.ts";
 import { type HostOptions, Tree } from "./tree.ts";
 import { type Name, Watches, watchesMax } from "./watches.ts";
-import { getxattr, listxattr, setxattr } from "./xattr.ts";
+import { getxattr, listxattr, setxattr } from "./operations/xattr.ts";
 
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
 export type HostServer =

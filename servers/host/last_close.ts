@@ -1,5 +1,5 @@
 import { c, DISK_MAGICS } from "../../os/libc/mod.ts";
-import type { Device } from "./device.ts";
+import type { Device } from "./inodes/device.ts";
 import { stat } from "./libc/statx.ts";
 
 /** A larger file is closed at once, as its space may be needed. In units of 512 bytes. */

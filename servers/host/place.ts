@@ -1,5 +1,5 @@
 import { evictOldest } from "../../lib/evict_oldest.ts";
-import type { Inode, Inodes } from "./inode.ts";
+import type { Inode, Inodes } from "./inodes/inode.ts";
 
 /**
  * One name of one file in one directory: the node that fids bind to. A rename through us moves the place, and with it

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Invalidation, Later, Watcher } from "../../9p/mod.ts";
 import { DISK_MAGICS, OVERLAYFS_SUPER_MAGIC, TMPFS_MAGIC, ZFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
-import type { Inode } from "./inode.ts";
+import type { Inode } from "./inodes/inode.ts";
 import { IN, type Inotify, type InotifyEvent } from "./libc/inotify.ts";
 import type { Place } from "./place.ts";
 

@@ -4,13 +4,13 @@
  *
  * @module
  */
-export { type FileVersion, type FileVersions, HISTORY_XATTR } from "./history.ts";
-export { type Moments, MOMENTS_XATTR } from "./moments.ts";
-export { withDifferences } from "./differences.ts";
-export { Place } from "./place.ts";
-export { presentPaths } from "./present_paths.ts";
-export { snapshots } from "./snapshots.ts";
+export { type FileVersion, type FileVersions, HISTORY_XATTR } from "./history/history.ts";
+export { type Moments, MOMENTS_XATTR } from "./history/moments.ts";
+export { withDifferences } from "./history/differences.ts";
+export { Place } from "./tree/place.ts";
+export { presentPaths } from "./history/present_paths.ts";
+export { snapshots } from "./history/snapshots.ts";
 export type { Logged } from "../../state/operation/mod.ts";
 export type { VolumeStore } from "./store.ts";
-export { type Amount, type Limiter, Usage } from "./usage.ts";
+export { type Amount, type Limiter, Usage } from "./tree/usage.ts";
 export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";

@@ -23,14 +23,14 @@ import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { isSystemXattr, permissionsOf } from "./access_list.ts";
 import { fetchAround, readAfterFetch } from "./absent_contents.ts";
-import { attrOf, Inode } from "./inode.ts";
-import { list } from "./listing.ts";
-import { isWithin, type Place } from "./place.ts";
+import { attrOf, Inode } from "./tree/inode.ts";
+import { list } from "./tree/listing.ts";
+import { isWithin, type Place } from "./tree/place.ts";
 import type { VolumeStore } from "./store.ts";
-import { Tree, type VolumeOptions } from "./tree.ts";
+import { Tree, type VolumeOptions } from "./tree/tree.ts";
 import { dropCapability, getxattr, listxattr, setxattr } from "./xattr.ts";
 
-export type { VolumeOptions } from "./tree.ts";
+export type { VolumeOptions } from "./tree/tree.ts";
 
 export interface Handle {
   readonly append: boolean;

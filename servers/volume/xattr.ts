@@ -9,12 +9,12 @@ import {
   OTHERS_CHANGE_XATTR,
   UPTIME_XATTR,
 } from "../../9p/mod.ts";
-import { othersChange } from "./changes_since.ts";
-import { historyBelow, historyOf, parseHistoryXattr } from "./history.ts";
-import type { Inode } from "./inode.ts";
-import { MOMENTS_XATTR, momentsOf } from "./moments.ts";
-import type { Place } from "./place.ts";
-import type { Tree } from "./tree.ts";
+import { othersChange } from "./history/changes_since.ts";
+import { historyBelow, historyOf, parseHistoryXattr } from "./history/history.ts";
+import type { Inode } from "./tree/inode.ts";
+import { MOMENTS_XATTR, momentsOf } from "./history/moments.ts";
+import type { Place } from "./tree/place.ts";
+import type { Tree } from "./tree/tree.ts";
 
 /** The prefix of the volume's own attributes: those that it computes, and those that its documents hold. */
 const RESERVED = "lux9.";

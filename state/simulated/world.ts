@@ -2,13 +2,13 @@ import { join } from "node:path";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import type { SessionLimits } from "../sync/mod.ts";
 import { type Log, Sessions } from "./sessions.ts";
-import { type Part, ReadsOnDemand } from "./reads_on_demand.ts";
+import { type Part, ReadsOnDemand } from "./clients/reads_on_demand.ts";
 import { copyTo, fastest, templates } from "./initial_volume.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
 import type { Neglect, PowerLossCopy } from "./power_loss_copy.ts";
 import { wrongBy } from "./stepping_clock.ts";
-import { operate } from "./client_operations.ts";
-import { WrittenWords } from "./written_words.ts";
+import { operate } from "./clients/client_operations.ts";
+import { WrittenWords } from "./clients/written_words.ts";
 
 /** Small limits, so that a session needs several windows, batches and messages. */
 const LIMITS: Partial<SessionLimits>[] = [

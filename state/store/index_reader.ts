@@ -1,12 +1,12 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
-import { ChangeReader } from "./change_reader.ts";
+import { ChangeReader } from "./history/change_reader.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
 import { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
-import { PastReader } from "./past_reader.ts";
+import { PastReader } from "./history/past_reader.ts";
 import { type Author, authorOf, lostName } from "../tree/mod.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";

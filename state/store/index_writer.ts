@@ -3,7 +3,7 @@ import type { EdgeRow } from "./edge_row.ts";
 import { edgeSum, type NodeRow, packNode, ROOT_INO, unpackNode, xattrSum } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 import { nodesIn } from "./queries.ts";
-import type { Named } from "./change_reader.ts";
+import type { Named } from "./history/change_reader.ts";
 
 const DEPTH_MAX = 10_000;
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { ChangeReader, type Named, type Span } from "./change_reader.ts";
+export { ChangeReader, type Named, type Span } from "./history/change_reader.ts";
 export { type ChunkRow, ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
 export { type AbsentRow, AbsentRows, type FoundRow, PURGED } from "./absent_rows.ts";
 export {
@@ -13,7 +13,13 @@ export {
   type StatementRow,
 } from "./copies/replica_rows.ts";
 export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
-export { type Difference, differences, sameAttributes, sameBytes, sameContents } from "./difference.ts";
+export {
+  type Difference,
+  differences,
+  sameAttributes,
+  sameBytes,
+  sameContents,
+} from "./history/difference.ts";
 export type { EdgeRow } from "./edge_row.ts";
 export { IndexReader } from "./index_reader.ts";
 export {
@@ -22,14 +28,14 @@ export {
   type RetainedHistory,
   type RetainedHistory as Kept,
   unpackKept,
-} from "./retained_history.ts";
+} from "./history/retained_history.ts";
 export {
   type NameTarget,
   type NameTarget as Led,
   type PastNode,
   PastReader,
   type SnapshotRow,
-} from "./past_reader.ts";
+} from "./history/past_reader.ts";
 export { type EdgeFound, IndexWriter } from "./index_writer.ts";
 export {
   checkJournal,
@@ -38,11 +44,11 @@ export {
   JOURNAL_BOUNDS,
   type JournalBounds,
   type Writer,
-} from "./journal.ts";
-export { RecordTimes, RecordTimes as Moments } from "./record_times.ts";
-export { type Extent, StoredDocuments } from "./stored_documents.ts";
-export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./tree_rows.ts";
-export { SqliteTreeIndex } from "./sqlite_tree_index.ts";
+} from "./documents/journal.ts";
+export { RecordTimes, RecordTimes as Moments } from "./history/record_times.ts";
+export { type Extent, StoredDocuments } from "./documents/stored_documents.ts";
+export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./documents/tree_rows.ts";
+export { SqliteTreeIndex } from "./documents/sqlite_tree_index.ts";
 export {
   type SyncState,
   type SyncState as Known,
@@ -68,7 +74,7 @@ export {
   xattrSum,
 } from "./node_row.ts";
 export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
-export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./untrimmed_documents.ts";
+export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./documents/untrimmed_documents.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { fileContents, metaOf, nodesIn, rowsOf, run, transaction } from "./queries.ts";
 export { FORMAT, formatInUse, formatOf, HELD_FORMAT_VARIABLE, openDatabase } from "./schema.ts";

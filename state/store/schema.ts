@@ -1,6 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
-import { RecordTimes } from "./record_times.ts";
+import { RecordTimes } from "./history/record_times.ts";
 import { run, transaction } from "./queries.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { Disk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, fileIdentity } from "../guard/mod.ts";
 import { databaseStateOf } from "../store/mod.ts";
-import { frozenIndex } from "./space/frozen_index.ts";
+import { frozenIndex } from "./index/frozen_index.ts";
 
 /**
  * Checking this much takes about 20 ms. The Worker checks larger databases, so that the main isolate is not

@@ -8,7 +8,7 @@ import { FreeSpace } from "./space/free_space.ts";
 import type { Waiting } from "./messages.ts";
 import type { VolumeStoreOptions } from "./options.ts";
 import { rightsAt } from "./reader_mark.ts";
-import { StateWorker } from "./state_worker.ts";
+import { StateWorker } from "./supervision/state_worker.ts";
 import { appliedAtCleanClose } from "./clean_close.ts";
 
 const OWNED = { uid: "owner", gid: "owner" };

@@ -1,7 +1,7 @@
 import type { FromWorker } from "./messages.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Reports } from "./reports.ts";
-import type { StateWorker } from "./state_worker.ts";
+import type { StateWorker } from "./supervision/state_worker.ts";
 
 /** Queries that scan a volume's whole history. The Worker answers them in order. */
 export class Questions {

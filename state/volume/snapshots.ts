@@ -1,7 +1,7 @@
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import type { Operation } from "../operation/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
-import type { IndexProgress } from "./index_progress.ts";
+import type { IndexProgress } from "./index/index_progress.ts";
 import type { ChangeGate } from "./change_gate.ts";
 import { now } from "./now.ts";
 import { checkRestorable } from "./restorable.ts";

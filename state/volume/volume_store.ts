@@ -7,8 +7,8 @@ import type { LeftFile, Logged, Operation } from "../operation/mod.ts";
 import { IndexReader, isPartName } from "../store/mod.ts";
 import { CollectionScheduler } from "./space/collection_scheduler.ts";
 import type { ExchangePort } from "./copies/exchange_port.ts";
-import { frozenIndex, lacksRoomToRead } from "./space/frozen_index.ts";
-import { IndexProgress } from "./index_progress.ts";
+import { frozenIndex, lacksRoomToRead } from "./index/frozen_index.ts";
+import { IndexProgress } from "./index/index_progress.ts";
 import { ChangeGate } from "./change_gate.ts";
 import { GroupCommit } from "./group_commit.ts";
 import {
@@ -30,12 +30,12 @@ import { Questions } from "./questions.ts";
 import type { Reports } from "./reports.ts";
 import { isReceiveOnlyAt, markReader, markReceiveOnly } from "./reader_mark.ts";
 import { IncomingChanges } from "./copies/incoming_changes.ts";
-import { IdleWatch } from "./idle_watch.ts";
+import { IdleWatch } from "./supervision/idle_watch.ts";
 import { Snapshots } from "./snapshots.ts";
 import type { FreeSpace } from "./space/free_space.ts";
 import { LogWriter } from "./space/log_writer.ts";
 import { LogShrinker } from "./space/log_shrinker.ts";
-import type { StateWorker } from "./state_worker.ts";
+import type { StateWorker } from "./supervision/state_worker.ts";
 import { statusOf } from "./status.ts";
 import { VolumeEvents } from "./volume_events.ts";
 

@@ -27,9 +27,9 @@ const OPERATIONS = [
 
 const SEEDED_TESTS = [
   "9p/wire/codec_test.ts",
-  "9p/server/lock_table_test.ts",
+  "9p/server/locks/lock_table_test.ts",
   "servers/host/descriptors_test.ts",
-  "servers/volume/restore_random_test.ts",
+  "servers/volume/history/restore_random_test.ts",
   "state/log/recovery_test.ts",
   "state/chunks/cut_test.ts",
   "state/chunks/chunk_store_test.ts",

@@ -9,9 +9,9 @@ import { PROGRAM_ROOT } from "../../os/mod.ts";
 const TESTS = [
   "9p/server/eager/descriptor_test.ts",
   "os/libc/libc_test.ts",
-  "servers/host/data_test.ts",
-  "servers/host/listing_test.ts",
-  "servers/host/names_test.ts",
+  "servers/host/operations/data_test.ts",
+  "servers/host/operations/listing_test.ts",
+  "servers/host/operations/names_test.ts",
   "state/disk/disk_test.ts",
   "tests/install/native_test.ts",
 ];

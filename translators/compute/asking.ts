@@ -2,8 +2,8 @@ import type { Call } from "../../9p/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { Slice } from "../../lib/turns.ts";
 import { NineError } from "../../os/mod.ts";
-import type { Input } from "./input.ts";
-import type { Pins } from "./stored_input.ts";
+import type { Input } from "./inputs/input.ts";
+import type { Pins } from "./inputs/stored_input.ts";
 import type { OpenTree } from "./trees/tree.ts";
 
 /** The longest chain of computed files. */

@@ -1,9 +1,9 @@
 import type { About, Result } from "../cache/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { onAbort } from "../../lib/or_aborted.ts";
-import { type Input, UNWANTED } from "./input.ts";
+import { type Input, UNWANTED } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
-import type { SharedRun } from "./shared_run.ts";
+import type { SharedRun } from "./runs/shared_run.ts";
 
 const INPUT_NOTES_MAX = 16;
 

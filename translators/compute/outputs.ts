@@ -10,17 +10,17 @@ import {
 } from "../../9p/mod.ts";
 import { parsePipeline, type Stage } from "../pipeline/mod.ts";
 import { parseRecipe, type Recipe } from "../recipe/mod.ts";
-import type { Compute } from "./compute.ts";
-import { Attempts } from "./attempts.ts";
+import type { Compute } from "./runs/compute.ts";
+import { Attempts } from "./runs/attempts.ts";
 import { Dependents } from "./dependents.ts";
-import { type Input, textInput } from "./input.ts";
-import { HashJobs } from "./hash_jobs.ts";
+import { type Input, textInput } from "./inputs/input.ts";
+import { HashJobs } from "./inputs/hash_jobs.ts";
 import type { Output, Request } from "./output.ts";
 import { Patience } from "./patience.ts";
 import { PatientWait } from "./patient_wait.ts";
 import { InputOutput, PathOutput } from "./pipeline_output.ts";
 import { RecipeOutput } from "./recipe_output.ts";
-import { HashCache, openStored, type StoredOptions } from "./stored_input.ts";
+import { HashCache, openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
 
 const RECIPES_MAX = 1000;

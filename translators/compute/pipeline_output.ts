@@ -1,7 +1,7 @@
 import { type Call, type Later, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
-import type { Input } from "./input.ts";
+import type { Input } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";

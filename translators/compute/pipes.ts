@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, NineError } from "../../9p/mod.ts";
-import type { Input } from "./input.ts";
+import type { Input } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
 import type { Opened } from "./output.ts";
 import type { Outputs } from "./outputs.ts";

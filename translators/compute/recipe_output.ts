@@ -5,13 +5,13 @@ import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
-import { textInput } from "./input.ts";
+import { textInput } from "./inputs/input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
 import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
-import { identityOf } from "./stored_input.ts";
+import { identityOf } from "./inputs/stored_input.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;

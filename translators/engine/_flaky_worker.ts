@@ -1,6 +1,6 @@
 /** A Worker for tests that dies in the middle of a run: of the ones whose first argument begins with `die`. */
-import "./worker.ts";
-import type { ToWorker } from "./messages.ts";
+import "./guest/worker.ts";
+import type { ToWorker } from "./protocol/messages.ts";
 
 const scope = self as unknown as { onmessage: (event: MessageEvent<ToWorker>) => void };
 const honest = scope.onmessage;

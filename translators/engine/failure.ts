@@ -1,5 +1,5 @@
 import { type ErrnoName, NineError } from "../../9p/mod.ts";
-import type { Outcome } from "./messages.ts";
+import type { Outcome } from "./protocol/messages.ts";
 import { escapeText } from "../../lib/escape.ts";
 import type { FailureReason, RunFailure, RunRequest, RunResult } from "./run.ts";
 

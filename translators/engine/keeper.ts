@@ -2,10 +2,10 @@
  * The isolate that owns the engines. It checks the library, tests it, makes the engines that all Workers share, and then
  * does nothing but move their epochs on: whatever becomes of the others, guests are interrupted in time.
  */
-import { Clockwork } from "./clockwork.ts";
+import { Clockwork } from "./protocol/clockwork.ts";
 import { errnoOf, reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { checkLibrary, type Native, newEngine, openLibrary, selfTest } from "../wasmtime/mod.ts";
-import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
+import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
 
 const scope = self as unknown as WorkerScope<KeeperStart, FromKeeper>;
 

@@ -1,14 +1,14 @@
 import { orAborted } from "../../lib/or_aborted.ts";
-import { callersOf } from "./callers.ts";
+import { callersOf } from "./pool/callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
-import { Clockwork, CLOCKWORK_BYTES } from "./clockwork.ts";
+import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";
 import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
 import { findLibrary, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
-import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
-import { ModuleStore, type Pin } from "./module_store.ts";
-import { Pool } from "./pool.ts";
+import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
+import { ModuleStore, type Pin } from "./modules/module_store.ts";
+import { Pool } from "./pool/pool.ts";
 import { Processes } from "./process/processes.ts";
-import { Scripts } from "./scripts.ts";
+import { Scripts } from "./modules/scripts.ts";
 import { GALLERY, galleryFolder } from "../gallery/mod.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 
@@ -212,7 +212,7 @@ export class WasmEngine {
         workersMax,
         terms,
         queue: { callerMax: callerQueueMax ?? 64, totalMax: queueMax ?? 1024 },
-        program: workerProgram ?? new URL("./worker.ts", import.meta.url),
+        program: workerProgram ?? new URL("./guest/worker.ts", import.meta.url),
         processes: new Processes({ library, folder, landlockAbiMax, program: processProgram }),
       });
       return this.#started = { library, pool, clockwork };

@@ -3,7 +3,7 @@ import { NONUNAME } from "../../principal.ts";
 import { NineError } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { Change, LockRequest, Timestamp } from "../../server/file_server.ts";
-import { LockType } from "../../server/lock_table.ts";
+import { LockType } from "../../server/locks/lock_table.ts";
 import { major, minor } from "../../server/modes.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Reader } from "../../wire/reader.ts";

@@ -5,7 +5,7 @@ import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
 import type { FileLocks, Later, LockRequest } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
-import { type Lock, LockType } from "../lock_table.ts";
+import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 

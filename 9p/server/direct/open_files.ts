@@ -2,7 +2,7 @@ import type { U64 } from "../../qid.ts";
 import { openNode } from "../dialects/common.ts";
 import type { Engine } from "../engine.ts";
 import { type Call, type FileLocks, type Later, type LockRequest, then } from "../file_server.ts";
-import { type Lock, LockType } from "../lock_table.ts";
+import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Calls } from "./calls.ts";
 
 /** The handle of a direct session: what an open fid is to a 9P session. */

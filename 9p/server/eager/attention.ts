@@ -1,4 +1,4 @@
-import type { Duplex } from "../connection.ts";
+import type { Duplex } from "../transport/connection.ts";
 import { Descriptor } from "./descriptor.ts";
 import { EagerSocket } from "./socket.ts";
 import { Trial } from "./trial.ts";

@@ -1,4 +1,4 @@
-import type { Duplex } from "../connection.ts";
+import type { Duplex } from "../transport/connection.ts";
 import type { Gathered } from "../lent.ts";
 import type { Attention } from "./attention.ts";
 import type { Descriptor } from "./descriptor.ts";

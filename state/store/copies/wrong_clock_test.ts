@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { RecordTimes } from "../record_times.ts";
-import { PastReader } from "../past_reader.ts";
+import { RecordTimes } from "../history/record_times.ts";
+import { PastReader } from "../history/past_reader.ts";
 import { openDatabase } from "../schema.ts";
 import { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
 

@@ -1,9 +1,9 @@
 import type { Log } from "../../log/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { ExchangePort } from "./exchange_port.ts";
-import type { IndexProgress } from "../index_progress.ts";
+import type { IndexProgress } from "../index/index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
-import type { StateWorker } from "../state_worker.ts";
+import type { StateWorker } from "../supervision/state_worker.ts";
 
 /** The main isolate's ends of the Worker's exchanges with other replicas. */
 export class ExchangePorts {

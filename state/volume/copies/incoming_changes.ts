@@ -4,7 +4,7 @@ import type { News } from "../messages.ts";
 import { now } from "../now.ts";
 import type { GatedOptions } from "../snapshots.ts";
 import type { OpenWrites } from "./open_writes.ts";
-import type { StateWorker } from "../state_worker.ts";
+import type { StateWorker } from "../supervision/state_worker.ts";
 
 export interface IncomingChangesOptions extends GatedOptions {
   readonly log: Log;

@@ -1,4 +1,4 @@
-import type { IndexProgress } from "../index_progress.ts";
+import type { IndexProgress } from "../index/index_progress.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ChangeGate } from "../change_gate.ts";
 import type { FreeSpace } from "./free_space.ts";

@@ -1,7 +1,7 @@
 import type { Log } from "../../log/mod.ts";
 import type { NineError } from "../../../os/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
-import type { IndexProgress } from "../index_progress.ts";
+import type { IndexProgress } from "../index/index_progress.ts";
 
 /** The logs shrink after this long without a change, if they have grown by GROWN_BYTES. */
 const QUIET_MS = 2000;

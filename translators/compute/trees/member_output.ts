@@ -2,7 +2,7 @@ import { type Call, type Later, NineError, reasonOf, then } from "../../../9p/mo
 import { type Member, readEnvironment } from "../../listing/mod.ts";
 import type { Asking } from "../asking.ts";
 import type { Evaluation } from "../evaluation.ts";
-import { type Input, Inputs, resultInput } from "../input.ts";
+import { type Input, Inputs, resultInput } from "../inputs/input.ts";
 import { type Explanation, type Look, type Members, type Opened, Output, type Request } from "../output.ts";
 import { PipedOutput } from "../pipeline_output.ts";
 import type { Sources } from "../sources.ts";

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { type Later, NineError, then } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/or_aborted.ts";
 import type { Member } from "../../listing/mod.ts";
-import { concatenated, type Input, type Inputs } from "../input.ts";
+import { concatenated, type Input, type Inputs } from "../inputs/input.ts";
 import type { Look, Opened } from "../output.ts";
 
 /** A member that is a range of a tree's input, or of a block. It holds `source` until it is closed. */

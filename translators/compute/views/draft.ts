@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { closeSync, ftruncateSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { NineError } from "../../../9p/mod.ts";
-import { type Input, piecesOf, type Readable } from "../input.ts";
+import { type Input, piecesOf, type Readable } from "../inputs/input.ts";
 import { versionOf } from "../key.ts";
 
 /** The text of a view while it is edited. Its file has no name, so that a node that is killed leaves nothing behind. */

@@ -1,7 +1,7 @@
 import { type Call, errnoOf, NineError, reasonOf } from "../../../9p/mod.ts";
 import { type Environment, INVERSE, readEnvironment } from "../../listing/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
-import { type Input, Inputs, resultInput } from "../input.ts";
+import { type Input, Inputs, resultInput } from "../inputs/input.ts";
 import type { Output } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 import { MemberOutput } from "../trees/member_output.ts";

@@ -1,6 +1,6 @@
 import { type Call, errnoOf, type Later, NineError, reasonOf } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/serial.ts";
-import type { Input } from "../input.ts";
+import type { Input } from "../inputs/input.ts";
 import type { Look } from "../output.ts";
 import type { Draft } from "./draft.ts";
 

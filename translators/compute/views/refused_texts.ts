@@ -4,7 +4,7 @@ import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Call, NineError } from "../../../9p/mod.ts";
 import { unless } from "../../../os/mod.ts";
-import { piecesOf, type Readable } from "../input.ts";
+import { piecesOf, type Readable } from "../inputs/input.ts";
 import { type Look, type Members, type Opened, Output } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 

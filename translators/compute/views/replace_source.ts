@@ -1,8 +1,8 @@
 import { type Attr, type Call, type FileServer, NineError, O, Qt, S, then } from "../../../9p/mod.ts";
 import { withoutSetid } from "../../../lib/without_setid.ts";
 import { unless } from "../../../os/mod.ts";
-import { piecesOf, type Readable } from "../input.ts";
-import { identityOf } from "../stored_input.ts";
+import { piecesOf, type Readable } from "../inputs/input.ts";
+import { identityOf } from "../inputs/stored_input.ts";
 
 type Server = FileServer<object, unknown>;
 

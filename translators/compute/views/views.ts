@@ -1,6 +1,6 @@
 import { type Call, Errno, errnoOf, type Later, NineError, O, then } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/serial.ts";
-import { type Input, type Readable, SHORT_BYTES } from "../input.ts";
+import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../places.ts";
 import type { Stage } from "../../pipeline/mod.ts";

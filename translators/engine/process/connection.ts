@@ -1,8 +1,8 @@
 import type { Duplex } from "../../../9p/mod.ts";
 import { FrameReader } from "../../../lib/frame_reader.ts";
 import { Errno, errnoOf, reasonOf, removeQuietly } from "../../../os/mod.ts";
-import type { FromWorker, Outcome, RunOrder } from "../messages.ts";
-import { openSpool } from "../output.ts";
+import type { FromWorker, Outcome, RunOrder } from "../protocol/messages.ts";
+import { openSpool } from "../guest/output.ts";
 import { parseReport } from "./report.ts";
 import { encode, frameFormat, type FromProcess, PIECE_BYTES_MAX, type ToProcess } from "./wire.ts";
 

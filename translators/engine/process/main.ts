@@ -1,8 +1,8 @@
 /** A confined process that runs guests, one after the other: `deno run main.ts LIBRARY`. Its orders come by wire.ts. */
 import { c } from "../../../os/libc/mod.ts";
 import { newEngine, openLibrary } from "../../wasmtime/mod.ts";
-import type { Spools } from "../output.ts";
-import { Runner } from "../runner.ts";
+import type { Spools } from "../guest/output.ts";
+import { Runner } from "../guest/runner.ts";
 import { SocketLine } from "./socket_line.ts";
 import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
 import { Ticker } from "./ticker.ts";

@@ -1,8 +1,8 @@
 import { reasonOf } from "../../../os/mod.ts";
 import { Child, type Instance, type Run } from "../../../lib/supervisor/mod.ts";
 import { EngineError } from "../failure.ts";
-import type { RunOrder } from "../messages.ts";
-import type { Port, PortListener } from "../port.ts";
+import type { RunOrder } from "../protocol/messages.ts";
+import type { Port, PortListener } from "../protocol/port.ts";
 import { Connection } from "./connection.ts";
 import { type EngineProcess, startProcess } from "./start_process.ts";
 

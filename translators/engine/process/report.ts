@@ -1,7 +1,7 @@
 /** The messages that a process may send. A guest may have broken out there, so none is believed unchecked. */
 import { z } from "zod";
 import type { Change, Creation } from "../../../9p/mod.ts";
-import { ANSWER_BYTES_MAX } from "../control.ts";
+import { ANSWER_BYTES_MAX } from "../protocol/control.ts";
 import { type FromProcess, PIECE_BYTES_MAX } from "./wire.ts";
 
 const count = z.int().nonnegative();

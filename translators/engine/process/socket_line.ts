@@ -1,8 +1,8 @@
 import { FrameReader } from "../../../lib/frame_reader.ts";
 import { c, errno, POLLIN } from "../../../os/libc/mod.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import type { Answer, Line } from "../control.ts";
-import type { RunOrder } from "../messages.ts";
+import type { Answer, Line } from "../protocol/control.ts";
+import type { RunOrder } from "../protocol/messages.ts";
 import { encode, frameFormat, type FromProcess, type ToProcess } from "./wire.ts";
 
 const [STDIN, STDOUT] = [0, 1];

@@ -1,5 +1,5 @@
 import type { Pointer } from "../../wasmtime/mod.ts";
-import { TICK_MS } from "../clockwork.ts";
+import { TICK_MS } from "../protocol/clockwork.ts";
 
 const [CLOCK_MONOTONIC, SIGEV_THREAD] = [1, 2];
 /** struct itimerspec: the interval and the first expiry, each in seconds and nanoseconds. */

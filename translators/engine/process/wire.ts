@@ -1,7 +1,7 @@
 /** Messages between the node and a process that runs guests: `jsonBytes[4] dataBytes[4] json[jsonBytes] data[dataBytes]`. */
 import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
-import type { FromWorker, RunOrder } from "../messages.ts";
+import type { FromWorker, RunOrder } from "../protocol/messages.ts";
 
 export type ToProcess =
   | RunOrder

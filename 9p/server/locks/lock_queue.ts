@@ -1,0 +1,164 @@
+import type { U64 } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
+import { excludes, type Lock, type LockOwner, LockTable, LockType, sameOwner } from "./lock_table.ts";
+
+/** A request for a lock that others hold. */
+interface Waiter {
+  readonly lock: Lock;
+  /** Undefined once the request was given up: its place in the queue is kept for when it comes again. */
+  settle: Settle | undefined;
+}
+
+/** Called once: without an argument when the lock is taken, else with the error. */
+export type Settle = (failure?: unknown) => void;
+
+/** Requests, waiting or expected again, that one file may have. */
+const WAITERS_MAX = 1000;
+/** How many locks and requests are looked at to find a deadlock, or whether somebody holds anything. */
+const STEPS_MAX = 10_000;
+
+/**
+ * The locks on all files, and their waiters, who are served in arrival order. As with fcntl(2), a
+ * non-blocking request takes a free lock even if others are waiting.
+ */
+export class LockQueue {
+  readonly #held = new LockTable();
+  readonly #queues = new Map<U64, Waiter[]>();
+
+  /** Takes the lock, or says that another one is in the way. */
+  take(file: U64, lock: Lock): boolean {
+    if (this.#held.take(file, lock)) return false;
+    // It may have taken the place of a stronger one.
+    this.#serve(file);
+    return true;
+  }
+
+  /**
+   * Waits for the lock; `settle` may be called before this returns. EDEADLK where that would never end. False where too
+   * many wait already.
+   */
+  wait(file: U64, lock: Lock, settle: Settle): boolean {
+    if (this.#wouldDeadlock(file, lock)) {
+      throw new NineError(
+        "EDEADLK",
+        "Deadlock: the holder of this lock waits for a lock that this process holds; release that first",
+      );
+    }
+    const queue = this.#queues.get(file) ?? [];
+    const known = queue.find((waiter) => !waiter.settle && isSame(waiter.lock, lock));
+    if (known) known.settle = settle;
+    else {
+      if (queue.length >= WAITERS_MAX) {
+        const absent = queue.findIndex((waiter) => !waiter.settle);
+        if (absent < 0) return false;
+        queue.splice(absent, 1);
+      }
+      queue.push({ lock, settle });
+      this.#queues.set(file, queue);
+    }
+    this.#serve(file);
+    return true;
+  }
+
+  /** Ends the waiting of the request that gave `settle`, which is not called any more. */
+  leave(file: U64, settle: Settle, isComingBack: boolean): void {
+    const queue = this.#queues.get(file);
+    const at = queue?.findIndex((waiter) => waiter.settle === settle) ?? -1;
+    if (!queue || at < 0) return;
+    if (isComingBack) queue[at].settle = undefined;
+    else queue.splice(at, 1);
+    this.#serve(file);
+  }
+
+  /** The lock of another owner that keeps this one from being taken. */
+  conflict(file: U64, lock: Lock): Lock | undefined {
+    return this.#held.conflict(file, lock);
+  }
+
+  isLocked(file: U64): boolean {
+    return this.#held.on(file).length > 0;
+  }
+
+  /** Gives back the owner's locks in the range. */
+  release(file: U64, range: { start: number; end: number; owner: LockOwner }): void {
+    this.#held.release(file, range);
+    this.#serve(file);
+  }
+
+  /** Gives back all that was taken through one fid, and forgets what is expected through it. */
+  releaseThrough(file: U64, through: object): void {
+    this.#held.releaseThrough(file, through);
+    const queue = this.#queues.get(file);
+    if (!queue) return;
+    this.#queues.set(file, queue.filter(({ lock }) => lock.through !== through));
+    this.#serve(file);
+  }
+
+  /** How many locks are held or waited for on all files. */
+  get size(): number {
+    let count = this.#held.size;
+    for (const queue of this.#queues.values()) count += queue.length;
+    return count;
+  }
+
+  /** Gives locks to those whose turn it is. */
+  #serve(file: U64): void {
+    const queue = this.#queues.get(file);
+    if (!queue) return;
+    for (let again = true; again;) {
+      again = false;
+      for (let i = 0; i < queue.length;) {
+        const { lock, settle } = queue[i];
+        if (!settle || !this.#hasTurn(file, lock, queue, i)) {
+          i++;
+          continue;
+        }
+        queue.splice(i, 1);
+        let failure: unknown;
+        try {
+          this.#held.take(file, lock);
+          // A downgrade to a read lock may unblock earlier waiters.
+          again ||= i > 0 && lock.type === LockType.READ;
+        } catch (thrown) {
+          failure = thrown;
+        }
+        settle(failure);
+      }
+    }
+    if (queue.length === 0) this.#queues.delete(file);
+  }
+
+  /**
+   * Whether the lock is free and no earlier request waits for it. An owner that already holds a lock goes
+   * ahead of them, as they may be waiting for that lock.
+   */
+  #hasTurn(file: U64, lock: Lock, queue: readonly Waiter[], at: number): boolean {
+    if (this.#held.conflict(file, lock)) return false;
+    const isBehind = queue.some((earlier, i) => i < at && earlier.settle && excludes(earlier.lock, lock));
+    return !isBehind || this.#held.isHolding(lock, STEPS_MAX);
+  }
+
+  /** Deadlock detection: whether a conflicting holder waits, directly or through others, for a lock of this owner. */
+  #wouldDeadlock(file: U64, wanted: Lock): boolean {
+    const all = [...this.#queues].flatMap(([file, queue]) =>
+      queue.filter(({ settle }) => settle).map(({ lock }) => ({ file, lock }))
+    );
+    const blocked = [{ file, lock: wanted }];
+    let steps = 0;
+    for (const { file, lock } of blocked) {
+      for (const held of this.#held.on(file)) {
+        if (++steps > STEPS_MAX) return false;
+        if (!excludes(held, lock)) continue;
+        if (sameOwner(held, wanted)) return true;
+        steps += all.length;
+        blocked.push(...all.filter((waiter) => sameOwner(waiter.lock, held) && !blocked.includes(waiter)));
+      }
+    }
+    return false;
+  }
+}
+
+function isSame(a: Lock, b: Lock): boolean {
+  return sameOwner(a, b) && a.type === b.type && a.start === b.start && a.end === b.end &&
+    a.through === b.through;
+}

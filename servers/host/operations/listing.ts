@@ -1,0 +1,291 @@
+import { type Attr, type Entry, Errno, NineError, plainAttr, S, type U64 } from "../../../9p/mod.ts";
+import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
+import { GRAIN_MS } from "../../../lib/time/clock_grain.ts";
+import { stale } from "../descriptors.ts";
+import type { Handle } from "../handle.ts";
+import { DIRENTS, eachDirent } from "../libc/dirent.ts";
+import { stat, statAt, statFd } from "../libc/statx.ts";
+import { component } from "../libc/cstring.ts";
+import type { Place } from "../place.ts";
+import type { Tree } from "../tree.ts";
+
+/** How many unrepresentable names are kept for the error message. */
+const UNNAMED_MAX = 11;
+/** How much of such a name is shown. */
+const SHOWN_BYTES = 40;
+/** The owner shown for a file whose stat fails. */
+const NOBODY = 65534;
+
+/** The entries of a directory as they were at one time, or those of them that have been read so far. */
+class Listing {
+  entries: Entry[] = [];
+  complete = false;
+  /** The handle's `unnamed`, once the listing is complete. */
+  unnamed: readonly string[] = [];
+  /** Given up to save memory, or because the directory has changed: go on from the cookie. */
+  dead = false;
+  /** How many of its entries are counted as those of a handle. */
+  reserved = 0;
+  /** The directory's time of change when the reading began. No program can set it, and every other change shows in it. */
+  readonly #ctimeSec = stat.ctimeSec;
+  readonly #ctimeNsec = stat.ctimeNsec;
+
+  constructor(
+    /** Whether it starts at the directory's start, and so may become the cached one. */
+    readonly whole: boolean,
+  ) {}
+
+  /** Whether the directory that was looked at last still has that time. */
+  isCurrent(): boolean {
+    return stat.ctimeNsec === this.#ctimeNsec && stat.ctimeSec === this.#ctimeSec;
+  }
+
+  /** Whether the directory had been at rest before the reading began, so that its time tells of any later change. */
+  isAtRest(beganMs: number): boolean {
+    return this.#ctimeSec * 1000 + this.#ctimeNsec / 1e6 < beganMs - GRAIN_MS;
+  }
+}
+
+/** Where a handle's listing is: before `entries[at]`. */
+export interface Cursor {
+  listing: Listing;
+  at: number;
+  /** When the reading of `listing` began. */
+  beganMs: number;
+}
+
+/**
+ * Listings that are remembered, by the directory's qid.path, up to a number of entries. One is served again as long as
+ * the directory has the same time of change.
+ */
+export class Listings {
+  readonly #cached = new Map<number, Listing>();
+  #entries = 0;
+
+  constructor(readonly entriesMax: number) {}
+
+  /** The listing of the directory that was looked at last. */
+  get(path: number): Listing | undefined {
+    const listing = this.#cached.get(path);
+    if (listing === undefined) return undefined;
+    if (!listing.isCurrent()) return this.drop(path), undefined;
+    this.#cached.delete(path);
+    this.#cached.set(path, listing);
+    return listing;
+  }
+
+  add(path: number, listing: Listing): void {
+    this.drop(path);
+    this.#cached.set(path, listing);
+    this.#entries += listing.entries.length;
+    this.#shrink();
+  }
+
+  /** The directory has changed. */
+  drop(path: number): void {
+    const listing = this.#cached.get(path);
+    if (listing === undefined) return;
+    this.#cached.delete(path);
+    this.#entries -= listing.entries.length;
+    listing.dead = true;
+    listing.entries = [];
+  }
+
+  /** Makes room for more entries in a listing that a handle is reading; false if there is none. */
+  reserve(listing: Listing, more: number): boolean {
+    this.#shrink(more);
+    if (this.#entries + more > this.entriesMax) return false;
+    this.#entries += more;
+    listing.reserved += more;
+    return true;
+  }
+
+  unreserve(listing: Listing): void {
+    this.#entries -= listing.reserved;
+    listing.reserved = 0;
+  }
+
+  #shrink(more = 0): void {
+    for (const path of this.#cached.keys()) {
+      if (this.#entries + more <= this.entriesMax) return;
+      this.drop(path);
+    }
+  }
+}
+
+/**
+ * The entries after `cookie`. Without attributes they may come from the cache, are then shared (not to be changed), and
+ * their qid.version is that of when the directory was read; all else about them is current. With attributes, everything
+ * is current.
+ */
+export function list(
+  tree: Tree,
+  place: Place,
+  handle: Handle,
+  cookie: U64,
+  max: number,
+  withAttr: boolean,
+): Entry[] {
+  if (handle.kind !== "directory") throw new NineError("ENOTDIR", `${tree.pathOf(place)} is not a directory`);
+  // A directory that was moved out of the folder is not served any longer.
+  if (!place.removed) tree.descriptors.of(place);
+  const cursor = cookie === 0 ? start(tree, place, handle) : resume(tree, place, handle, cookie);
+  for (;;) {
+    const { listing } = cursor;
+    if (cursor.at >= listing.entries.length) {
+      if (listing.complete) return end(tree, place, handle);
+      readMore(tree, place, handle, cursor);
+      continue;
+    }
+    const entries = listing.entries.slice(cursor.at, cursor.at + Math.max(1, max));
+    cursor.at += entries.length;
+    if (!withAttr) return entries;
+    const filled = fill(tree, place, handle.fd, entries);
+    if (filled.length > 0) return filled;
+  }
+}
+
+/** After the last entry, reports the names that cannot be shown. They are never left out silently. */
+function end(tree: Tree, place: Place, { unnamed }: Handle): [] {
+  if (unnamed.length === 0) return [];
+  throw new NineError(
+    "ENAMETOOLONG",
+    `${tree.pathOf(place)} has names that take more than 255 bytes as text: ${
+      unnamed.slice(0, 10).join(", ")
+    }${unnamed.length > 10 ? " …" : ""}; rename them on the machine`,
+  );
+}
+
+/** Ends the handle's listing and releases its memory. */
+export function endListing(tree: Tree, handle: Handle): void {
+  if (handle.cursor !== undefined) tree.listings.unreserve(handle.cursor.listing);
+  handle.cursor = undefined;
+}
+
+function start(tree: Tree, place: Place, handle: Handle): Cursor {
+  endListing(tree, handle);
+  const beganMs = Date.now();
+  if (!statFd(handle.fd)) throw failure(errno(), `Look at ${tree.pathOf(place)}`);
+  // Another folder has taken the root's path since it was opened.
+  if (place.isRoot && !place.inode.isLastStat()) throw stale(place);
+  const cached = tree.listings.get(place.inode.path);
+  handle.unnamed = cached?.unnamed ?? [];
+  if (cached !== undefined) return handle.cursor = { listing: cached, at: 0, beganMs };
+  const listing = new Listing(true);
+  seek(tree, place, handle, 0);
+  return handle.cursor = { listing, at: 0, beganMs };
+}
+
+function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
+  const cursor = handle.cursor;
+  if (cursor !== undefined && !cursor.listing.dead) {
+    const { entries } = cursor.listing;
+    if (cursor.at > 0 && entries[cursor.at - 1].cookie === cookie) return cursor;
+    const found = entries.findIndex((entry) => entry.cookie === cookie);
+    if (found >= 0) {
+      cursor.at = found + 1;
+      return cursor;
+    }
+  }
+  endListing(tree, handle);
+  seek(tree, place, handle, cookie);
+  return handle.cursor = { listing: new Listing(false), at: 0, beganMs: 0 };
+}
+
+function seek(tree: Tree, place: Place, handle: Handle, cookie: U64): void {
+  if (c.lseek(handle.fd, cookie, SEEK_SET) < 0) {
+    throw failure(errno(), `Go to cookie ${cookie} of ${tree.pathOf(place)}`);
+  }
+}
+
+/** Reads the next piece of the directory into the cursor's listing, which may then be complete. */
+function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): void {
+  let length;
+  do length = c.getdents64(SYS.getdents64, handle.fd, DIRENTS, DIRENTS.length); while (interrupted(length));
+  if (length < 0) {
+    const number = errno();
+    // Listing a directory that was removed while open fails.
+    if (place.removed) length = 0;
+    else throw failure(number, `List ${tree.pathOf(place)}`);
+  }
+  const { listing } = cursor;
+  if (length === 0) return complete(tree, place, handle, cursor);
+
+  const entries: Entry[] = [];
+  const { number: dev } = place.inode.device;
+  eachDirent(length, (record) => {
+    const { name } = record;
+    if (name === undefined) return leaveOut(tree, place, handle, record.nameAt);
+    const child = component(name);
+    const isLookedAt = tree.problemAt(place, name) === undefined;
+    if (isLookedAt && statAt(handle.fd, child)) {
+      const qid = tree.inodes.qid(handle.fd, child, false);
+      entries.push({ name, qid, cookie: record.next, mode: stat.mode & S.IFMT });
+    } else if (!isLookedAt || errno() !== Errno.ENOENT) {
+      // A mount that must not be touched, or a directory that may be read but not searched: the name can be seen alone.
+      const qid = tree.inodes.guess(record.inoLow, record.inoHigh, dev, record.type << 12);
+      entries.push({ name, qid, cookie: record.next, mode: record.type << 12 });
+    }
+  });
+
+  if (listing.whole && tree.listings.reserve(listing, entries.length)) {
+    listing.entries.push(...entries);
+    return;
+  }
+  if (!listing.whole) {
+    listing.entries = entries;
+    cursor.at = 0;
+    return;
+  }
+  // Too many to remember: only this piece, from here on.
+  endListing(tree, handle);
+  const piece = new Listing(false);
+  piece.entries = entries;
+  cursor.listing = piece;
+  cursor.at = 0;
+  handle.cursor = cursor;
+}
+
+function leaveOut(tree: Tree, place: Place, handle: Handle, at: number): void {
+  // A client that goes back to a cookie reads it again.
+  const bytes = DIRENTS.subarray(at, DIRENTS.indexOf(0, at));
+  // Enough bytes to recognise the name.
+  const name = Array.from(
+    bytes.subarray(0, SHOWN_BYTES),
+    (byte) => byte < 0x80 ? String.fromCharCode(byte) : `\\x${byte.toString(16)}`,
+  ).join("") + (bytes.length > SHOWN_BYTES ? "…" : "");
+  if (handle.unnamed.length < UNNAMED_MAX && !handle.unnamed.includes(name)) {
+    handle.unnamed = [...handle.unnamed, name];
+  }
+  tree.onHidden?.(tree.pathOf(place));
+}
+
+function complete(tree: Tree, place: Place, handle: Handle, cursor: Cursor): void {
+  const { listing } = cursor;
+  listing.complete = true;
+  listing.unnamed = handle.unnamed;
+  if (!listing.whole || place.removed || !listing.isAtRest(cursor.beganMs)) return;
+  if (!statFd(handle.fd) || !listing.isCurrent()) return;
+  tree.listings.unreserve(listing);
+  tree.listings.add(place.inode.path, listing);
+}
+
+/** Adds current attributes and drops entries that are gone. An entry whose stat fails shows only its type. */
+function fill(tree: Tree, place: Place, dirfd: number, entries: Entry[]): Entry[] {
+  const filled: Entry[] = [];
+  for (const entry of entries) {
+    const { name, cookie } = entry;
+    const child = component(name);
+    const isLookedAt = tree.problemAt(place, name) === undefined;
+    if (isLookedAt && statAt(dirfd, child)) {
+      const qid = tree.inodes.qid(dirfd, child, true);
+      const attr: Attr = tree.attr(qid);
+      filled.push({ name, qid, cookie, mode: attr.mode, attr });
+    } else if (!isLookedAt || errno() !== Errno.ENOENT) {
+      const { principals } = tree;
+      const attr = plainAttr(entry.qid, entry.mode, principals.user(NOBODY), principals.group(NOBODY));
+      filled.push({ ...entry, attr });
+    }
+  }
+  return filled;
+}

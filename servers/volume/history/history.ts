@@ -1,0 +1,176 @@
+import { type Call, type Later, NineError, S } from "../../../9p/mod.ts";
+import { type NameTarget, type NodeRow, type PastReader, ROOT_INO } from "../../../state/store/mod.ts";
+import type { Place } from "../tree/place.ts";
+import type { Tree } from "../tree/tree.ts";
+
+/**
+ * The read-only, unlisted attribute that holds a file's versions as JSON. With `/PATH` appended, it holds the
+ * versions at that relative path, even if the file is gone. `lux9.history@N` continues with the versions
+ * before N, if they do not fit into one value.
+ */
+export const HISTORY_XATTR = "lux9.history";
+/** Even with the longest names, this many fit the 128 KiB that clients accept. */
+const VERSIONS_MAX = 300;
+/**
+ * The most rows read per file, since reading blocks other requests. Changes of attributes give one version
+ * several rows.
+ */
+const ROWS_MAX = 1500;
+/** The most files, latest first, that are followed for one path. */
+const FILES_MAX = 1000;
+
+export interface FileVersion {
+  /** The version's number. Later versions have higher ones. */
+  readonly version: number;
+  /** When it was written, and by whom. */
+  readonly time: string;
+  readonly by: string;
+  /**
+   * The node that wrote it, if the volume has other replicas. Unknown for versions that an older release
+   * stored.
+   */
+  readonly node?: string;
+  readonly size: number;
+  /** The name under which it can be read in the volume's directory of snapshots. */
+  readonly at: string;
+}
+
+/** The attribute's JSON. */
+export interface FileVersions {
+  readonly volume: string;
+  /** Newest first. */
+  readonly versions: readonly FileVersion[];
+  /** Whether older versions exist. */
+  readonly more: boolean;
+}
+
+/** Parses the name of a history attribute. Undefined for any other attribute. */
+export function parseHistoryXattr(name: string): { before: number; path: string | undefined } | undefined {
+  const [whole, before, path] = /^lux9\.history(?:@(\d{1,15}))?(?:\/(.*))?$/s.exec(name) ?? [];
+  return whole === undefined ? undefined : { before: before === undefined ? Infinity : Number(before), path };
+}
+
+/**
+ * The kept versions of a file, newest first. History covers every file that had this path, up to when it left
+ * the path. Only the node's owner and the file's owner may read it.
+ */
+export function historyOf(tree: Tree, place: Place, before: number, call: Call): Later<Uint8Array> {
+  const { user } = call;
+  const { inode } = place;
+  if (user.standing !== "owner" && user.name !== inode.uid) {
+    throw new NineError("EACCES", `Only ${inode.uid} may read the history of file ${inode.ino}`);
+  }
+  // Only the index knows versions, and it may lag behind acknowledged changes.
+  const lag = tree.store.lag();
+  if (lag !== undefined) return lag.then(() => shownHistory(tree, place, before, call));
+  return shownHistory(tree, place, before, call);
+}
+
+function shownHistory(tree: Tree, place: Place, before: number, { user }: Call): Uint8Array {
+  const { inode } = place;
+  const { past } = tree.store.index;
+  const files = place.removed ? new Map() : filesAt(past, namesTo(place));
+  // Include all versions of this file, whatever names it had.
+  files.set(inode.ino, Infinity);
+  const mayRead = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
+  const found = versionsOf(tree, files, before, mayRead);
+  if (found.versions.length === 0 && inode.isDirectory) {
+    throw new NineError("ENODATA", `${place.path} is a directory, which has no versions`);
+  }
+  return encodeVersions(tree, found);
+}
+
+/**
+ * Like `historyOf`, for a path relative to `place` that may no longer exist. Only the node's owner may read
+ * it.
+ */
+export async function historyBelow(
+  tree: Tree,
+  place: Place,
+  path: string,
+  before: number,
+  { user }: Call,
+): Promise<Uint8Array> {
+  if (user.standing !== "owner") {
+    throw new NineError("EACCES", "Only the owner may read the versions of removed files");
+  }
+  // A recent removal may not be in the index yet.
+  await tree.store.lag();
+  const { past } = tree.store.index;
+  const files = place.removed ? new Map() : filesAt(past, [...namesTo(place), ...path.split("/")]);
+  const found = versionsOf(tree, files, before, () => true);
+  if (found.versions.length === 0 && !found.more) {
+    throw new NineError("ENODATA", `There are no versions of a file at ${place.pathTo(path)}`);
+  }
+  return encodeVersions(tree, found);
+}
+
+function encodeVersions({ name }: Tree, found: Omit<FileVersions, "volume">): Uint8Array {
+  const all: FileVersions = { volume: name, ...found };
+  return new TextEncoder().encode(JSON.stringify(all));
+}
+
+export function namesTo(place: Place): string[] {
+  const names: string[] = [];
+  for (let at = place; !at.isRoot; at = at.parent) names.unshift(at.name);
+  return names;
+}
+
+/** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
+export function filesAt(past: PastReader, names: readonly string[]): Map<number, number> {
+  let at: readonly NameTarget[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
+  for (const name of names) {
+    at = at.flatMap((folder) =>
+      past.led(folder.ino, name, FILES_MAX).flatMap(({ ino, ...led }) => {
+        const since = Math.max(folder.since, led.since);
+        const until = Math.min(folder.until, led.until);
+        return since < until ? [{ ino, since, until }] : [];
+      })
+    ).sort((a, b) => b.since - a.since).slice(0, FILES_MAX);
+  }
+  const files = new Map<number, number>();
+  for (const { ino, until } of at) files.set(ino, Math.max(until, files.get(ino) ?? 0));
+  return files;
+}
+
+/**
+ * Whether the row is that of a new, still empty file. It depends on timing whether the index ever had such a
+ * row, so it counts as a version only if nothing was written later.
+ */
+function isUnwritten({ size, btime, mtime }: NodeRow): boolean {
+  return size === 0 && btime.sec === mtime.sec && btime.nsec === mtime.nsec;
+}
+
+/** The versions below `before` that each of the files had before its record in `files`. */
+function versionsOf(
+  { store }: Tree,
+  files: ReadonlyMap<number, number>,
+  before: number,
+  isVisible: (node: NodeRow) => boolean,
+): Omit<FileVersions, "volume"> {
+  const { past } = store.index;
+  const names = store.nodeNames?.() ?? new Map<string, string>();
+  const versions = new Map<string, FileVersion>();
+  /** Versions below this one may be incomplete, because some file hit ROWS_MAX. */
+  let oldest = 0;
+  for (const [ino, until] of files) {
+    const rows = past.history(ino, ROWS_MAX, { before, until });
+    for (const { node, sec } of rows) {
+      const { version, muid: by, size } = node;
+      if ((node.mode & S.IFMT) !== S.IFREG || !isVisible(node)) continue;
+      if (isUnwritten(node) && version !== rows[0].node.version) continue;
+      const at = `@${ino}.${version}`;
+      // A version may have several rows, and the oldest, which comes last, has the time of writing. The mtime
+      // is not used, because anyone may set it to anything.
+      const time = new Date(sec * 1000).toISOString();
+      versions.set(at, { version, time, by, node: names.get(node.author ?? ""), size, at });
+    }
+    if (rows.length < ROWS_MAX) continue;
+    // The last version may have older rows, so leave it for the next page, unless it is the only one.
+    const last = rows[rows.length - 1].node.version;
+    oldest = Math.max(oldest, rows[0].node.version === last ? last : last + 1);
+  }
+  const sorted = [...versions.values()].filter(({ version }) => version >= oldest)
+    .sort((a, b) => b.version - a.version);
+  return { versions: sorted.slice(0, VERSIONS_MAX), more: oldest > 0 || sorted.length > VERSIONS_MAX };
+}

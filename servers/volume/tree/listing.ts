@@ -1,0 +1,107 @@
+import { type Entry, NineError } from "../../../9p/mod.ts";
+import type { IndexReader } from "../../../state/store/mod.ts";
+import { attrOf, qidOf } from "./inode.ts";
+import type { Place } from "./place.ts";
+import type { Tree } from "./tree.ts";
+
+type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
+
+/**
+ * The start of a listing of a directory that was wholly in memory: its places, oldest first, and their entry
+ * numbers then.
+ */
+interface CachedListing {
+  readonly dir: Place;
+  readonly places: readonly Place[];
+  readonly eids: readonly number[];
+}
+
+/** Kept for the most recently begun listing, until it ends. */
+const lastListing = new WeakMap<Tree, CachedListing>();
+
+/**
+ * Lists the names after entry number `cookie`, oldest first. A name keeps its number, so a listing resumes
+ * correctly whatever is added or removed meanwhile (rule R29).
+ */
+export function list(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
+  if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
+  if (dir.removed) return [];
+  const { isAhead } = tree.store;
+  if (cookie === 0 || isAhead) lastListing.delete(tree);
+  if (cookie === 0 && !isAhead && dir.isComplete) lastListing.set(tree, cacheListing(dir));
+  const known = lastListing.get(tree);
+  if (known?.dir === dir) {
+    const entries = fromMemory(known, cookie, max, withAttr);
+    if (entries.length > 0) return entries;
+    lastListing.delete(tree);
+  }
+  return fromIndex(tree, dir, cookie, max, withAttr);
+}
+
+function cacheListing(dir: Place): CachedListing {
+  const places = [...dir.children?.values() ?? []].sort((a, b) => a.eid - b.eid);
+  return { dir, places, eids: places.map(({ eid }) => eid) };
+}
+
+/** Stops before the first name that has changed or was evicted from memory. */
+function fromMemory(
+  { dir, places, eids }: CachedListing,
+  cookie: number,
+  max: number,
+  withAttr: boolean,
+): Entry[] {
+  const entries: Entry[] = [];
+  for (let at = firstAbove(eids, cookie); at < places.length && entries.length < max; at++) {
+    const place = places[at];
+    if (!place.inTable || place.parent !== dir || place.eid !== eids[at]) break;
+    entries.push(placeEntry(place, withAttr));
+  }
+  return entries;
+}
+
+function firstAbove(sorted: readonly number[], value: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle] <= value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Merges the index's names that still exist with those that it does not have yet. */
+function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
+  for (let after = cookie;;) {
+    const rows = tree.store.index[withAttr ? "list" : "listHeads"](dir.inode.ino, after, max);
+    const isEnd = rows.length < max;
+    const last = isEnd ? Infinity : rows[rows.length - 1].eid;
+    const entries = rows.map((row) => entryOf(tree, dir, row, withAttr)).filter((entry) =>
+      entry !== undefined
+    );
+    const stored = entries.length;
+    for (const place of dir.inode.fresh) {
+      if (place.eid > after && place.eid <= last) entries.push(placeEntry(place, withAttr));
+    }
+    if (stored > 0 && stored < entries.length) entries.sort((a, b) => Number(a.cookie) - Number(b.cookie));
+    if (entries.length > 0 || isEnd) return entries.slice(0, max);
+    after = last;
+  }
+}
+
+/**
+ * The current entry for a row of the index. Undefined if the name was removed, or now leads to another file.
+ */
+function entryOf(tree: Tree, dir: Place, row: Row, withAttr: boolean): Entry | undefined {
+  const known = dir.children?.get(row.name);
+  if (known !== undefined) return known.eid === row.eid ? placeEntry(known, withAttr) : undefined;
+  if (dir.inode.gone.has(row.name)) return undefined;
+  // The file may have been changed through another hard link.
+  const node = tree.places.inode(row.ino) ?? row.node;
+  const attr = withAttr && "uid" in node ? attrOf(node) : undefined;
+  return { name: row.name, cookie: row.eid, qid: qidOf(node), mode: node.mode, attr };
+}
+
+function placeEntry({ name, eid, inode }: Place, withAttr: boolean): Entry {
+  const attr = withAttr ? attrOf(inode) : undefined;
+  return { name, cookie: eid, qid: inode.qid(), mode: inode.mode, attr };
+}

@@ -1,0 +1,250 @@
+import { NineError, type Principal } from "../../../9p/mod.ts";
+import {
+  COMPANIONS,
+  type FileUse,
+  HEAD_BYTES,
+  journalModeOf,
+  lostName,
+  newConflictName,
+  splitCompanion,
+} from "../../../state/store/mod.ts";
+import type { Inode } from "./inode.ts";
+import type { Place } from "./place.ts";
+import type { Tree } from "./tree.ts";
+
+interface Descriptor {
+  readonly append: boolean;
+  readonly writes: boolean;
+}
+
+/** A file that is open for writing, or on which locks were requested. */
+interface Open {
+  /** Each descriptor, with the place through which it was opened. */
+  readonly descriptors: Map<Descriptor, Place>;
+  isWritten: boolean;
+  /** Set by the first request for a lock. */
+  isLocked?: () => boolean;
+  /** The name that the file had until a merge took it away. */
+  former?: Name;
+  /** Set while that merge has left the file without any name: this file, and the others of its database. */
+  stranded?: readonly Open[];
+}
+
+interface Name {
+  readonly dir: Place;
+  readonly name: string;
+}
+
+/**
+ * Keeps all writes through one descriptor in one file, whatever other replicas do to its name. The Worker
+ * decides by the file's use how a merge affects it. A file that is left without a name gets one again at its
+ * next write:
+ *
+ *     A program on A has notes.txt open for writing. B removes notes.txt, and A merges that.
+ *     The program writes again.
+ *     The file reappears as notes.txt, or under a conflict name if B had replaced it.
+ */
+export class OpenFiles {
+  readonly #tree: Tree;
+  readonly #open = new Map<Inode, Open>();
+  readonly #replaced = new WeakSet<Inode>();
+
+  constructor(tree: Tree) {
+    this.#tree = tree;
+  }
+
+  /**
+   * Throws ESTALE for a file that a merge has unlinked and that no client has open: writes to it would be
+   * lost.
+   */
+  checkCurrent(place: Place, wasNamed: boolean): void {
+    const { inode } = place;
+    if (inode.nlink > 0 || this.#open.has(inode) || !wasNamed && !this.#replaced.has(inode)) return;
+    throw new NineError("ESTALE", `${place.path} was removed or replaced just now: open it again`);
+  }
+
+  opened(place: Place, descriptor: Descriptor): void {
+    if (descriptor.writes) this.#track(place, descriptor);
+  }
+
+  closed({ inode }: Place, descriptor: Descriptor): void {
+    const open = this.#open.get(inode);
+    if (!open?.descriptors.delete(descriptor) || open.descriptors.size > 0) return;
+    this.#open.delete(inode);
+    if (open.isLocked) this.#tree.store.openWrites?.unlocked(inode.ino);
+  }
+
+  /** A lock on the file is about to be taken or released. */
+  locking(place: Place, descriptor: Descriptor, isLocked: () => boolean): void {
+    if (place.inode.contents === undefined) return;
+    this.#track(place, descriptor).isLocked = isLocked;
+    if (!isLocked()) this.#tree.store.openWrites?.unlocked(place.inode.ino);
+  }
+
+  /**
+   * A promise that the holder of a lock must wait for before reading, because a merge may be about to change
+   * the file.
+   */
+  beforeReading({ inode }: Place): Promise<void> | undefined {
+    return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused?.() : undefined;
+  }
+
+  /** Call before the file is written or truncated. */
+  beforeWriting(place: Place, by: Principal): void {
+    const open = this.#open.get(place.inode);
+    if (open === undefined) return;
+    // A mount may have reopened the journal before it took the database's lock again.
+    if (!place.removed && place.name.endsWith("-journal")) this.checkJournal(place.parent, place.name);
+    open.isWritten = true;
+    // SQLite writes its shared memory for reading too.
+    if (open.stranded && splitCompanion(open.former!.name).suffix !== "-shm") this.#rescue(open.stranded, by);
+  }
+
+  /**
+   * Call before a file is created, opened for writing or removed. SQLite finds a journal or WAL by the name
+   * under which it opened the database. If another replica's version has that name now, SQLite would apply
+   * that version's journal to its own file, and then remove it. Such a caller is recognised only by its lock:
+   * the displaced database is locked, and the new one is not.
+   */
+  checkJournal(dir: Place, name: string, isRemoval = false): void {
+    // A connection in WAL mode always holds its lock, and does not remove the WAL once its database has
+    // moved.
+    if (!name.endsWith("-journal") && (isRemoval || !name.endsWith("-wal"))) return;
+    const { database } = splitCompanion(name);
+    const isLocked = (inode: Inode | undefined) => inode && this.#open.get(inode)?.isLocked?.();
+    const hasMoved = this.#open.values().some((open) => open.isLocked?.() && hadName(open, dir, database));
+    if (!hasMoved || isLocked(this.#tree.child(dir, database)?.inode)) return;
+    throw new NineError(
+      "EACCES",
+      `Another copy's version has taken the name ${dir.pathTo(database)}: open the database again`,
+    );
+  }
+
+  uses(): Map<number, FileUse> {
+    const uses = new Map<number, FileUse>();
+    for (const [{ ino }, open] of this.#open) {
+      const use = this.#useOf(open);
+      if (use !== undefined) uses.set(ino, use);
+    }
+    return uses;
+  }
+
+  inTransaction(): number[] {
+    return [...this.#open].flatMap(([{ ino }, open]) =>
+      open.isLocked?.() && this.#journalModeOf(placeOf(open)) === "rollback" ? [ino] : []
+    );
+  }
+
+  /** Runs `reload`, which shows a merge, and records its effect on the names of open files. */
+  during(reload: () => void): void {
+    const named = [...this.#open.values()].flatMap((open) => {
+      const place = placeOf(open);
+      return place.inode.nlink === 0 ? [] : [{ open, place, dir: place.parent, name: place.name }];
+    });
+    reload();
+    const moved = named.filter(({ place, dir, name }) =>
+      place.removed || place.parent !== dir || place.name !== name
+    );
+    for (const { open, dir, name } of moved) open.former = { dir, name };
+    const databases = Map.groupBy(
+      moved.filter(({ place }) => place.inode.nlink === 0),
+      ({ dir, name }) => `${dir.inode.ino}/${splitCompanion(name).database}`,
+    );
+    for (const files of databases.values()) {
+      for (const { place } of files) this.#replaced.add(place.inode);
+      const together = files.map(({ open }) => open);
+      const isDatabase = files.some(({ open }) => open.isLocked);
+      for (const open of together) open.stranded = isDatabase ? together : [open];
+    }
+  }
+
+  #track(place: Place, descriptor: Descriptor): Open {
+    const open = this.#open.getOrInsert(place.inode, { descriptors: new Map(), isWritten: false });
+    open.descriptors.set(descriptor, place);
+    return open;
+  }
+
+  #useOf(open: Open): FileUse | undefined {
+    const isLocked = open.isLocked?.();
+    if (isLocked && this.#journalModeOf(placeOf(open))) return "database";
+    const writers = [...open.descriptors.keys()].filter(({ writes }) => writes);
+    if (writers.length === 0) return undefined;
+    if (isLocked === false || writers.every(({ append }) => append)) return "shared";
+    return isLocked || open.isWritten ? "private" : "unused";
+  }
+
+  /** A new or encrypted database is recognised by its companion file. */
+  #journalModeOf({ inode, parent, name, removed }: Place): "wal" | "rollback" | undefined {
+    if (removed) return undefined;
+    if (parent.children?.has(`${name}-wal`)) return "wal";
+    if (parent.children?.has(`${name}-journal`)) return "rollback";
+    const head = new Uint8Array(HEAD_BYTES);
+    try {
+      inode.contents!.read(this.#tree.store, 0, head);
+    } catch (thrown) {
+      // If the header is unreadable, no program has read it either.
+      if (!(thrown instanceof NineError)) throw thrown;
+    }
+    return journalModeOf(head);
+  }
+
+  /**
+   * Gives stranded files names again. A file that another replica removed gets its old name. A replaced file,
+   * or a database, gets a conflict name.
+   */
+  #rescue(stranded: readonly Open[], by: Principal): void {
+    const files = stranded.filter(({ descriptors }) => descriptors.size > 0);
+    const { dir: before, name } = files[0].former!;
+    const dir = this.#find(before) ?? this.#tree.root;
+    const { database, suffix } = splitCompanion(name);
+    const isAlone = stranded.length === 1 && suffix === "";
+    const isBack = isAlone && dir.path === before.path && !this.#tree.child(dir, name);
+    const base = isBack ? name : this.#conflictName(dir, database);
+    for (const open of files) {
+      const { suffix } = splitCompanion(open.former!.name);
+      // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
+      // commit.
+      const isJournal = suffix === "-journal" && stranded.length > 1;
+      if (!isJournal) this.#link(placeOf(open), dir, base + suffix, by);
+      open.stranded = undefined;
+      if (isBack) open.former = undefined;
+    }
+  }
+
+  /** Looks the directory up again, because its old place may have been evicted from the table. */
+  #find(dir: Place): Place | undefined {
+    if (dir.isRoot || dir.inTable) return dir;
+    const above = dir.removed ? undefined : this.#find(dir.parent);
+    const found = above && this.#tree.child(above, dir.name);
+    return found?.inode.isDirectory ? found : undefined;
+  }
+
+  #conflictName(dir: Place, name: string): string {
+    for (;;) {
+      const free = newConflictName(this.#tree.store.index, name);
+      if (["", ...COMPANIONS].every((suffix) => !this.#tree.child(dir, free + suffix))) return free;
+    }
+  }
+
+  #link(place: Place, dir: Place, name: string, by: Principal): void {
+    const tree = this.#tree;
+    const [now, eid] = [tree.now(), tree.store.nextEid()];
+    const logged = tree.log("link", by, now, { ino: place.inode.ino, parent: dir.inode.ino, eid, name });
+    place.removed = false;
+    tree.places.move(place, dir, name, eid);
+    tree.entered(place, logged, by, now);
+    place.inode.ctime = now;
+  }
+}
+
+/** A place of the file, preferably one that still has its name. */
+function placeOf({ descriptors }: Open): Place {
+  return descriptors.values().find(({ removed }) => !removed) ?? descriptors.values().next().value!;
+}
+
+/** After a restart of the node, only its conflict name shows which name an open file had. */
+function hadName(open: Open, dir: Place, name: string): boolean {
+  if (open.former?.dir === dir && open.former.name === name) return true;
+  const place = placeOf(open);
+  return !place.removed && place.parent === dir && lostName(place.name) === name;
+}

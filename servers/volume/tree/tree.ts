@@ -1,0 +1,327 @@
+import { NineError, type Principal, type Timestamp } from "../../../9p/mod.ts";
+import type { Fields, LeftFile, Logged, Operation } from "../../../state/operation/mod.ts";
+import { wallTime } from "../../../lib/time/wall_clock.ts";
+import { ROOT_INO } from "../../../state/store/mod.ts";
+import { Inode } from "./inode.ts";
+import { OpenFiles } from "./open_files.ts";
+import { type Place, Places } from "./place.ts";
+import { reload } from "./reload.ts";
+import type { VolumeStore } from "../store.ts";
+import type { Usage } from "./usage.ts";
+
+export interface VolumeOptions {
+  /** The volume's name, which a file's history reports. */
+  readonly name?: string;
+  readonly clock?: () => Timestamp;
+  /** When a change becomes durable without fsync. With `clunk`, before the close of its file returns. */
+  readonly durable?: "clunk";
+  /** The most unheld places that are cached. The default is 32,768. */
+  readonly placesMax?: number;
+  /**
+   * A file is settled once this many bytes were logged after its first unsettled write, because the log is
+   * kept from there on. The default is 256 MiB.
+   */
+  readonly heldBytesMax?: number;
+  readonly usage?: Usage;
+}
+
+const HELD_BYTES_MAX = 256 * 1024 * 1024;
+/** The approximate size of a log record without a write's data. */
+const RECORD_BYTES = 64;
+const DEPTH_MAX = 10_000;
+
+type Kind = Operation["kind"];
+
+/** A change that the index does not have yet, with the number of its operation. */
+interface Pending {
+  readonly number: number;
+  readonly place: Place;
+  /** A name that was removed from the directory `place`. */
+  readonly gone?: string;
+  /** The name of a changed extended attribute. */
+  readonly xattr?: string;
+  /** Whether the operation settles the file's contents. */
+  readonly settles?: boolean;
+}
+
+/** A file with unsettled writes. */
+interface Written {
+  readonly place: Place;
+  /** The value of `#loggedBytes` at its first unsettled write. */
+  readonly since: number;
+}
+
+/**
+ * The tree after all local operations: the index, overlaid with the changes that it does not have yet. The
+ * places of pending changes are pinned in the table until a renewed index has them.
+ */
+export class Tree {
+  readonly places: Places;
+  readonly root: Place;
+  readonly name: string;
+  readonly open: OpenFiles = new OpenFiles(this);
+  readonly #usage: Usage | undefined;
+  readonly #clock: () => Timestamp;
+  #pending: Pending[] = [];
+  /** The files with writes for which no `settle` is logged yet, oldest first. Their places are pinned. */
+  readonly #written = new Map<Inode, Written>();
+  readonly #heldBytesMax: number;
+  #loggedBytes = 0;
+  /** The index in `#pending` of the first entry that is still pending. */
+  #pendingFrom = 0;
+
+  constructor(readonly store: VolumeStore, options: VolumeOptions) {
+    this.name = options.name ?? "";
+    this.#clock = options.clock ?? wallTime;
+    this.places = new Places(options.placesMax ?? 32_768);
+    this.#heldBytesMax = options.heldBytesMax ?? HELD_BYTES_MAX;
+    const row = store.index.node(ROOT_INO);
+    if (row === undefined) {
+      throw new NineError("EIO", "The volume has no root directory: run lux9 volume verify");
+    }
+    this.root = this.places.addRoot(new Inode(row));
+    if (store.openWrites) {
+      store.openWrites.files = {
+        settle: (inos) => {
+          for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
+        },
+        inTransaction: () => this.open.inTransaction(),
+        uses: () => this.open.uses(),
+      };
+    }
+    for (const left of store.left) this.#resumeUnsettled(left);
+    this.#usage = options.usage?.of(this);
+    this.#listen(store);
+    store.unrecorded = () => this.#unrecorded();
+    store.heldFiles = () =>
+      [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
+  }
+
+  #listen(store: VolumeStore): void {
+    const onRenewed = () => this.#renewed();
+    const onSnapshot = () => this.#settleAll();
+    const onRestored = (changed?: ReadonlySet<number>) => {
+      if (changed === undefined) reload(this);
+      else this.open.during(() => reload(this, changed));
+      this.#usage?.reloaded(changed);
+    };
+    const onLost = (ino: number, number: number, reason: string) =>
+      this.places.inode(ino)?.contents?.lose(number, reason);
+    if (!store.events) return void Object.assign(store, { onRenewed, onSnapshot, onRestored, onLost });
+    store.events.renewed.subscribe(onRenewed);
+    store.events.snapshot.subscribe(onSnapshot);
+    store.events.restored.subscribe(onRestored);
+    store.events.lost.subscribe(onLost);
+  }
+
+  now(): Timestamp {
+    return this.#clock();
+  }
+
+  /** Logs an operation. If it throws, nothing has changed. */
+  log<K extends Kind>(kind: K, by: Principal, time: Timestamp, fields: Fields<K>): Logged {
+    const oldest = this.#written.values().next().value;
+    // Settling one file per operation is enough, since an operation adds at most one.
+    if (oldest !== undefined && this.#loggedBytes - oldest.since > this.#heldBytesMax) {
+      this.settle(oldest.place);
+    }
+    return this.#append({ kind, by, time, ...fields } as unknown as Operation);
+  }
+
+  #append(operation: Operation): Logged {
+    this.#usage?.admit(operation);
+    const logged = this.store.append(operation);
+    this.#usage?.logged(operation);
+    this.#loggedBytes += RECORD_BYTES + (operation.kind === "write" ? operation.bytes.byteLength : 0);
+    return logged;
+  }
+
+  /** Call after a write or truncation. The index gets those only when the file is settled. */
+  wrote(place: Place): void {
+    if (this.#written.has(place.inode)) return;
+    this.places.pin(place);
+    this.#written.set(place.inode, { place, since: this.#loggedBytes });
+    this.store.openWrites?.wrote(place.inode.ino);
+  }
+
+  /** Pins a place until the index has operation `number`. */
+  pend(number: number, place: Place, more: Omit<Pending, "number" | "place"> = {}): void {
+    this.places.pin(place);
+    this.#pending.push({ number, place, ...more });
+  }
+
+  /** The child of that name, undefined where there is none. */
+  child(dir: Place, name: string): Place | undefined {
+    const { inode } = dir;
+    if (!inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
+    const known = dir.children?.get(name);
+    if (known !== undefined) {
+      this.places.refresh(known);
+      return known;
+    }
+    if (dir.removed || inode.gone.has(name)) return undefined;
+    // If the index is ahead, a listing may show names that are not in the table, so ask the index.
+    if (dir.isComplete && !this.store.isAhead) return undefined;
+    const edge = this.store.index.edge(inode.ino, name);
+    return edge && this.places.add(dir, name, edge.eid, this.inode(edge.ino));
+  }
+
+  /** The inode with this number, from memory or from the index. */
+  inode(ino: number): Inode {
+    const known = this.places.inode(ino);
+    if (known !== undefined) return known;
+    const row = this.store.index.node(ino);
+    if (row === undefined) {
+      throw new NineError("EIO", `A name refers to file ${ino}, which is missing: run lux9 volume verify`);
+    }
+    return new Inode(row);
+  }
+
+  /** Throws unless the name can be added to the directory. */
+  checkFree(dir: Place, name: string): void {
+    if (this.child(dir, name)) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
+    if (dir.removed) {
+      throw new NineError("ENOENT", `The directory ${dir.path} was removed: nothing can be made in it`);
+    }
+  }
+
+  /** Records that the place's name was added to its directory. */
+  entered(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
+    const { parent, inode } = place;
+    inode.nlink++;
+    place.namedBy = number;
+    parent.inode.fresh.add(place);
+    parent.inode.grow(1, Number(inode.isDirectory));
+    parent.inode.touched(number, by, time);
+    this.pend(number, place);
+  }
+
+  /** Records that the place's name is removed from its directory, before the place moves or is detached. */
+  leaving(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
+    const { parent, inode } = place;
+    inode.nlink--;
+    // Hide the name even if the index does not have it yet: it may get the name before it gets the removal.
+    parent.inode.fresh.delete(place);
+    parent.inode.gone.set(place.name, number);
+    parent.inode.grow(-1, -Number(inode.isDirectory));
+    parent.inode.touched(number, by, time);
+    this.pend(number, parent, { gone: place.name });
+    this.pend(number, place);
+  }
+
+  /**
+   * Turns a file's writes into a version. If that cannot be logged, the file stays unsettled until a later
+   * attempt.
+   */
+  settle({ inode }: Place, by: Principal = inode.muid): void {
+    const written = this.#written.get(inode);
+    if (written === undefined) return;
+    const { number } = this.#append({ kind: "settle", by, time: this.now(), ino: inode.ino });
+    inode.contents!.versionAsked();
+    this.pend(number, written.place, { settles: true });
+    this.#unwritten(inode);
+  }
+
+  /** Deletes an orphan after its last holder has gone. */
+  forgetIfUnused({ inode }: Place): void {
+    if (inode.nlink > 0 || inode.holds > 0 || inode.isForgotten) return;
+    this.log("forget", inode.uid, this.now(), { ino: inode.ino });
+    this.forgotten(inode);
+  }
+
+  /** Records that the file is deleted, with its unsettled writes. */
+  forgotten(inode: Inode): void {
+    inode.isForgotten = true;
+    this.#usage?.forgotten(inode.ino);
+    this.#unwritten(inode);
+  }
+
+  /** Makes the unsettled writes from before this start visible again. */
+  #resumeUnsettled({ ino, version, by, time, spans }: LeftFile): void {
+    // Skip a file that was deleted as an orphan, or that has been settled since.
+    const place = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#placeOf(ino, 0);
+    if (place?.inode.contents === undefined) return;
+    const { inode } = place;
+    for (const { start, end, lost, ...logged } of spans) {
+      if (start === undefined) inode.contents!.cut(logged, end);
+      else inode.contents!.write(logged, start, end, lost);
+    }
+    Object.assign(inode, { version, muid: by, ...(time ? { mtime: time, ctime: time } : {}) });
+    this.wrote(place);
+  }
+
+  /** A place of the file, by the names that the index has. */
+  #placeOf(ino: number, depth: number): Place | undefined {
+    if (ino === ROOT_INO) return this.root;
+    const { index } = this.store;
+    const [edge] = index.changes.namesOf(ino, index.seq);
+    if (edge === undefined || depth > DEPTH_MAX) return undefined;
+    const dir = this.#placeOf(edge.parent, depth + 1);
+    return dir && this.child(dir, edge.name);
+  }
+
+  #unwritten(inode: Inode): void {
+    const written = this.#written.get(inode);
+    if (written === undefined) return;
+    this.#written.delete(inode);
+    this.store.openWrites?.settled(inode.ino);
+    this.places.unpin(written.place);
+  }
+
+  /** A snapshot includes all earlier writes, also to files that are still open. */
+  #settleAll(): void {
+    for (const { place } of [...this.#written.values()]) this.settle(place);
+  }
+
+  /**
+   * Counts the changes that no other replica can have yet. Orphans are never replicated, so they do not
+   * count.
+   */
+  #unrecorded(): { files: number; bytes: number } {
+    const inodes = new Set(this.#written.keys());
+    for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].place.inode);
+    const files = [...inodes].filter(({ nlink, isDirectory }) => nlink > 0 && !isDirectory);
+    const bytes = files.reduce((sum, { contents }) => sum + (contents?.changedBytes ?? 0), 0);
+    // A removal or a new folder shows as a change of a directory, or of a name in one.
+    const hasFolder = inodes.values().some(({ isDirectory }) => isDirectory);
+    return { files: Math.max(files.length, Number(hasFolder)), bytes };
+  }
+
+  #renewed(): void {
+    const { applied } = this.store.index;
+    const pending = this.#pending;
+    let at = this.#pendingFrom;
+    // A file may have been settled thousands of times since the last renewal, and only the last one matters.
+    const settled = new Map<Inode, Pending>();
+    for (let i = at; i < pending.length && pending[i].number <= applied; i++) {
+      if (pending[i].settles) settled.set(pending[i].place.inode, pending[i]);
+    }
+    for (const { place, number } of settled.values()) this.#settled(place, number);
+    for (; at < pending.length && pending[at].number <= applied; at++) this.#release(pending[at]);
+    this.#pendingFrom = at;
+    if (at === pending.length || at > 65_536) {
+      this.#pending = pending.slice(at);
+      this.#pendingFrom = 0;
+    }
+  }
+
+  #release({ number, place, gone, xattr }: Pending): void {
+    const { inode } = place;
+    if (gone !== undefined) {
+      if (inode.gone.get(gone) === number) inode.gone.delete(gone);
+    } else if (place.namedBy === number) place.parent.inode.fresh.delete(place);
+    if (xattr !== undefined && inode.xattrs.get(xattr)?.number === number) inode.xattrs.delete(xattr);
+    this.places.unpin(place);
+  }
+
+  /**
+   * If settling failed because the previous content is damaged, the writes stay visible and are settled again
+   * later.
+   */
+  #settled(place: Place, number: number): void {
+    const { contents, ino } = place.inode;
+    const first = this.store.index.unsettledFrom(ino);
+    if (first === undefined || first > number) contents!.settled(number);
+    else if (!place.inode.isForgotten) this.wrote(place);
+  }
+}

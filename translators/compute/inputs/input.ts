@@ -1,0 +1,189 @@
+import { createHash } from "node:crypto";
+import { type Call, type Later, NineError, then } from "../../../9p/mod.ts";
+import type { Result } from "../../cache/mod.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
+import { Slice } from "../../../lib/turns.ts";
+import { versionOf } from "../key.ts";
+
+/** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */
+export interface Input {
+  /** For messages: a path or a description. */
+  readonly path: string;
+  /** SHA-256, hex. */
+  readonly hash: string;
+  /** `hash` is not of the bytes, but of facts that change with them, such as a file's size and times. */
+  readonly isStamped?: boolean;
+  readonly size: number;
+  readonly version: number;
+  /** Seconds since 1970 of the last change. */
+  readonly mtimeSec: number;
+  /** For a result: its disk space outside the cache. */
+  readonly besideBytes?: number;
+  /** Of a computed file: what its translators noted. */
+  readonly notes?: readonly string[];
+  /** All of it where that is short, else undefined. */
+  whole(): Later<Uint8Array | undefined>;
+  /** Fills `into` from `offset` on; 0 at the end. */
+  read(offset: number, into: Uint8Array): Later<number>;
+  /** Throws ESTALE if the bytes that were read do not match `hash`. */
+  verify(): Later<void>;
+  /** Whether a stored file is surely still as it was opened. It may be asked after `close`, and never fails. */
+  isCurrent?(call: Call): Later<boolean>;
+  close(): void;
+}
+
+/** Inputs up to this size together are handed to a run whole. */
+export const SHORT_BYTES = 1024 * 1024;
+const PIECE_BYTES = 256 * 1024;
+
+/**
+ * The inputs of one evaluation, opened one after the other and closed together, when nobody reads them any more: the
+ * evaluation that opened them, or a run that others wait for as well.
+ */
+export class Inputs {
+  readonly list: Input[] = [];
+  readonly #aborter = new AbortController();
+  readonly #giveUp = () => this.#aborter.abort(UNWANTED);
+  #holders = 1;
+
+  /** `asking` is the signal of the request that opens the inputs. It aborts them until `opened` is called. */
+  constructor(readonly asking?: AbortSignal) {
+    if (asking?.aborted) this.#giveUp();
+    else asking?.addEventListener("abort", this.#giveUp, { once: true });
+  }
+
+  /** Aborted when the inputs are no longer wanted. Opening and reading them may block until then. */
+  get signal(): AbortSignal {
+    return this.#aborter.signal;
+  }
+
+  opened(): void {
+    this.asking?.removeEventListener("abort", this.#giveUp);
+  }
+
+  hold(): void {
+    this.#holders++;
+  }
+
+  release(): void {
+    if (--this.#holders > 0) return;
+    this.opened();
+    closeAll(this.list);
+    this.#aborter.abort(UNWANTED);
+  }
+}
+
+/** There may be thousands, each with a descriptor. */
+async function closeAll(inputs: readonly Input[]): Promise<void> {
+  const slice = new Slice();
+  for (const input of inputs) {
+    try {
+      input.close();
+    } catch { /* Nothing was written, so nothing that could be lost is lost. */ }
+    const turn = slice.breathe();
+    if (turn) await turn;
+  }
+}
+
+/** The error for an abandoned wait. It is shared, as creating an error costs more than ending the wait. */
+export const UNWANTED = new NineError("EINTR", "The run was cancelled: nothing reads its result any more");
+
+/** The result of another computation as an input. */
+export function resultInput(
+  result: Result,
+  path: string,
+  mtimeSec: number,
+  notes?: readonly string[],
+): Input {
+  result.hold();
+  return {
+    notes,
+    path,
+    hash: result.about.hash,
+    size: result.size,
+    version: versionOf(result.about.hash),
+    mtimeSec,
+    get besideBytes() {
+      return result.besideBytes;
+    },
+    whole: () => result.bytes,
+    read: (offset, into) => result.read(offset, into),
+    verify() {},
+    close: () => result.release(),
+  };
+}
+
+/** A recipe's inline text as an input. */
+export function textInput(text: string, path: string, mtimeSec: number): Input {
+  const bytes = new TextEncoder().encode(text);
+  const hash = createHash("sha256").update(bytes).digest("hex");
+  return {
+    path,
+    hash,
+    size: bytes.byteLength,
+    version: versionOf(hash),
+    mtimeSec,
+    whole: () => bytes,
+    read(offset, into) {
+      const part = bytes.subarray(offset, offset + into.byteLength);
+      into.set(part);
+      return part.byteLength;
+    },
+    verify() {},
+    close() {},
+  };
+}
+
+export type Readable = Pick<Input, "size" | "read">;
+
+/** All bytes in pieces, with turns for others between them. A piece is valid until the next is asked for. */
+export async function* piecesOf(from: Readable): AsyncGenerator<Uint8Array> {
+  const buffer = new Uint8Array(Math.min(from.size, PIECE_BYTES));
+  const slice = new Slice();
+  for (let at = 0; at < from.size; await slice.breathe()) {
+    const count = await from.read(at, buffer.subarray(0, from.size - at));
+    if (count === 0) throw new NineError("EIO", `An input of ${from.size} bytes ended after ${at}`);
+    at += count;
+    yield buffer.subarray(0, count);
+  }
+}
+
+/** Several inputs, one behind the other, as what a module reads from its standard input. */
+export interface Concatenated {
+  readonly size: number;
+  /** All of it where that is short. */
+  readonly bytes: Uint8Array | undefined;
+  read(offset: number, into: Uint8Array): Later<number>;
+}
+
+export function concatenated(inputs: readonly Input[]): Later<Concatenated> {
+  if (inputs.length === 1) {
+    const [input] = inputs;
+    return then(input.whole(), (bytes) => ({ size: input.size, bytes, read: input.read.bind(input) }));
+  }
+  const size = inputs.reduce((sum, input) => sum + input.size, 0);
+  const read = (offset: number, into: Uint8Array): Later<number> => {
+    let start = 0;
+    for (const input of inputs) {
+      if (offset < start + input.size) return input.read(offset - start, into);
+      start += input.size;
+    }
+    return 0;
+  };
+  if (size > SHORT_BYTES) return { size, bytes: undefined, read };
+  return then(joined(inputs), (bytes) => ({ size, bytes, read }));
+}
+
+/** Undefined where the bytes of one are not at hand. */
+async function joined(inputs: readonly Input[]): Promise<Uint8Array | undefined> {
+  const parts: Uint8Array[] = [];
+  const slice = new Slice();
+  for (const input of inputs) {
+    const part = await input.whole();
+    if (!part) return undefined;
+    parts.push(part);
+    const turn = slice.breathe();
+    if (turn) await turn;
+  }
+  return concatenate(parts);
+}

@@ -1,0 +1,355 @@
+import { createHash, type Hash } from "node:crypto";
+import {
+  type Attr,
+  type Call,
+  type FileServer,
+  type Later,
+  NineError,
+  O,
+  Qt,
+  S,
+  then,
+} from "../../../9p/mod.ts";
+import { pause } from "../../../lib/pause.ts";
+import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
+import { ageMs, GRAIN_MS, isRacy } from "../../../lib/time/clock_grain.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { ioBuffer } from "../../../lib/io_buffer.ts";
+import { turns } from "../../../lib/turns.ts";
+import { type Input, SHORT_BYTES } from "./input.ts";
+import { orElse } from "../../../lib/later.ts";
+
+const HASHES_MAX = 20_000;
+/** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
+const HASHED_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Hashes of files that have been read, by device, inode, size and times as the qid and the attributes tell them. */
+export class HashCache {
+  readonly #hashes = new Map<string, string>();
+
+  get(identity: string): string | undefined {
+    return this.#hashes.get(identity);
+  }
+
+  set(identity: string, hash: string): void {
+    this.#hashes.set(identity, hash);
+    evictOldest(this.#hashes, HASHES_MAX);
+  }
+}
+
+/** Identifies a file's contents without reading them. */
+export function identityOf({ qid, size, mtimeSec, mtimeNsec, ctimeSec, ctimeNsec }: Attr): string {
+  return `${qid.path}:${qid.version}:${size}:${mtimeSec}.${mtimeNsec}:${ctimeSec}.${ctimeNsec}`;
+}
+
+/** Only regular files are inputs, not streams or control files. EINVAL, or EISDIR. */
+export function checkRegular({ qid, mode, size }: Attr, path: string): void {
+  if (qid.type & Qt.DIR) {
+    throw new NineError("EISDIR", `${path} is a directory: name files, or a glob as ${path}/*`);
+  }
+  if ((mode & S.IFMT) !== S.IFREG || (qid.version === 0 && size === 0)) {
+    throw new NineError(
+      "EINVAL",
+      `${path} is not a regular file: inputs must be stored or computed files`,
+    );
+  }
+}
+
+type Server = FileServer<object, unknown>;
+
+/** How much may still be kept in memory of short inputs. */
+export interface Pins {
+  bytesLeft: number;
+}
+
+export interface StoredOptions {
+  readonly server: Server;
+  readonly node: object;
+  readonly path: string;
+  readonly known: HashCache;
+  readonly jobs: HashJobs;
+  /** Who reads; its signal ends slow reads. It must live as long as the input. */
+  readonly call: Call;
+  /** Whether a long file may be read in order to hash it. */
+  readonly start: boolean;
+  /** The memory budget, which several inputs may share. */
+  readonly pins: Pins;
+  /** EFBIG for more than that. */
+  readonly bytesMax?: number;
+  /** For a tree translator: parts are read in any order, so only the file's times can show a change. */
+  readonly seeks?: boolean;
+}
+
+/** Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a long file. */
+export function openStored(options: StoredOptions): Later<Input | undefined> {
+  return new StoredInput(options).open();
+}
+
+class StoredInput implements Input {
+  hash = "";
+  isStamped = false;
+  size = 0;
+  version = 0;
+  mtimeSec = 0;
+  readonly #options: StoredOptions;
+  #handle: unknown;
+  #isOpen = false;
+  #identity = "";
+  #bytes: Uint8Array | undefined;
+  /** The hash was made of the bytes that are kept. */
+  #isPinned = false;
+  /** The file had changed so recently that another change might not show in its times. */
+  #isRacy = false;
+  /** Hash of the bytes read so far, in order. Created lazily, as most inputs are short or already hashed. */
+  #hashRead: Hash | undefined;
+  #readBytes = 0;
+  #isInOrder = true;
+
+  constructor(options: StoredOptions) {
+    this.#options = options;
+  }
+
+  get path(): string {
+    return this.#options.path;
+  }
+
+  open(): Later<this | undefined> {
+    const { server, node, call } = this.#options;
+    server.hold?.(node);
+    return orElse(
+      () =>
+        then(server.open?.(node, O.RDONLY, call), (handle) => {
+          this.#handle = handle;
+          this.#isOpen = true;
+          return then(this.#look(), (attr) => this.#settled(attr));
+        }),
+      () => this.#isOpen ? this.close() : server.drop?.(node),
+    );
+  }
+
+  /** Waits until a long file that has just changed is no longer racy, so that its hash can be cached. */
+  #settled(attr: Attr): Later<this | undefined> {
+    const { start, seeks } = this.#options;
+    const waitMs = GRAIN_MS - this.#ageMs(attr);
+    if (!start || attr.size <= SHORT_BYTES && !seeks || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
+      return this.#examine(attr);
+    }
+    return pause(Math.ceil(waitMs) + 1).then(() => this.#look()).then((attr) => this.#examine(attr));
+  }
+
+  /** A time far in the future hides no change, since a write sets the present time. A tree relies on that. */
+  #ageMs(attr: Attr): number {
+    if (!this.#options.seeks || ageMs(attr) > -GRAIN_MS) return ageMs(attr);
+    const changedMs = ageMs({ ...attr, mtimeSec: 0 });
+    return changedMs > -GRAIN_MS ? changedMs : Infinity;
+  }
+
+  #examine(attr: Attr): Later<this | undefined> {
+    const { server, path, known, start, seeks, bytesMax = Infinity } = this.#options;
+    checkRegular(attr, path);
+    if (!server.read) throw new NineError("EOPNOTSUPP", `${path} cannot be read`);
+    if (attr.size > bytesMax) {
+      throw new NineError("EFBIG", `${path} has ${attr.size} bytes; the limit is ${bytesMax}`);
+    }
+    this.size = attr.size;
+    this.version = attr.qid.version;
+    this.mtimeSec = attr.mtimeSec;
+    this.#identity = identityOf(attr);
+    if (seeks && attr.size > HASHED_BYTES_MAX) {
+      this.#isRacy = isRacy(this.#ageMs(attr));
+      this.isStamped = true;
+      this.hash = createHash("sha256").update(`lux9 stamp ${this.#identity} ${path}`).digest("hex");
+      return this;
+    }
+    const hash = known.get(this.#identity);
+    if (hash !== undefined) {
+      // The result may be cached too, and then the file is never read.
+      this.hash = hash;
+      return this;
+    }
+    this.#isRacy = isRacy(this.#ageMs(attr));
+    if (attr.size > SHORT_BYTES) {
+      if (start) return this.#hashOfAll().then((hash) => this.#learn(hash));
+      this.close();
+      return undefined;
+    }
+    return then(this.#readWhole(), (bytes) => {
+      const { pins } = this.#options;
+      const hash = createHash("sha256").update(bytes).digest("hex");
+      // What does not fit is read again by the run.
+      if (bytes.byteLength > pins.bytesLeft) return this.#learn(hash);
+      pins.bytesLeft -= bytes.byteLength;
+      this.#bytes = bytes;
+      this.#isPinned = true;
+      this.hash = hash;
+      // The run is handed over first.
+      queueMicrotask(() => this.#leave());
+      return this;
+    });
+  }
+
+  /** Nothing more is read of it, and a run may have thousands of inputs. */
+  async #leave(): Promise<void> {
+    if (!this.#isOpen) return;
+    try {
+      const learnt = this.#learn(this.hash);
+      if (learnt instanceof Promise) await learnt;
+    } catch {
+      // It is read again the next time.
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Caches the hash, unless the file may have changed while it was read. */
+  #learn(hash: string): Later<this> {
+    this.hash = hash;
+    if (this.#isRacy) return this;
+    return then(this.#look(), (after) => {
+      if (identityOf(after) === this.#identity) this.#options.known.set(this.#identity, hash);
+      return this;
+    });
+  }
+
+  whole(): Later<Uint8Array | undefined> {
+    if (this.#bytes || this.size > SHORT_BYTES || this.#options.seeks) return this.#bytes;
+    return then(this.#readWhole(), (bytes) => this.#bytes = bytes);
+  }
+
+  read(offset: number, into: Uint8Array): Later<number> {
+    const wanted = into.subarray(0, Math.max(0, this.size - offset));
+    if (this.#bytes) {
+      const part = this.#bytes.subarray(offset, offset + wanted.byteLength);
+      wanted.set(part);
+      return part.byteLength;
+    }
+    if (this.#options.seeks) return this.#readAt(offset, wanted);
+    return then(this.#readAt(offset, wanted), (count) => {
+      this.#seen(offset, wanted.subarray(0, count));
+      return count;
+    });
+  }
+
+  /** Hashes the bytes that the run reads: a second reading might find other ones. */
+  #seen(offset: number, bytes: Uint8Array): void {
+    if (bytes.byteLength === 0) return;
+    // A run that restarts after losing its Worker reads from the start again.
+    if (offset === 0) {
+      this.#hashRead = undefined;
+      this.#readBytes = 0;
+      this.#isInOrder = true;
+    }
+    if (offset !== this.#readBytes) this.#isInOrder = false;
+    this.#hashRead ??= createHash("sha256");
+    this.#hashRead.update(bytes);
+    this.#readBytes += bytes.byteLength;
+  }
+
+  verify(): Later<void> {
+    if (this.#isPinned) return;
+    if (this.#bytes) return this.#compare(createHash("sha256").update(this.#bytes).digest("hex"));
+    const isInOrder = this.#isInOrder && !this.#options.seeks;
+    if (isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
+    return then(this.#look(), (attr): Later<void> => {
+      if (identityOf(attr) === this.#identity && !this.#isRacy) return;
+      // The run read a prefix: hash the rest to check it.
+      return isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
+    });
+  }
+
+  isCurrent(call: Call): Later<boolean> {
+    const { server, node } = this.#options;
+    try {
+      const attr = server.getattr(node, undefined, call);
+      const isSame = then(
+        attr,
+        (now) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity,
+      );
+      return isSame instanceof Promise ? isSame.catch(() => false) : isSame;
+    } catch {
+      return false;
+    }
+  }
+
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    const { server, node, call } = this.#options;
+    const closed = server.close?.(node, this.#handle, call);
+    // Nothing was written, so a failed close loses nothing.
+    if (closed instanceof Promise) closed.catch(() => {});
+    server.drop?.(node);
+  }
+
+  #compare(hash: string): void {
+    if (hash === this.hash) return;
+    throw new NineError("ESTALE", `${this.path} changed while it was read: read the result again`);
+  }
+
+  #look(): Later<Attr> {
+    const { server, node, call } = this.#options;
+    return server.getattr(node, this.#handle, call);
+  }
+
+  #readAt(offset: number, into: Uint8Array): Later<number> {
+    const { server, node, call } = this.#options;
+    const count = server.read!(node, this.#handle, offset, into, call);
+    if (typeof count === "number") return count;
+    return count.then((bytes) => {
+      into.set(bytes);
+      return bytes.byteLength;
+    });
+  }
+
+  #readWhole(): Later<Uint8Array> {
+    const bytes = new Uint8Array(this.size);
+    // Mostly all of it comes at once.
+    const first = this.size > 0 ? this.#readAt(0, bytes) : 0;
+    return first === this.size ? bytes : this.#readRest(bytes, first);
+  }
+
+  async #readRest(bytes: Uint8Array, first: Later<number>): Promise<Uint8Array> {
+    let coming = first;
+    for (let at = 0;;) {
+      const count = await coming;
+      if (count === 0) throw this.#shorter(at);
+      at += count;
+      if (at >= bytes.byteLength) return bytes;
+      coming = this.#readAt(at, bytes.subarray(at));
+    }
+  }
+
+  #hashOfAll(): Promise<string> {
+    const { jobs, call } = this.#options;
+    const file = {
+      size: this.size,
+      read: this.#readAt.bind(this),
+      shorter: this.#shorter.bind(this),
+    };
+    return jobs.hash(this.#identity, this.#isRacy, file, call.signal);
+  }
+
+  #digestRead(): string {
+    return (this.#hashRead ?? createHash("sha256")).digest("hex");
+  }
+
+  /** Finishes the hash with the part of the file that the run did not read. */
+  async #hashOfRest(): Promise<string> {
+    const { call } = this.#options;
+    const piece = ioBuffer(Math.min(PIECE_BYTES, this.size));
+    for (;;) {
+      await turns.next();
+      call.signal.throwIfAborted();
+      const count = await this.read(this.#readBytes, piece);
+      if (this.#readBytes === this.size) return this.#digestRead();
+      if (count === 0) throw this.#shorter(this.#readBytes);
+    }
+  }
+
+  #shorter(at: number): NineError {
+    return new NineError(
+      "ESTALE",
+      `${this.path} was truncated while it was read: ${at} bytes of ${this.size}. Read the result again`,
+    );
+  }
+}

@@ -1,0 +1,415 @@
+import { createHash } from "node:crypto";
+import {
+  type Call,
+  errnoOf,
+  type FileServer,
+  type Later,
+  NineError,
+  reasonOf,
+  then,
+  type User,
+} from "../../../9p/mod.ts";
+import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../../cache/mod.ts";
+import { Slice } from "../../../lib/turns.ts";
+import type { FailureReason, Preopen, RunResult } from "../../engine/mod.ts";
+import type { Library, Module } from "../../library/mod.ts";
+import type { Environment } from "../../listing/mod.ts";
+import { runLimits } from "../../manifest/mod.ts";
+import { argvOf, type Stage, withCommaHint } from "../../pipeline/mod.ts";
+import { orElse } from "../../../lib/later.ts";
+import type { Askers } from "./askers.ts";
+import { Evaluation, type StageReport } from "../evaluation.ts";
+import { type Input, Inputs, resultInput } from "../inputs/input.ts";
+import { keyOf } from "../key.ts";
+import type { Runner } from "./runner.ts";
+import { SharedRun } from "./shared_run.ts";
+import { standardInput } from "../inputs/standard_input.ts";
+
+/** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
+const INLINE_BYTES_MAX = 256 * 1024;
+
+export interface ComputeOptions {
+  readonly library: Library;
+  readonly cache: ResultCache;
+  /** Started when it is first needed. Rejects with what to do where there is none. */
+  readonly runner: () => Later<Runner>;
+  /**
+   * The tree behind modules' granted folders. It has no computed files: a module holds a Worker while it
+   * reads, and the file might need that Worker.
+   */
+  readonly granted: FileServer<object, unknown>;
+  /** That tree's place of an absolute path, as the user sees it. */
+  readonly walk: (path: string, call: Call) => Promise<object>;
+}
+
+/** A stage and, for a tree translator or an inverse, what it is to write. Such a run may seek in its input. */
+export interface RunStage extends Stage {
+  readonly tree?: TreeRun;
+}
+
+interface TreeRun {
+  readonly env: Environment;
+  /** A limit on the output besides the manifest's. */
+  readonly bytesMax?: number;
+  /** The member's size, if the listing has it. */
+  readonly listedBytes?: number;
+}
+
+interface Work {
+  readonly tree: TreeRun | undefined;
+  readonly module: Module;
+  readonly argv: readonly string[];
+  readonly key: string;
+  readonly sources: readonly Input[];
+  /** The run's own call, as the first user who asked. */
+  readonly call: Call;
+  /** The users whose queue turn the run takes and who are charged for its failure. */
+  readonly askers: Askers;
+  /** Where the output goes if it is long. */
+  readonly spool: Spool;
+  onProgress(bytes: number): void;
+}
+
+/** How many steps of a pipeline are cached. */
+interface Found {
+  /** The first step that is to be run. */
+  readonly step: number;
+  /** Of the result before it. */
+  readonly key: string;
+  /** The hashes of that step's inputs. */
+  readonly hashes: readonly string[];
+}
+
+interface Step {
+  readonly tree: TreeRun | undefined;
+  readonly module: Module;
+  readonly argv: readonly string[];
+  readonly report: StageReport;
+}
+
+/**
+ * Results of pipelines: from the cache, from a run that is under way, or from one of its own. Modules see nothing but
+ * their input, their arguments and what was granted to them; a result is kept under the hash of all of these.
+ */
+export class Compute {
+  readonly #runs = new Map<string, SharedRun>();
+  readonly #known: ComputeOptions;
+
+  constructor(options: ComputeOptions) {
+    this.#known = options;
+  }
+
+  /** Runs that are under way and could be shared. */
+  get running(): number {
+    return this.#runs.size;
+  }
+
+  get library(): Library {
+    return this.#known.library;
+  }
+
+  /**
+   * Evaluates a pipeline over inputs that are open, and holds them as long as it reads them. Returns as soon
+   * as the work is planned; with `start` false, undefined if anything would have to run. ENOENT for an
+   * unknown module, EINVAL for bad arguments.
+   */
+  evaluate(
+    path: string,
+    stages: readonly RunStage[],
+    inputs: Inputs,
+    call: Call,
+    start = true,
+  ): Later<Evaluation | undefined> {
+    return then(this.#steps(stages, []), (steps) => {
+      const found = this.#find(steps, inputs.list);
+      const cached = found.step === steps.length ? this.#known.cache.get(found.key) : undefined;
+      return then(cached, (cached) => {
+        if (!cached && !start) return undefined;
+        const reports = steps.map(({ report }) => report);
+        const evaluation = new Evaluation(path, call.user.name, inputs.list, reports);
+        if (cached) {
+          for (const { module } of steps) this.library.health(module.name).stats.cached++;
+          evaluation.succeed(cached);
+          cached.release();
+        } else {
+          inputs.hold();
+          // A damaged result is gone by now.
+          const from = found.step < steps.length ? found : this.#find(steps, inputs.list);
+          this.#go(evaluation, steps, inputs, from, call.user).catch((thrown) => evaluation.fail(thrown));
+        }
+        return evaluation;
+      });
+    });
+  }
+
+  #steps(stages: readonly RunStage[], steps: Step[]): Later<Step[]> {
+    if (steps.length === stages.length) return steps;
+    const stage = stages[steps.length];
+    const found = orElse(() => this.library.get(stage.name), (thrown) => {
+      throw withCommaHint(thrown, stages, steps.length);
+    });
+    return then(found, (module) => {
+      const argv = argvOf(stage, module.manifest);
+      const { name, hash, manifest: { version } } = module;
+      if (module.manifest.tree && !stage.tree) {
+        throw new NineError(
+          "EISDIR",
+          `${name} shows a file as a directory: use /x/${name}/PATH/, or a recipe`,
+        );
+      }
+      steps.push({
+        tree: stage.tree,
+        module,
+        argv,
+        report: { name, version, module: hash, args: argv, from: "waiting", key: "" },
+      });
+      return this.#steps(stages, steps);
+    });
+  }
+
+  #find(steps: readonly Step[], inputs: readonly Input[]): Found {
+    let hashes = inputs.map(({ hash }) => hash);
+    let key = "";
+    for (const [i, { module, argv, tree, report }] of steps.entries()) {
+      if (module.grants.length > 0) return { step: i, key, hashes };
+      const next = keyOf({ module, argv, inputs: hashes, env: tree?.env });
+      const about = this.#known.cache.peek(next);
+      if (!about) return { step: i, key, hashes };
+      key = next;
+      hashes = [about.hash];
+      report.from = "cache";
+      report.key = key;
+      report.about = about;
+    }
+    return { step: steps.length, key, hashes };
+  }
+
+  /** Runs the steps that are not cached, in order, and releases the inputs. */
+  async #go(
+    evaluation: Evaluation,
+    steps: readonly Step[],
+    inputs: Inputs,
+    found: Found,
+    user: User,
+  ): Promise<void> {
+    let sources: Inputs | undefined = inputs;
+    let { step, hashes } = found;
+    try {
+      const last = step > 0 ? await this.#known.cache.get(found.key) : undefined;
+      if (last) {
+        sources = outputOf(last, steps[step - 1].module.name);
+        last.release();
+        inputs.release();
+      } else if (step > 0) {
+        // It was damaged: from the start.
+        step = 0;
+        hashes = inputs.list.map(({ hash }) => hash);
+      }
+      for (;;) {
+        const run = this.#run(steps[step], sources, hashes, user);
+        const isOwn = run.askers.first === user.name;
+        // The run holds the inputs, and the evaluation holds the run.
+        if (isOwn) {
+          sources.release();
+          sources = undefined;
+        }
+        evaluation.follow(run, step === steps.length - 1);
+        await run.ended;
+        // A run that was refused to another user is retried as this user.
+        if (sources && run.isRefused && evaluation.isWanted) continue;
+        sources?.release();
+        sources = undefined;
+        const result = run.result!;
+        steps[step].report.about = result.about;
+        if (!evaluation.isWanted) return;
+        if (++step === steps.length) return evaluation.succeed(result);
+        sources = outputOf(result, steps[step - 1].module.name);
+        hashes = [result.about.hash];
+      }
+    } finally {
+      sources?.release();
+    }
+  }
+
+  /** The run for one step, maybe one that is under way already. */
+  #run(
+    { module, argv, tree, report }: Step,
+    sources: Inputs,
+    hashes: readonly string[],
+    user: User,
+  ): SharedRun {
+    const key = keyOf({ module, argv, inputs: hashes, env: tree?.env });
+    report.key = key;
+    // A module with grants may depend on any granted file, so its result is neither cached nor shared.
+    const isKept = module.grants.length === 0;
+    const before = isKept ? this.#runs.get(key) : undefined;
+    if (before && !before.isAborted) {
+      report.from = "running";
+      return before;
+    }
+    report.from = "run";
+    const spool = this.#known.cache.spool(user.name, besideBytesOf(sources.list));
+    sources.hold();
+    const run = new SharedRun(spool, async (signal, askers, onProgress) => {
+      try {
+        const call: Call = { user, signal };
+        const work: Work = {
+          module,
+          argv,
+          tree,
+          key,
+          sources: sources.list,
+          call,
+          askers,
+          spool,
+          onProgress,
+        };
+        return await this.#runModule(work);
+      } catch (thrown) {
+        spool.discard();
+        throw thrown;
+      } finally {
+        sources.release();
+      }
+    });
+    if (isKept) {
+      this.#runs.set(key, run);
+      run.ended.finally(() => {
+        if (this.#runs.get(key) === run) this.#runs.delete(key);
+      });
+    }
+    return run;
+  }
+
+  async #runModule(
+    { module, argv, tree, key, sources, call, askers, spool, onProgress }: Work,
+  ): Promise<Result> {
+    const { library, cache, granted } = this.#known;
+    const health = library.health(module.name);
+    health.check(module.hash, call.user.name);
+    // At once, so that a short input is pinned from here on.
+    const input = standardInput(sources, module.manifest, tree !== undefined);
+    const { size, bytes, read, env } = input instanceof Promise ? await input : input;
+    const starting = this.#known.runner();
+    const runner = starting instanceof Promise ? await starting : starting;
+    const preopens: Preopen[] = [];
+    const limits = runLimits(module.manifest.limits);
+    const outputBytes = Math.min(limits.outputBytes, tree?.listedBytes ?? tree?.bytesMax ?? Infinity);
+    let ran: RunResult;
+    try {
+      if (module.grants.length > 0) await this.#preopen(module, preopens, call);
+      ran = await runner.run({
+        module: { hash: module.hash, path: module.path },
+        args: [module.name, ...argv],
+        env: tree ? [...tree.env, ...env ?? []] : env,
+        limits: { ...limits, outputBytes },
+        isSeekable: tree !== undefined,
+        seed: Uint8Array.fromHex(key),
+        stdin: bytes ? { kind: "bytes", bytes } : { kind: "stream", size, read },
+        preopens,
+        output: { inlineBytesMax: INLINE_BYTES_MAX, spool: spool.path, onProgress },
+        caller: call.user.name,
+        sharers: askers,
+        signal: call.signal,
+      });
+    } finally {
+      for (const { root } of preopens) granted.drop?.(root as object);
+    }
+    const { failure, fuel: used, wallUs, memoryBytes } = ran;
+    const costs = { fuel: Number(used), wallUs, memoryBytes };
+    // So far the spool has counted only the progress that the run reported.
+    if (ran.output.kind === "file") spool.grow(ran.output.length);
+    if (spool.refusal) {
+      throw new NineError(spool.refusal.errno, `The translator ${module.name}: ${spool.refusal.message}`);
+    }
+    const written = ran.output.kind === "file" ? ran.output.length : ran.output.bytes.byteLength;
+    const listed = tree?.listedBytes;
+    if (listed === outputBytes && (failure ? failure.reason === "output" : written !== listed)) {
+      const reason = `The translator ${module.name} listed ${listed} bytes, and wrote ${
+        failure ? "more" : written
+      }`;
+      health.ended({ ...costs, reason }, module.hash, askers.answerable);
+      throw new NineError("EIO", reason);
+    }
+    if (failure) {
+      const reason = `The translator ${module.name}: ${failure.error.message}`;
+      if (!NOT_RUN.has(failure.reason)) {
+        const fault = FAULTS.get(failure.reason);
+        health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable);
+      }
+      throw new NineError(failure.error.errno, reason);
+    }
+    try {
+      const slice = new Slice();
+      for (const source of sources) {
+        const waits = source.verify() ?? slice.breathe();
+        if (waits) await waits;
+      }
+      const seal = sealed(ran.output);
+      const notes = notesOf(ran.stderr);
+      const about: About = {
+        ...costs,
+        ...(notes !== "" && { notes }),
+        ...(seal instanceof Promise ? await seal : seal),
+      };
+      health.ended(costs, module.hash, askers.answerable);
+      const isKept = module.grants.length === 0;
+      if (ran.output.kind === "bytes") {
+        const { bytes } = ran.output;
+        return isKept
+          ? cache.putBytes(key, bytes, about, askers.answerable)
+          : new Result(key, about, "", bytes);
+      }
+      return isKept
+        ? await cache.putFile(key, spool, about, askers.answerable)
+        : cache.passing(key, spool, about);
+    } catch (thrown) {
+      throw new NineError(errnoOf(thrown), `The result of ${module.name}: ${reasonOf(thrown)}`);
+    }
+  }
+
+  /** Adds the folders that the module was granted, opened as the user who asks; each is held. */
+  async #preopen({ grants }: Module, preopens: Preopen[], call: Call): Promise<void> {
+    const { granted: server, walk } = this.#known;
+    for (const { read } of grants) {
+      const root = await walk(read, call);
+      server.hold?.(root);
+      preopens.push({ guestPath: read, server, root, writable: false, call });
+    }
+  }
+}
+
+/** Failures that the module is to blame for, and not its input or the node. */
+const FAULTS = new Map<FailureReason, "module" | "run">([
+  ["invalid module", "module"],
+  ["oversized module", "module"],
+  ["slow compile", "module"],
+  ["link", "module"],
+  ["trap", "run"],
+  ["fuel", "run"],
+  ["deadline", "run"],
+  ["memory", "run"],
+  ["table", "run"],
+  ["stack", "run"],
+  ["output", "run"],
+]);
+/** Failures that say nothing about the module's health. */
+const NOT_RUN = new Set(["unavailable", "queue", "quota", "aborted"]);
+
+/** The output of a step as the input of the next one. */
+function outputOf(result: Result, name: string): Inputs {
+  const inputs = new Inputs();
+  inputs.list.push(resultInput(result, `the output of ${name}`, 0));
+  return inputs;
+}
+
+/** One result counts once, however often it is named. */
+function besideBytesOf(inputs: readonly Input[]): number {
+  const bytesOf = new Map(inputs.map(({ hash, besideBytes = 0 }) => [hash, besideBytes]));
+  return bytesOf.values().reduce((sum, bytes) => sum + bytes, 0);
+}
+
+function sealed(output: RunResult["output"]): Later<Pick<About, "hash" | "size">> {
+  if (output.kind === "file") return sealOf(output.path);
+  return { hash: createHash("sha256").update(output.bytes).digest("hex"), size: output.bytes.byteLength };
+}

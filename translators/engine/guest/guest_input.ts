@@ -1,0 +1,64 @@
+import { reasonOf } from "../../../os/mod.ts";
+import type { FileInput, Input } from "../../wasi/mod.ts";
+import { RunStop } from "./stop.ts";
+
+/** Asks the main isolate for at most `count` bytes of the input. They are gone with the next call. */
+type Ask = (offset: number, count: number) => Uint8Array;
+
+const CHUNK_BYTES = 256 * 1024;
+/** The shortest request after a seek. Fewer bytes would take as long. */
+const SEEK_BYTES = 16 * 1024;
+
+/** A guest's standard input: a regular file if `seekableBytes` is its size, else a stream. */
+export function guestInput(source: Uint8Array | Ask, seekableBytes: number | undefined): Input | FileInput {
+  const readAt = source instanceof Uint8Array
+    ? (into: Uint8Array, offset: number) => copy(source.subarray(offset), into)
+    : chunked(source, seekableBytes === undefined ? CHUNK_BYTES : SEEK_BYTES);
+  if (seekableBytes !== undefined) {
+    return { size: seekableBytes, readAt: (into, at) => at < seekableBytes ? readAt(into, at) : 0 };
+  }
+  let position = 0;
+  return {
+    read(into) {
+      const count = readAt(into, position);
+      position += count;
+      return count;
+    },
+  };
+}
+
+/** Reads in chunks, which double while the guest reads in order or skips little, as from header to header. The last one is kept. */
+function chunked(ask: Ask, firstBytes: number): FileInput["readAt"] {
+  let buffer = new Uint8Array(0);
+  let chunk = buffer;
+  let start = 0;
+  let end = Infinity;
+  return (into, offset) => {
+    if (into.length === 0 || offset >= end) return 0;
+    if (offset < start || offset >= start + chunk.length) {
+      const ahead = offset >= start && offset < start + 2 * chunk.length ? 2 * chunk.length : 0;
+      const raw = orStop(ask, offset, Math.min(CHUNK_BYTES, Math.max(firstBytes, ahead, into.length)));
+      if (raw.length > buffer.length) buffer = new Uint8Array(raw.length);
+      chunk = buffer.subarray(0, copy(raw, buffer));
+      start = offset;
+      if (raw.length === 0) end = offset;
+    }
+    return copy(chunk.subarray(offset - start), into);
+  };
+}
+
+function orStop(ask: Ask, offset: number, count: number): Uint8Array {
+  try {
+    return ask(offset, count);
+  } catch (thrown) {
+    if (thrown instanceof RunStop) throw thrown;
+    // To go on with half of the input would give half of a result.
+    throw new RunStop("input", `The input could not be read: ${reasonOf(thrown)}`);
+  }
+}
+
+function copy(bytes: Uint8Array, into: Uint8Array): number {
+  const part = bytes.subarray(0, into.length);
+  into.set(part);
+  return part.length;
+}

@@ -1,0 +1,182 @@
+import { dirname, resolve } from "node:path";
+import { reasonOf } from "../../../os/mod.ts";
+import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
+import { FairQueue } from "../fair_queue.ts";
+import { EngineError } from "../failure.ts";
+import { type EngineProcess, startProcess } from "../process/start_process.ts";
+import type { FailureReason, ModuleSource } from "../run.ts";
+
+const PROGRAM = new URL("./compile_process.ts", import.meta.url);
+const PRINTED_BYTES_MAX = 32 * 1024;
+/** Reading a module and starting take some of both; a hostile module gets no more than this for itself. */
+const DATA_BYTES_MAX = 3 * 1024 ** 3;
+
+export interface CompilerOptions {
+  readonly moduleBytesMax: number;
+  readonly compileMsMax: number;
+  /** Processes at one time. */
+  readonly processesMax: number;
+  readonly landlockAbiMax?: number | undefined;
+}
+
+/** Compiles modules, each in a confined process of its own, a few at a time, callers in turn. */
+export class Compiler {
+  readonly #options: CompilerOptions;
+  readonly #queue = new FairQueue<() => void>({ callerMax: 16, totalMax: 64 });
+  readonly #running = new Set<EngineProcess>();
+  #busy = 0;
+  #isClosed = false;
+
+  constructor(options: CompilerOptions) {
+    this.#options = options;
+  }
+
+  /** Writes the compiled module into a new file of `folder`, and gives its path: rename it, or remove it. */
+  async compile(
+    source: ModuleSource,
+    metered: boolean,
+    library: string,
+    folder: string,
+    caller: string,
+  ): Promise<string> {
+    const { moduleBytesMax, compileMsMax } = this.#options;
+    if ("bytes" in source && source.bytes.length > moduleBytesMax) {
+      throw new EngineError(
+        "oversized module",
+        `The module has ${source.bytes.length} bytes; the limit is ${moduleBytesMax}`,
+      );
+    }
+    await this.#turn(caller);
+    try {
+      const into = resolve(folder, `tmp.${crypto.randomUUID()}`);
+      const order: CompileOrder = {
+        library,
+        metered,
+        hash: source.hash,
+        module: "path" in source
+          ? { path: await readablePath(source.path) }
+          : { length: source.bytes.length },
+        bytesMax: moduleBytesMax,
+        into,
+        // Of all its threads together.
+        cpuSeconds: Math.ceil(compileMsMax / 1000) * navigator.hardwareConcurrency + 1,
+        dataBytes: DATA_BYTES_MAX,
+      };
+      try {
+        await this.#run(order, "bytes" in source ? source.bytes : undefined);
+      } catch (error) {
+        await Deno.remove(into).catch(() => {});
+        throw error;
+      }
+      return into;
+    } finally {
+      this.#busy--;
+      this.#next();
+    }
+  }
+
+  /** Ends what is under way. */
+  close(): void {
+    this.#isClosed = true;
+    for (const process of this.#running) process.kill();
+  }
+
+  #turn(caller: string): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    try {
+      this.#queue.push(caller, resolve);
+    } catch (error) {
+      throw new EngineError("queue", `Too many modules wait to be compiled: ${reasonOf(error)}`);
+    }
+    this.#next();
+    return promise;
+  }
+
+  #next(): void {
+    if (this.#busy >= this.#options.processesMax) return;
+    const start = this.#queue.shift();
+    if (start === undefined) return;
+    this.#busy++;
+    start();
+  }
+
+  async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
+    if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
+    const { compileMsMax, landlockAbiMax } = this.#options;
+    await Deno.writeFile(order.into, new Uint8Array(0), { createNew: true, mode: 0o600 });
+    const process = await startProcess({
+      program: PROGRAM,
+      args: [JSON.stringify(order)],
+      folder: dirname(order.into),
+      read: [order.library, ..."path" in order.module ? [order.module.path] : []],
+      write: order.into,
+      landlockAbiMax,
+    });
+    this.#running.add(process);
+    if (this.#isClosed) process.kill();
+    let isLate = false;
+    using _timer = setTimeout(() => {
+      isLate = true;
+      process.kill();
+    }, compileMsMax);
+    try {
+      // The process may have exited already; then its answer explains the failure.
+      if (bytes) process.stream.write(bytes).catch(() => {});
+      const printed = await printedBy(process);
+      const end = await process.exited;
+      if (this.#isClosed) throw new EngineError("aborted", "The engine was closed");
+      if (isLate) {
+        throw new EngineError("slow compile", `Compiling the module timed out after ${compileMsMax} ms`);
+      }
+      accept(printed, end);
+    } finally {
+      process.stream.close();
+      this.#running.delete(process);
+    }
+  }
+}
+
+const REASONS: Readonly<Record<Exclude<CompileAnswer["kind"], "compiled">, FailureReason>> = {
+  "oversized": "oversized module",
+  "changed": "input",
+  "unreadable": "input",
+  "invalid": "invalid module",
+  "no entry": "link",
+};
+
+function accept(printed: string, end: string): void {
+  const lines = printed.trimEnd().split("\n");
+  const isCompiling = lines[0] === COMPILING;
+  let answer: CompileAnswer;
+  try {
+    answer = JSON.parse(lines[Number(isCompiling)]);
+  } catch {
+    throw new EngineError(
+      isCompiling ? "invalid module" : "engine",
+      `The process that compiled the module ${end}`,
+    );
+  }
+  if (answer.kind === "compiled") return;
+  const reason = Object.hasOwn(REASONS, answer.kind) ? REASONS[answer.kind] : "invalid module";
+  throw new EngineError(reason, String(answer.message));
+}
+
+/** The process is granted this path, so it must be a file. */
+async function readablePath(path: string): Promise<string> {
+  const { isFile } = await Deno.stat(path).catch((thrown) => {
+    throw new EngineError("input", reasonOf(thrown));
+  });
+  if (!isFile) throw new EngineError("input", `${path} is not a regular file`);
+  return resolve(path);
+}
+
+/** All that it prints. It is killed if that is more than an answer. */
+async function printedBy({ stream, kill }: EngineProcess): Promise<string> {
+  const bytes = new Uint8Array(PRINTED_BYTES_MAX);
+  let length = 0;
+  for (let count; length < bytes.length && (count = await stream.read(bytes.subarray(length))) !== null;) {
+    length += count;
+  }
+  if (length === bytes.length) kill();
+  return new TextDecoder().decode(bytes.subarray(0, length));
+}
