@@ -58,3 +58,19 @@ export interface ConfigurationStatus {
   /** Why a withdrawn right would come back at a restart. */
   readonly unsaved?: string;
 }
+
+/** One step from the configuration in force to the next. */
+export interface Step {
+  readonly config: Config;
+  readonly reason: string;
+  /** The next contents of `lux9.yaml`, which otherwise stays as it is. */
+  readonly file?: string;
+  /** `file` contains the hand edits that `lux9.yaml` has. Otherwise they are saved as a generation. */
+  readonly keepsEdits?: boolean;
+  /** As in `Configured`. */
+  readonly isEdit?: boolean;
+  /** The earlier generation that this returns to. */
+  readonly returnsTo?: number;
+  /** The generation to go back to, if this is on trial. */
+  readonly trial?: ConfigurationStatus["trial"];
+}
