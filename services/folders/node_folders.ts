@@ -1,6 +1,12 @@
 import { hash } from "node:crypto";
 import { type Call, NineError, Qt } from "../../9p/mod.ts";
-import { Folders, type FolderSpec, idleStatus, type RunningFolder, type TreeAccess } from "./sync/mod.ts";
+import {
+  FolderRunner,
+  type FolderSpec,
+  idleStatus,
+  type RunningFolder,
+  type TreeAccess,
+} from "./sync/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Serial } from "../../lib/serial.ts";
 import { splitWords } from "../../lib/words.ts";
@@ -30,7 +36,7 @@ export class NodeFolders {
   readonly #options: NodeFoldersOptions;
   readonly #home: string;
   readonly #access: TreeAccess;
-  readonly #engine: Folders;
+  readonly #engine: FolderRunner;
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec }>();
@@ -44,7 +50,7 @@ export class NodeFolders {
     // An encrypted home's ciphertext is beside it, and changes with every write.
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
     this.#access = namespaceAccess(options);
-    this.#engine = new Folders(`${options.home}/folders`, [this.#home]);
+    this.#engine = new FolderRunner(`${options.home}/folders`, [this.#home]);
     this.#engine.troubled.subscribe(({ folder, path }, trouble) => options.onTrouble(folder, path, trouble));
   }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { Folders, idleStatus, type RunningFolder } from "./running_folders.ts";
+export { FolderRunner, idleStatus, type RunningFolder } from "./folder_runner.ts";
 export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 export type { Direction, FolderProgress, FolderSpec, FolderStatus, IncomingChange, Notes } from "./types.ts";
 export { IGNORE_FILE, IgnoreRules } from "./engine/ignore_rules.ts";

@@ -4,7 +4,7 @@ import type { WorkerScope } from "../../../os/mod.ts";
 import { type CallMessage, Calls } from "./calls.ts";
 import { Watches } from "./disk/watches.ts";
 import { FolderSync, type SyncOptions } from "./engine/folder_sync.ts";
-import type { MainCalls } from "./running_folders.ts";
+import type { MainCalls } from "./folder_runner.ts";
 import type { TreeCalls } from "./tree/tree_side.ts";
 
 supervised();

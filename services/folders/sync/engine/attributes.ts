@@ -24,7 +24,7 @@ export async function syncAttributes(
   local: Seen,
   remote: Seen,
 ): Promise<void> {
-  const { disk, index, direction } = pass.is;
+  const { disk, index, direction } = pass.options;
   const kind = local.entry.kind as Base["kind"];
   let folder = recorded(local.entry, local.xattrs, local.isRacy);
   let tree = recorded(remote.entry, remote.xattrs);
@@ -38,14 +38,14 @@ export async function syncAttributes(
     const wanted = pick(remote, toFolder);
     // An edit since the file was read must keep its time, which is the only trace of it.
     if (kind !== "directory" && disk.stat(path)?.stamp !== local.entry.stamp) {
-      return pass.is.mark(path, Look.TREE);
+      return pass.options.mark(path, Look.TREE);
     }
     disk.setAttributes(path, local.entry, wanted);
     using file = kind === "symlink" ? undefined : disk.open(path);
     // Without a stamp, so that the next pass reads the file and finds any edit that came between.
     folder = recorded(file?.entry ?? disk.stat(path) ?? local.entry, file?.xattrs() ?? [], true);
     pass.touched.add(split(path)[0]).add(path);
-    pass.is.mark(path, 0);
+    pass.options.mark(path, 0);
   } else if (toFolder.length > 0) tree = withOld(tree, base?.tree ?? folder, toFolder);
   const isSameVersion = base?.tree.id === tree.id && base.tree.version === tree.version;
   const next = {

@@ -25,7 +25,7 @@ export interface DatabaseFile extends DatabaseName {
 
 /** The names of the database at `path` as they are now, also those that neither side has. Undefined for any other file. */
 export async function findDatabase(pass: Pass, path: string): Promise<DatabaseName[] | undefined> {
-  const { disk, tree, index } = pass.is;
+  const { disk, tree, index } = pass.options;
   const [dir, name] = split(path);
   if (!isName(name)) return undefined;
   const suffixes = (["", ...COMPANIONS] as const).filter((suffix) => isName(name + suffix));
@@ -47,7 +47,7 @@ export async function findDatabase(pass: Pass, path: string): Promise<DatabaseNa
   }
 }
 
-export async function headOf({ is: { disk, tree } }: Pass, name: Name, side: Side): Promise<Uint8Array> {
+export async function headOf({ options: { disk, tree } }: Pass, name: Name, side: Side): Promise<Uint8Array> {
   const entry = name[side];
   if (!entry?.size) return new Uint8Array();
   return side === "folder" ? disk.head(name.path, HEAD_BYTES) : await tree.readBlock(name.path, entry, 0);
@@ -72,7 +72,7 @@ export async function readDatabase(pass: Pass, names: readonly DatabaseName[]): 
 
 /** SQLite writes only the `-shm` through a mapping, so the stamps of the other files hold while they are open. */
 async function readFolderFile(pass: Pass, { path, base, suffix }: DatabaseName): Promise<Seen> {
-  using file = pass.is.disk.open(path);
+  using file = pass.options.disk.open(path);
   const { entry } = file;
   const isRacy = racyMs(entry) > 0 || suffix === "-shm" && file.isOpenForWriting();
   const isKnown = entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp;

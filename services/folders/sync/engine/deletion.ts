@@ -26,17 +26,17 @@ export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<b
 export async function deleted(pass: Pass, name: Name, side: Side): Promise<void> {
   if (!await mayDelete(pass, name, side)) return;
   if (side === "folder" && await isNeededByCommits(pass, name.path)) {
-    pass.is.index.forget(name.path);
-    return pass.is.mark(name.path, Look.ALL);
+    pass.options.index.forget(name.path);
+    return pass.options.mark(name.path, Look.ALL);
   }
   await remove(pass, name, side);
   // Something of another kind may be waiting for the name.
-  if (name.folder && name.tree) pass.is.mark(name.path, Look.ALL);
+  if (name.folder && name.tree) pass.options.mark(name.path, Look.ALL);
 }
 
 /** A deletion waits at first, for it may be half of a rename, or part of a large deletion. */
 export async function mayDelete(pass: Pass, { path, base }: Name, side: Side): Promise<boolean> {
-  const { backlog, index, deleting } = pass.is;
+  const { backlog, index, deleting } = pass.options;
   if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return false;
   const due = deleting.get(path);
   if (due && !due.isRoutine) return true;
@@ -54,7 +54,7 @@ export async function mayDelete(pass: Pass, { path, base }: Name, side: Side): P
 /** Removes a name, and below it all that is as its base. A directory that keeps something comes back on the other side. */
 async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
   const { path } = name;
-  const { index, disk, tree, replacer } = pass.is;
+  const { index, disk, tree, replacer } = pass.options;
   const entry = name[side]!;
   if (entry.kind === "directory") {
     const listed = side === "tree" ? await tree.list(path) : undefined;
@@ -79,7 +79,7 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
   const stays = (error: { errno?: number }) => {
     if (error.errno !== Errno.ENOTEMPTY) return pass.failed(path, error);
     index.forget(path);
-    pass.is.mark(path, Look.ALL);
+    pass.options.mark(path, Look.ALL);
   };
   if (side === "tree") {
     const expected = entry.kind === "directory" ? undefined : entry.stamp;
@@ -102,7 +102,7 @@ async function databasesInUse(
   side: Side,
   listed: ReadonlyMap<string, Entry> | undefined,
 ): Promise<Set<string>> {
-  const { disk } = pass.is;
+  const { disk } = pass.options;
   const inUse = new Set<string>();
   const groups = Map.groupBy(listed?.keys() ?? disk.list(dir), (name) => splitCompanion(name).database);
   for (const [database, names] of groups) {
@@ -120,7 +120,7 @@ async function databasesInUse(
 }
 
 function childOn(
-  { is: { index, disk } }: Pass,
+  { options: { index, disk } }: Pass,
   dir: string,
   name: string,
   side: Side,

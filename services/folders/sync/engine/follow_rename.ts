@@ -12,7 +12,7 @@ import type { Name } from "./seen.ts";
 /** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
 export async function followRename(pass: Pass, name: Name, side: Side): Promise<boolean> {
   const { path } = name;
-  const { index, disk, backlog, direction } = pass.is;
+  const { index, disk, backlog, direction } = pass.options;
   const entry = name[side]!;
   if (direction === (side === "folder" ? "receive-only" : "send-only")) return false;
   // A conflict file has left its name to the other version.
@@ -49,14 +49,14 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
       index.set(path, { ...base, folder: { ...base.folder, stamp: now.stamp } });
     }
     backlog.resolved(from);
-    for (const one of [from, path]) pass.is.mark(one, Look.ALL);
+    for (const one of [from, path]) pass.options.mark(one, Look.ALL);
     return true;
   }
   return false;
 }
 
 /** FAT and FUSE number their files anew at each mount, so an equal number alone shows no rename. */
-function resembles({ is: { index, disk } }: Pass, { path, folder }: Name, from: string): boolean {
+function resembles({ options: { index, disk } }: Pass, { path, folder }: Name, from: string): boolean {
   const base = index.get(from)!;
   if (base.kind !== "directory") return folder!.size === base.size && folder!.mtime === base.folder.mtime;
   const names = disk.list(path);
@@ -68,7 +68,7 @@ function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
   return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
 }
 
-export async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
+export async function findInTree({ options: { tree } }: Pass, path: string): Promise<Entry | undefined> {
   const [dir, name] = split(path);
   try {
     return (await tree.stat(dir, [name]))[0];

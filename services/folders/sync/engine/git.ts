@@ -27,7 +27,7 @@ const STATE =
   /^(refs\/[^/]+\/|(logs|reftable|rr-cache|objects\/info)\/|(rebase-merge|rebase-apply|sequencer|worktrees)(\/|$)|[A-Z_]+$|shallow$|sharedindex\.|gc\.log$|refs\/(stash|bisect|rewritten)$|objects\/pack\/multi-pack-index)/;
 const PACKABLE = /^objects\/([0-9a-f]{2}(\/|$)|pack\/)/;
 
-export function gitPathOf({ is: { disk } }: Pass, path: string): GitPath | undefined {
+export function gitPathOf({ options: { disk } }: Pass, path: string): GitPath | undefined {
   const whole = `${disk.root.endsWith(".git") ? disk.root : ""}/${path}`;
   if (!whole.includes(".git/")) return undefined;
   for (const layout of LAYOUTS) {
@@ -59,7 +59,7 @@ export async function isGitCleanup(pass: Pass, path: string, side: Side): Promis
     () => lastPackSec(pass, git.dir, side),
   );
   if (packedSec === undefined) return false;
-  const { index } = pass.is;
+  const { index } = pass.options;
   return isState || [path, ...index.children(path).map(([name]) => childOf(path, name))].every((one) => {
     const base = index.get(one)!;
     return base.kind === "directory" || parseTime(base[side].mtime).sec <= packedSec;
@@ -79,7 +79,7 @@ export function isIgnoredByChance(
     rules.ignores(childOf(git.dir, split(path)[1]), isDirectory);
 }
 
-export function noteSentObject({ is: { index } }: Pass, { dir, rest }: GitPath): void {
+export function noteSentObject({ options: { index } }: Pass, { dir, rest }: GitPath): void {
   index.setMeta(`sent object ${dir}`, rest);
 }
 
@@ -93,7 +93,7 @@ export function noteSentObject({ is: { index } }: Pass, { dir, rest }: GitPath):
  */
 export async function isNeededByCommits(pass: Pass, path: string): Promise<boolean> {
   const git = gitPathOf(pass, path);
-  const sent = git && pass.is.direction === "both" && pass.is.index.meta(`sent object ${git.dir}`);
+  const sent = git && pass.options.direction === "both" && pass.options.index.meta(`sent object ${git.dir}`);
   if (!git || !sent) return false;
   const isAtStake = PACKABLE.test(git.rest) || !await findInTree(pass, childOf(git.dir, "HEAD"));
   return isAtStake && await findInTree(pass, childOf(git.dir, sent)) !== undefined;
@@ -113,7 +113,7 @@ async function lastPackSec(pass: Pass, dir: string, side: Side): Promise<number 
 }
 
 async function list(
-  { is: { disk, tree } }: Pass,
+  { options: { disk, tree } }: Pass,
   dir: string,
   side: Side,
 ): Promise<ReadonlyMap<string, Entry | undefined>> {

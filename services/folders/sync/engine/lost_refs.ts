@@ -17,7 +17,7 @@ const REF = /^([0-9a-f]{40,64}) (refs\/(?:heads|tags)\/.+)\n/gm;
  *     Both show: A's main, and B's topic and main.conflict-…
  */
 export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
-  const { disk, tree, index, direction } = pass.is;
+  const { disk, tree, index, direction } = pass.options;
   const [dir, own] = split(name.path);
   if (lostName(own) !== PACKED || name.base || name.folder && name.tree || direction !== "both") return;
   const lost = name.folder ? disk.head(name.path, BLOCK_BYTES) : (await seeTree(pass, name)).bytes;
@@ -39,7 +39,7 @@ function refsIn(bytes: Uint8Array): Map<string, string> {
   return new Map(new TextDecoder().decode(bytes).matchAll(REF).map(([, id, ref]) => [ref, id]));
 }
 
-function writeRef({ is: { disk, replacer, mark }, touched }: Pass, path: string, id: string): void {
+function writeRef({ options: { disk, replacer, mark }, touched }: Pass, path: string, id: string): void {
   for (const { index } of path.matchAll(/\//g)) {
     const dir = path.slice(0, index);
     if (disk.stat(dir)) continue;

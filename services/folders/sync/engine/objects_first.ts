@@ -43,7 +43,7 @@ export class ObjectsFirst {
   async finish(): Promise<void> {
     if (this.#deferred.size === 0) return;
     const pass = this.#pass;
-    const { backlog, index, laterMarks, mark } = pass.is;
+    const { backlog, index, laterMarks, mark } = pass.options;
     await pass.drainSends();
     // Before the staged objects are placed, which has events too.
     const marks = laterMarks();

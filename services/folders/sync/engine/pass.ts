@@ -70,7 +70,7 @@ export class Pass {
   #commitDueMs = performance.now() + COMMIT_MS;
   #breathedMs = performance.now();
 
-  constructor(readonly is: PassOptions) {}
+  constructor(readonly options: PassOptions) {}
 
   /** Queues a change of the tree. `done` runs when it has been made. */
   send(
@@ -85,7 +85,7 @@ export class Pass {
   /** Changes the tree at once, after the queued changes. */
   async sendNow(change: TreeChange): Promise<Entry | undefined> {
     await this.drainSends();
-    return checked((await this.is.tree.apply([change]))[0]);
+    return checked((await this.options.tree.apply([change]))[0]);
   }
 
   stage(staged: Staged, bytes: number): void {
@@ -96,21 +96,21 @@ export class Pass {
   /** Throws ENOSPC unless a file of this size fits. */
   reserve(bytes: number): void {
     const needed = bytes + 4096;
-    if (needed > this.#room) this.#room = Math.min(this.is.disk.room(), Math.max(needed, BATCH_BYTES));
+    if (needed > this.#room) this.#room = Math.min(this.options.disk.room(), Math.max(needed, BATCH_BYTES));
     if (needed > this.#room) throw withoutStack(Errno.ENOSPC, "The folder's disk is full");
     this.#room -= needed;
   }
 
   /** False, with a note, if the change must not reach the tree. */
   maySend(path: string): boolean {
-    if (this.is.direction !== "receive-only") return true;
-    this.is.backlog.note(path, "unsynced", "changed in the folder, which is receive-only");
+    if (this.options.direction !== "receive-only") return true;
+    this.options.backlog.note(path, "unsynced", "changed in the folder, which is receive-only");
     return false;
   }
 
   /** False, with a note, if the change must not reach the folder. */
   async mayReceive(path: string, change: IncomingChange["change"], stamp = ""): Promise<boolean> {
-    const { direction, hasAdmit, tree, backlog } = this.is;
+    const { direction, hasAdmit, tree, backlog } = this.options;
     if (direction === "send-only") {
       backlog.note(path, "unsynced", "changed in the tree, and the folder is send-only");
     } else if (!hasAdmit || await tree.admit({ path, change, stamp })) return true;
@@ -121,13 +121,13 @@ export class Pass {
   /** Notes the failure of one path. Any other error, such as one of the index, ends the pass. */
   failed(path: string, thrown: unknown): void {
     if (!(thrown instanceof NineError)) throw thrown;
-    this.is.backlog.failed(path, thrown);
+    this.options.backlog.failed(path, thrown);
   }
 
   /** Call between blocks of work. Other folders and inotify have their turn here. */
   breathe(): Promise<void> | undefined {
-    this.is.signal.throwIfAborted();
-    this.is.onStep();
+    this.options.signal.throwIfAborted();
+    this.options.onStep();
     if (performance.now() < this.#breathedMs + SLICE_MS) return undefined;
     killPoint();
     return setImmediate().then(() => void (this.#breathedMs = performance.now()));
@@ -146,7 +146,7 @@ export class Pass {
     const sends = this.#sends;
     [this.#sends, this.#sendBytes, this.#sending] = [[], 0, undefined];
     if (sends.length === 0) return;
-    this.#sending = this.is.tree.apply(sends.map(({ change }) => change)).then((results) => {
+    this.#sending = this.options.tree.apply(sends.map(({ change }) => change)).then((results) => {
       for (const [i, { change, done, failed }] of sends.entries()) {
         const result = results[i];
         if (!isFailure(result)) done(result);
@@ -166,7 +166,7 @@ export class Pass {
 
   /** Moves the staged files to their names. Renamed before they are durable, they could be empty after a power loss. */
   async drainStaged(): Promise<void> {
-    const { disk, replacer } = this.is;
+    const { disk, replacer } = this.options;
     if (this.#staged.length === 0) return;
     await disk.sync(new Set(this.#staged.map(({ staged }) => staged)));
     disk.release();
@@ -184,7 +184,7 @@ export class Pass {
 
   /** Finishes all batches, and makes both sides durable before the index. */
   async commit(): Promise<void> {
-    const { disk, tree, index } = this.is;
+    const { disk, tree, index } = this.options;
     const startMs = performance.now();
     await this.drainSends();
     await this.drainStaged();
@@ -201,7 +201,7 @@ export class Pass {
   /** After a failure: waits for what is under way, and removes the temporary files. */
   async abandon(): Promise<void> {
     await this.#sending?.catch(() => {});
-    for (const { staged } of this.#staged.splice(0)) this.is.replacer.discard(this.is.disk, staged);
+    for (const { staged } of this.#staged.splice(0)) this.options.replacer.discard(this.options.disk, staged);
   }
 }
 

@@ -43,7 +43,7 @@ export async function stageFile(
   local: Seen | undefined,
 ): Promise<Staged> {
   const { path, base } = name;
-  const { disk, index, replacer, backlog } = pass.is;
+  const { disk, index, replacer, backlog } = pass.options;
   const { attributes, record } = attributesFor(remote, "tree", local, base);
   const staged = replacer.stage(path);
   let written: Written;
@@ -78,7 +78,7 @@ export async function stageFile(
 
 /** Runs `give`, which gives the file `id` its name, and explains why a file system may refuse that. */
 export function named(pass: Pass, path: string, id: string | undefined, give: () => void): void {
-  const { disk } = pass.is;
+  const { disk } = pass.options;
   const [dir, name] = split(path);
   const refusal = (why: string) => new UnfitName(why);
   try {
@@ -110,7 +110,7 @@ async function write(
   local: Seen | undefined,
   attributes: Required<Attributes>,
 ): Promise<Written> {
-  const { disk } = pass.is;
+  const { disk } = pass.options;
   const { bytes, entry: { kind, size } } = remote;
   if (kind === "symlink") {
     disk.symlink(staged, decoder.decode(bytes));
@@ -150,7 +150,7 @@ async function writeBlocks(
   let ahead: { block: number; bytes: Promise<Uint8Array> } | undefined;
   let spare: Uint8Array | undefined;
   const fetch = (block: number) => {
-    const bytes = pass.is.tree.readBlock(path, entry, block, spare);
+    const bytes = pass.options.tree.readBlock(path, entry, block, spare);
     spare = undefined;
     bytes.catch(() => {});
     return { block, bytes };
@@ -159,7 +159,7 @@ async function writeBlocks(
     const start = block * BLOCK_BYTES;
     let hash = same[block] ? hashAt(base!.hashes, block) : undefined;
     if (hash !== undefined && !isHashOfZeros(hash)) {
-      if (block % WRITEBACK_BLOCKS === 0 && pass.is.disk.room() < 0) {
+      if (block % WRITEBACK_BLOCKS === 0 && pass.options.disk.room() < 0) {
         pass.reserve(BLOCK_BYTES * WRITEBACK_BLOCKS);
       }
       if (!file.copyFrom(old!, start, Math.min(BLOCK_BYTES, size - start))) hash = undefined;
@@ -188,7 +188,7 @@ async function linkOtherName(
   staged: string,
   remote: Seen,
 ): Promise<Written | undefined> {
-  const { index, disk } = pass.is;
+  const { index, disk } = pass.options;
   await pass.drainStaged();
   for (const other of index.pathsOf("tree", remote.entry.id)) {
     const base = other === path ? undefined : index.get(other);
@@ -202,7 +202,7 @@ async function linkOtherName(
     using file = disk.open(staged);
     if (!isAsBefore(file.entry)) throw changedMeanwhile(path);
     // The link has changed the other name's stamp.
-    pass.is.mark(other, Look.TREE);
+    pass.options.mark(other, Look.TREE);
     return { entry: file.entry, xattrs: file.xattrs(), hashes: base.hashes, content: base.content };
   }
 }

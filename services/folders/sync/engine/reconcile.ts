@@ -27,7 +27,7 @@ export interface Descent {
  */
 export async function reconcile(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, tree, base } = name;
-  const { index, backlog } = pass.is;
+  const { index, backlog } = pass.options;
   const kinds = [folder?.kind, tree?.kind];
   if (kinds.includes("special") || kinds.includes("mount")) {
     // Without a base, the name is not taken for deleted once this is gone.
@@ -62,7 +62,7 @@ async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
   if (folder!.stamp !== base?.folder.stamp || tree!.stamp !== base.tree.stamp) {
     await syncAttributes(pass, name, (await seeLocal(pass, name))!, await seeTree(pass, name));
   }
-  pass.is.backlog.resolved(path);
+  pass.options.backlog.resolved(path);
   return { isDeep: folder!.id !== base?.folder.id || tree!.id !== base.tree.id };
 }
 
@@ -103,13 +103,15 @@ export function markOtherNames(pass: Pass, { path, base, ...sides }: Name): void
   for (const side of ["folder", "tree"] as const) {
     const { nlink, id, stamp } = sides[side]!;
     if (nlink < 2 || !base?.[side].stamp || stamp === base[side].stamp) continue;
-    for (const other of pass.is.index.pathsOf(side, id)) if (other !== path) pass.is.mark(other, Look.TREE);
+    for (const other of pass.options.index.pathsOf(side, id)) {
+      if (other !== path) pass.options.mark(other, Look.TREE);
+    }
   }
 }
 
 /** Puts the merged text into the tree, after the folder's text as a version. The next pass brings it into the folder. */
 async function merge(pass: Pass, { path, base }: Name, local: Seen, remote: Seen): Promise<boolean> {
-  const { tree, index, direction } = pass.is;
+  const { tree, index, direction } = pass.options;
   if (
     direction !== "both" || base?.kind !== "file" || base.size > BLOCK_BYTES || !local.bytes || !remote.bytes
   ) return false;
@@ -124,13 +126,13 @@ async function merge(pass: Pass, { path, base }: Name, local: Seen, remote: Seen
     folder: { ...base.folder, stamp: "" },
     tree: { ...base.tree, id: entry!.id, stamp: "", version: undefined },
   });
-  pass.is.mark(path, Look.TREE);
+  pass.options.mark(path, Look.TREE);
   return true;
 }
 
 /** Frees the name on the side that gives way. The next pass copies both files. */
 async function conflict(pass: Pass, { path, folder, tree }: Name): Promise<void> {
-  const { direction, replacer, disk, index } = pass.is;
+  const { direction, replacer, disk, index } = pass.options;
   let aside: string;
   if (direction === "send-only") {
     aside = replacer.conflictPath(path);
@@ -143,13 +145,13 @@ async function conflict(pass: Pass, { path, folder, tree }: Name): Promise<void>
     pass.touched.add(split(path)[0]);
   }
   index.forget(path);
-  for (const one of [path, aside]) pass.is.mark(one, Look.ALL);
+  for (const one of [path, aside]) pass.options.mark(one, Look.ALL);
 }
 
 /** Copies a name that only the folder has. */
 async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, base } = name;
-  const { index } = pass.is;
+  const { index } = pass.options;
   if (!pass.maySend(path)) return;
   const local = await seeLocal(pass, name, folder!.nlink > 1);
   if (local === undefined) return;
@@ -174,7 +176,7 @@ async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
 /** Copies a name that only the tree has. */
 async function fetch(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, tree, base } = name;
-  const { index, disk, direction } = pass.is;
+  const { index, disk, direction } = pass.options;
   if (direction === "send-only") return void await pass.mayReceive(path, "write");
   const remote = await seeTree(pass, name);
   if (base || tree!.kind === "directory") index.forget(path);

@@ -38,7 +38,7 @@ const JOURNAL_MS = 3000;
  *     Both show: the tree's app.db, and the folder's files as app.db.conflict-… and app.db.conflict-…-wal
  */
 export async function reconcileDatabase(pass: Pass, path: string, ignores: Ignores): Promise<boolean> {
-  const { index, backlog } = pass.is;
+  const { index, backlog } = pass.options;
   const names = await findDatabase(pass, path);
   if (names === undefined) return false;
   if (ignores(path)) {
@@ -65,7 +65,7 @@ export async function reconcileDatabase(pass: Pass, path: string, ignores: Ignor
 }
 
 async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignores: Ignores): Promise<void> {
-  const { index, backlog, direction } = pass.is;
+  const { index, backlog, direction } = pass.options;
   const [{ path, folder, tree, base }] = names;
   if (
     names.every((one) =>
@@ -118,7 +118,7 @@ async function waitsForProgram(
     if (!folder || suffix === "-shm") continue;
     if (isOpen && waitsForRest(pass, path, folder)) return true;
     const racy = racyMs(folder);
-    if (!isOpen && racy > 0) pass.is.backlog.postpone(path, racy);
+    if (!isOpen && racy > 0) pass.options.backlog.postpone(path, racy);
     else if (suffix === "" && racy > 0) waitForWriter(pass, path, racy);
     else if (isOpen && suffix === "-journal" && isHot(await headOf(pass, name, "folder"))) {
       waitForWriter(pass, path);
@@ -153,7 +153,7 @@ function sourceOf(files: Files): Side | "both" {
 
 /** True if the tree has a journal that would corrupt its database. The two are parted, now or in a later pass. */
 async function partStaleJournal(pass: Pass, files: Files, ignores: Ignores): Promise<boolean> {
-  const { index, backlog, direction, replacer, mark } = pass.is;
+  const { index, backlog, direction, replacer, mark } = pass.options;
   const [database, ...journals] = files;
   for (const journal of journals) {
     const { path } = journal;
@@ -183,7 +183,7 @@ async function partStaleJournal(pass: Pass, files: Files, ignores: Ignores): Pro
 
 /** One node has deleted or renamed a database while another committed to its log. As with any edit, the file stays. */
 function keepsForJournal(pass: Pass, [{ path, tree, base }, ...journals]: Files): boolean {
-  const { backlog, index, mark } = pass.is;
+  const { backlog, index, mark } = pass.options;
   if (tree || !base || !journals.some(({ data }) => data.tree)) return false;
   const leftMs = JOURNAL_MS - backlog.waitedMs(path);
   if (leftMs > 0) backlog.postpone(path, leftMs);
@@ -196,7 +196,7 @@ function keepsForJournal(pass: Pass, [{ path, tree, base }, ...journals]: Files)
 
 /** Moves the files of the side that gives way to one conflict name. Both databases are then copied. */
 async function conflict(pass: Pass, files: Files, repairs: readonly TreeChange[] = []): Promise<void> {
-  const { direction, replacer, disk, index, mark } = pass.is;
+  const { direction, replacer, disk, index, mark } = pass.options;
   const [{ path, tree }] = files;
   const aside = replacer.conflictPath(path);
   if (direction !== "send-only" && tree && repairs.length === 0) {
@@ -242,7 +242,7 @@ function stepsOf(files: Files, source: Side): { removed: Files; written: Files }
 }
 
 async function send(pass: Pass, files: Files): Promise<boolean> {
-  const { disk, tree, index } = pass.is;
+  const { disk, tree, index } = pass.options;
   const [{ path, folder }] = files;
   if (!pass.maySend(path)) return false;
   const { removed, written } = stepsOf(files, "folder");
@@ -267,8 +267,8 @@ async function send(pass: Pass, files: Files): Promise<boolean> {
 
 /** With `aside`, the folder's files are kept under that name. */
 async function receive(pass: Pass, files: Files, aside?: string): Promise<boolean> {
-  const { disk, index, replacer } = pass.is;
-  if (pass.is.direction === "send-only") return await pass.mayReceive(files[0].path, "write");
+  const { disk, index, replacer } = pass.options;
+  if (pass.options.direction === "send-only") return await pass.mayReceive(files[0].path, "write");
   let isAdmitted = true;
   for (const { path, tree } of files.filter(differs)) {
     if (!await pass.mayReceive(path, tree ? "write" : "remove", tree?.stamp)) isAdmitted = false;
@@ -310,18 +310,18 @@ function applyTogether(
   changes: readonly TreeChange[],
 ): Promise<(Entry | undefined)[]> {
   const expected = new Map(files.map(({ path, tree }) => [split(path)[1], tree?.stamp]));
-  return pass.is.tree.applyTogether(split(files[0].path)[0], expected, changes);
+  return pass.options.tree.applyTogether(split(files[0].path)[0], expected, changes);
 }
 
 /** Throws if a program has one of the folder's files open, or has changed or made one since they were found. */
 function checkIdle(pass: Pass, files: Files): void {
   if (isInUse(pass, files)) throw openForWriting();
   for (const { path, folder } of files) {
-    if (pass.is.disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
+    if (pass.options.disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
   }
 }
 
-function isInUse({ is: { disk } }: Pass, names: readonly DatabaseName[]): boolean {
+function isInUse({ options: { disk } }: Pass, names: readonly DatabaseName[]): boolean {
   return names.some(({ path, folder }) => folder && disk.isOpenForWriting(path));
 }
 

@@ -45,7 +45,7 @@ export async function seeLocal(
   { path, folder, base }: Name,
   withHashes = true,
 ): Promise<Seen | undefined> {
-  const { disk, backlog } = pass.is;
+  const { disk, backlog } = pass.options;
   const entry = folder!;
   if (entry.kind === "symlink") {
     const bytes = encoder.encode(disk.readlink(path));
@@ -70,12 +70,12 @@ export async function seeLocal(
 /** Postpones `path` if a program has written this open file lately. */
 export function waitsForRest(pass: Pass, path: string, { mtime }: Entry): boolean {
   const ageMs = Date.now() - parseTime(mtime).sec * 1000;
-  const waits = Math.abs(ageMs) < REST_MS && pass.is.backlog.waitedMs(path) < PATIENCE_MS;
+  const waits = Math.abs(ageMs) < REST_MS && pass.options.backlog.waitedMs(path) < PATIENCE_MS;
   if (waits) waitForWriter(pass, path);
   return waits;
 }
 
-export function waitForWriter({ is: { backlog } }: Pass, path: string, ms = 500): void {
+export function waitForWriter({ options: { backlog } }: Pass, path: string, ms = 500): void {
   backlog.postpone(path, ms, backlog.waitedMs(path) > REST_MS ? "A program is writing it" : undefined);
 }
 
@@ -110,7 +110,11 @@ async function hashBlocks(
 }
 
 /** Whether the stamp of the folder's file would show any further write. If not, it must not be replaced or removed yet. */
-export function isSteady({ is: { backlog } }: Pass, path: string, { entry, isRacy, isOpen }: Seen): boolean {
+export function isSteady(
+  { options: { backlog } }: Pass,
+  path: string,
+  { entry, isRacy, isOpen }: Seen,
+): boolean {
   if (isOpen) throw openForWriting();
   if (isRacy) backlog.postpone(path, racyMs(entry));
   return !isRacy;
@@ -119,7 +123,7 @@ export function isSteady({ is: { backlog } }: Pass, path: string, { entry, isRac
 /** Reads the tree's file, but not the contents of a large one. */
 export async function seeTree(pass: Pass, { path, tree, base, ahead }: Name): Promise<Seen> {
   const [dir, name] = split(path);
-  const loaded = checked(ahead ?? (await pass.is.tree.load(dir, [name]))[0]);
+  const loaded = checked(ahead ?? (await pass.options.tree.load(dir, [name]))[0]);
   const { entry, bytes } = loaded;
   if (entry.id !== tree!.id || entry.kind !== tree!.kind) throw changedMeanwhile(path);
   const isAsBefore = base?.tree.id === entry.id && base.tree.version === entry.version &&
@@ -142,7 +146,7 @@ export async function treeHashes(pass: Pass, { path, base }: Name, seen: Seen): 
   for (let block = 0; block < blockCount(seen.entry.size); block++) {
     hashes += same[block]
       ? hashAt(base!.hashes, block)
-      : hashOf(await pass.is.tree.readBlock(path, seen.entry, block));
+      : hashOf(await pass.options.tree.readBlock(path, seen.entry, block));
     await pass.breathe();
   }
   return hashes;
@@ -150,7 +154,7 @@ export async function treeHashes(pass: Pass, { path, base }: Name, seen: Seen): 
 
 /** The name of a large file's contents in the volume, and the blocks that it shares with the base. */
 export async function sameBlocks(
-  { is: { tree } }: Pass,
+  { options: { tree } }: Pass,
   base: Base | undefined,
   entry: Entry,
 ): Promise<{ content: string | undefined; same: Uint8Array }> {

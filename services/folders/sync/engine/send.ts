@@ -29,7 +29,7 @@ export async function prepareSend(
   local: Seen,
   remote: Seen | undefined,
 ): Promise<Outgoing> {
-  const { index, tree } = pass.is;
+  const { index, tree } = pass.options;
   const { attributes, record } = attributesFor(local, "folder", remote, base);
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
@@ -38,7 +38,7 @@ export async function prepareSend(
     const folder = recorded(local.entry, local.xattrs, local.isRacy);
     const now = record(recorded(entry!, attributes.xattrs));
     index.set(path, { kind: kind as Base["kind"], size, hashes: hashes!, content, folder, tree: now });
-    if (now.stamp === "") pass.is.mark(path, Look.TREE);
+    if (now.stamp === "") pass.options.mark(path, Look.TREE);
   };
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
   if (link) return { change: { ...common, op: "put", source: link }, done };
@@ -62,7 +62,7 @@ export async function prepareSend(
 
 /** Fills a temporary file in the tree, and returns the hashes. Blocks of zeros become holes. */
 async function streamPart(pass: Pass, path: string, entry: Entry): Promise<string> {
-  const { disk, tree } = pass.is;
+  const { disk, tree } = pass.options;
   await pass.drainSends();
   using file = disk.open(path);
   await tree.beginPart(path);
@@ -94,7 +94,7 @@ async function streamPart(pass: Pass, path: string, entry: Entry): Promise<strin
 
 /** A hard link of the folder's file that the tree has already, with these contents. */
 async function otherName(pass: Pass, path: string, { entry, hashes }: Seen): Promise<Source | undefined> {
-  const { index, tree, disk } = pass.is;
+  const { index, tree, disk } = pass.options;
   await pass.drainSends();
   for (const other of index.pathsOf("folder", entry.id)) {
     const base = other === path ? undefined : index.get(other);

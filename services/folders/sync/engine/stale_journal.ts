@@ -24,18 +24,21 @@ export async function isLeftBehind(
   }
   if (journal.suffix === "-wal") return !await isCheckpoint(pass, database, journal);
   // A transaction changes the header only at its commit, which ends the journal.
-  const header = (await pass.is.tree.readBlock(path, database.tree!, 0)).subarray(0, DATABASE_HEADER_BYTES);
-  return Buffer.compare(header, pass.is.disk.head(path, DATABASE_HEADER_BYTES)) !== 0;
+  const header = (await pass.options.tree.readBlock(path, database.tree!, 0)).subarray(
+    0,
+    DATABASE_HEADER_BYTES,
+  );
+  return Buffer.compare(header, pass.options.disk.head(path, DATABASE_HEADER_BYTES)) !== 0;
 }
 
 /** Whether each page of the tree's database is that of the folder's, or comes from the log. */
 async function isCheckpoint(pass: Pass, { path, tree }: DatabaseFile, log: DatabaseFile): Promise<boolean> {
   const { pageBytes, frames } = await readLog(pass, log);
   if (frames.size === 0) return false;
-  using old = pass.is.disk.open(path);
+  using old = pass.options.disk.open(path);
   let number = 1;
   for (let block = 0; block < blockCount(tree!.size); block++) {
-    const bytes = await pass.is.tree.readBlock(path, tree!, block);
+    const bytes = await pass.options.tree.readBlock(path, tree!, block);
     const before = block < blockCount(old.entry.size)
       ? old.readBlock(block, old.entry.size)
       : new Uint8Array();
@@ -57,7 +60,7 @@ async function readLog(
   const frames = new Set<string>();
   let [pageBytes, rest] = [0, Buffer.alloc(0)];
   for (let block = 0; block < blockCount(tree!.size); block++) {
-    rest = Buffer.concat([rest, await pass.is.tree.readBlock(path, tree!, block)]);
+    rest = Buffer.concat([rest, await pass.options.tree.readBlock(path, tree!, block)]);
     if (block === 0 && rest.length >= WAL_HEADER_BYTES) {
       [pageBytes, rest] = [rest.readUInt32BE(WAL_PAGE_SIZE_AT), rest.subarray(WAL_HEADER_BYTES)];
     }

@@ -37,7 +37,7 @@ interface Directory extends Partial<Descent> {
 
 /** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
 export async function walk(pass: Pass, marks: Marks): Promise<void> {
-  const { disk } = pass.is;
+  const { disk } = pass.options;
   const objectsFirst = new ObjectsFirst(pass);
   const made: Directory[] = [];
   const waiting: Directory[] = [{ path: "", depth: 0, marks, look: marks.look, rules: undefined }];
@@ -90,7 +90,7 @@ class Visit {
   }
 
   async run(): Promise<void> {
-    const { disk, tree, index, only, watch, replacer } = this.#pass.is;
+    const { disk, tree, index, only, watch, replacer } = this.#pass.options;
     const { path, marks, madeIn } = this.#dir;
     const single = path === "" ? only : undefined;
     if (marks?.children.keys().some(holdsRules) && single === undefined) this.#look |= BELOW;
@@ -135,7 +135,7 @@ class Visit {
   }
 
   #list(): void {
-    const { disk, backlog } = this.#pass.is;
+    const { disk, backlog } = this.#pass.options;
     const { path } = this.#dir;
     const unnamed = () =>
       backlog.note(childOf(path, "?"), "skipped", "A long name that is not UTF-8: rename it", {
@@ -147,7 +147,7 @@ class Visit {
   /** Reconciles these ignore files, and returns all that the folder's directory has then. */
   async #syncRules(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return [...this.#local].filter(holdsRules);
-    const { disk } = this.#pass.is;
+    const { disk } = this.#pass.options;
     await this.#batch(names);
     // A conflict has freed the name, and the tree's rules are needed in this pass.
     const path = childOf(this.#dir.path, IGNORE_FILE);
@@ -159,7 +159,7 @@ class Visit {
   }
 
   async #readRules(names: readonly string[]): Promise<void> {
-    const { disk } = this.#pass.is;
+    const { disk } = this.#pass.options;
     const all: (Uint8Array | undefined)[] = [];
     let isAtRest = false;
     for (const name of names.toSorted()) {
@@ -185,7 +185,7 @@ class Visit {
 
   /** The tree's ignore file, if the folder has had it and its deletion has not been made. */
   async #syncedRules(): Promise<Uint8Array | undefined> {
-    const { index, tree } = this.#pass.is;
+    const { index, tree } = this.#pass.options;
     if (!index.stamps(childOf(this.#dir.path, IGNORE_FILE))) return undefined;
     await this.#pass.drainSends();
     const [loaded] = await tree.load(this.#dir.path, [IGNORE_FILE]);
@@ -194,7 +194,7 @@ class Visit {
 
   async #batch(names: readonly string[]): Promise<void> {
     const pass = this.#pass;
-    const { disk, tree, index, excluded, backlog } = pass.is;
+    const { disk, tree, index, excluded, backlog } = pass.options;
     const { path: dir, marks } = this.#dir;
     let open: { name: string; path: string; folder?: Entry; stamps?: Stamps }[] = [];
     for (const name of names) {
@@ -203,14 +203,16 @@ class Visit {
         const folder = this.#local.has(name) ? disk.stat(path) : undefined;
         const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
         const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
-        if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) pass.is.unwatch(path);
+        if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) {
+          pass.options.unwatch(path);
+        }
         // A lock that an earlier release has copied is followed until it is deleted.
         if (!stamps && isGitScratch(pass, path)) continue;
         // A rule for a journal holds only if it turns out to be no database's, or if the database is ignored too.
         const isJudged = (folder || this.#listed) &&
           (isDirectory || !isCompanion(name) || this.#ignores(splitCompanion(path).database, false));
         if (excluded.includes(path) || isJudged && this.#ignores(path, isDirectory)) {
-          pass.is.unwatch(path);
+          pass.options.unwatch(path);
           // Without a base, the name is not taken for deleted when the rule goes.
           if (stamps) index.forget(path);
           continue;
@@ -267,13 +269,13 @@ class Visit {
         this.#databases.set(database, await reconcileDatabase(pass, at, (one) => this.#ignores(one, false)));
       } catch (thrown) {
         // The retry must not copy one file alone.
-        pass.is.backlog.databases.add(at);
+        pass.options.backlog.databases.add(at);
         throw thrown;
       }
     }
     if (this.#databases.get(database)) return;
     if (suffix !== "" && this.#ignores(path, (folder ?? tree)?.kind === "directory")) {
-      if (base) pass.is.index.forget(path);
+      if (base) pass.options.index.forget(path);
       return;
     }
     const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
@@ -284,7 +286,7 @@ class Visit {
   }
 
   #mayBeDatabase(name: string, { path, folder, tree, base }: Name): boolean {
-    const { backlog, disk } = this.#pass.is;
+    const { backlog, disk } = this.#pass.options;
     if (backlog.databases.has(path) || COMPANIONS.some((suffix) => this.#local.has(name + suffix))) {
       return true;
     }
@@ -295,7 +297,8 @@ class Visit {
   }
 
   #isWorthReading(remote: Entry | undefined, stamps: Stamps | undefined): boolean {
-    return remote !== undefined && remote.stamp !== stamps?.[2] && this.#pass.is.direction !== "send-only";
+    return remote !== undefined && remote.stamp !== stamps?.[2] &&
+      this.#pass.options.direction !== "send-only";
   }
 
   async #readAhead(
@@ -311,7 +314,7 @@ class Visit {
       names.push(name);
       if (remote!.size <= BLOCK_BYTES && (bytes += remote!.size) > BATCH_BYTES) break;
     }
-    for (const [i, loaded] of (await this.#pass.is.tree.load(this.#dir.path, names)).entries()) {
+    for (const [i, loaded] of (await this.#pass.options.tree.load(this.#dir.path, names)).entries()) {
       into.set(names[i], loaded);
     }
   }

@@ -60,7 +60,7 @@ export function idleStatus(state: FolderStatus["state"], reason?: string): Folde
 }
 
 /** Runs a node's folders in one supervised Worker, which exists only while there are any. */
-export class Folders {
+export class FolderRunner {
   readonly troubled = new Subscribers<[spec: SyncOptions, trouble: string]>();
   readonly #indexFolder: string;
   readonly #excluded: readonly string[];
