@@ -2,16 +2,16 @@ import { z } from "zod";
 import { exists } from "../../os/mod.ts";
 import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
 import type { Config, PartServer } from "../../node/config/mod.ts";
-import type { CpuHost, JobDesk, Offers } from "./mod.ts";
+import type { CpuHost, JobDesk } from "./mod.ts";
 import { valueChanges } from "../../node/service/changes.ts";
 import { exported } from "../exported/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService, PART } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 
-type Module = typeof import("./mod.ts");
-const load = (): Promise<Module> => import(import.meta.resolve("./mod.ts"));
+const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 const SETTINGS = z.lazy(() =>
   z.strictObject({ jobs: z.int().min(1).max(256).optional(), limits: LIMITS.optional() })
@@ -45,17 +45,16 @@ export const cpu = declareService({
       placesOf: (volume) => needs.volumes.placesOf(volume),
       hasLocalFiles: (volume) => needs.volumes.volumes.hasLocalFiles(volume),
     };
-    let loading: Promise<Module & { offers: Offers; restored: Promise<Offers> }> | undefined;
     let desk: JobDesk | undefined;
-    const loaded = () =>
-      loading ??= load().then((module) => {
-        const offers = new module.Offers(host);
-        return { ...module, offers, restored: offers.restore().then(() => offers, () => offers) };
-      });
+    const loaded = new AtFirstUse(async () => {
+      const module = await load();
+      const offers = new module.Offers(host);
+      return { ...module, offers, restored: offers.restore().then(() => offers, () => offers) };
+    });
 
     needs.mesh.use({ changed: () => desk?.review() });
     needs.mesh.accept("cpu", async (duplex, { key }, ticket) => {
-      const { restored } = await loaded();
+      const { restored } = await loaded.get();
       (await restored).serve(ticket, key, duplex);
     });
 
@@ -67,12 +66,12 @@ export const cpu = declareService({
       desk?.stop();
       desk = undefined;
       if (folder === undefined) return;
-      const { JobDesk, offers } = await loaded();
+      const { JobDesk, offers } = await loaded.get();
       desk = new JobDesk(host, offers, folder);
     }
 
     await apply(node.config);
-    if (exists(host.offersFile)) await loaded();
+    if (exists(host.offersFile)) await loaded.get();
     return {
       files: {
         "cpu.ctl": {
@@ -82,7 +81,7 @@ export const cpu = declareService({
           stream(call) {
             // An offer hands out files with the rights of the node's process.
             requireDirectOwner(call, "offer folders to jobs");
-            const control = loaded().then(({ offerControl, restored }) => offerControl(restored));
+            const control = loaded.get().then(({ offerControl, restored }) => offerControl(restored));
             return {
               read: async (max, signal) => (await control).read(max, signal),
               command: async (line, call) => (await control).command!(line, call),
@@ -95,7 +94,7 @@ export const cpu = declareService({
       apply,
       async stop() {
         desk?.stop();
-        await (await loading)?.offers.stop();
+        await (await loaded.settled())?.offers.stop();
       },
     };
   },

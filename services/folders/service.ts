@@ -3,7 +3,6 @@ import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
 import { exists } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
-import type { NodeFolders } from "./mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { listChanges } from "../../node/service/changes.ts";
@@ -13,6 +12,7 @@ import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -30,18 +30,15 @@ export const folders = declareService({
   start(node, needs) {
     const { home, namespace, call, configuration, owned } = node;
     let declared: readonly FolderEntry[] = [];
-    let loading: Promise<NodeFolders> | undefined;
-    let loaded: NodeFolders | undefined;
     let isStopped = false;
-    const all = () =>
-      loading ??= load().then(({ NodeFolders }) =>
-        loaded = new NodeFolders({
-          ...{ home, namespace, call, configuration, catchUp, volumes: needs.volumes.volumes },
-          mergeGlobs: () => node.config.merge,
-          onTrouble: (folder, path, reason) =>
-            needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
-        })
-      );
+    const all = new AtFirstUse(async () =>
+      new (await load()).NodeFolders({
+        ...{ home, namespace, call, configuration, catchUp, volumes: needs.volumes.volumes },
+        mergeGlobs: () => node.config.merge,
+        onTrouble: (folder, path, reason) =>
+          needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
+      })
+    );
 
     async function catchUp(volume: string, signal: AbortSignal): Promise<Gap[]> {
       const gaps = await needs.mesh.catchUp(volume, signal);
@@ -51,15 +48,15 @@ export const folders = declareService({
 
     async function facts(volume: string): Promise<FolderFacts[]> {
       await starting;
-      if (loaded === undefined) return [];
+      if (all.value === undefined) return [];
       await needs.volumes.announced();
-      return await loaded.facts(volume);
+      return await all.value.facts(volume);
     }
 
     async function apply({ folders = [] }: { folders?: readonly FolderEntry[] }): Promise<void> {
       declared = folders;
-      if (folders.length === 0 && loading === undefined && !hasIndex(home)) return;
-      const running = await all();
+      if (folders.length === 0 && !all.isUsed && !hasIndex(home)) return;
+      const running = await all.get();
       if (!isStopped) await running.declare(declared);
     }
 
@@ -69,7 +66,7 @@ export const folders = declareService({
     async function rows(by: Call) {
       checkAccess(by);
       await starting;
-      return await loaded?.rows() ?? [];
+      return await all.value?.rows() ?? [];
     }
 
     declared = node.config.folders ?? [];
@@ -82,12 +79,12 @@ export const folders = declareService({
       /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
       async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
         await starting;
-        return [...await catchUp(volume, signal), ...await loaded?.flush(volume, signal) ?? []];
+        return [...await catchUp(volume, signal), ...await all.value?.flush(volume, signal) ?? []];
       },
       /** Syncs a folder that is not in `folders`, until the caller stops it. */
-      start: async (spec: FolderSpec): Promise<RunningFolder> => (await all()).start(spec),
+      start: async (spec: FolderSpec): Promise<RunningFolder> => (await all.get()).start(spec),
       /** Deletes the index of such a folder, while it is not running. */
-      forget: async (name: string): Promise<void> => (await all()).forget(name),
+      forget: async (name: string): Promise<void> => (await all.get()).forget(name),
       files: {
         folders: {
           mode: 0o400,
@@ -102,19 +99,19 @@ export const folders = declareService({
           async command(line, by) {
             checkAccess(by);
             await starting;
-            await (await all()).command(line, by);
+            await (await all.get()).command(line, by);
           },
         },
       },
       status() {
-        const count = loaded?.troubleCount() ?? 0;
+        const count = all.value?.troubleCount() ?? 0;
         return count > 0 ? { folderTrouble: `${count} not in sync: lux9 folder ls says why` } : {};
       },
       async verify(next) {
         const entries = next.folders ?? [];
         for (const [i, { folder }] of entries.entries()) {
           try {
-            (await all()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
+            (await all.get()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
           } catch (thrown) {
             throw refusal(next, ["folders", i], thrown);
           }
@@ -127,7 +124,7 @@ export const folders = declareService({
       apply,
       async stop() {
         isStopped = true;
-        await (await loading)?.stop();
+        await (await all.settled())?.stop();
       },
     };
   },

@@ -4,7 +4,6 @@ import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { loadMesh } from "./load_mesh.ts";
-import type { NodeMesh } from "./mod.ts";
 import { agreed } from "../agreed/service.ts";
 import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";
@@ -15,6 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { translators } from "../translators/service.ts";
 import { volumes } from "../volumes/service.ts";
 import { meshAccess } from "./mesh_access.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({
@@ -28,22 +28,19 @@ export const mesh = declareService({
     const entered = new Subscribers<[RunningMesh]>();
     const vaults: { firstCopy?: VolumeHost["copyFromVault"] } = {};
     const folders: { facts?: VolumeHost["foldersOf"] } = {};
-    let nodeMesh: NodeMesh | undefined;
-    let loaded: Promise<NodeMesh> | undefined;
-    const load = () =>
-      loaded ??= loadMesh().then(({ NodeMesh }) =>
-        nodeMesh = new NodeMesh(node, {
-          ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
-          copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
-          foldersOf: (volume) => node.services.started.then(() => folders.facts?.(volume) ?? []),
-          onEntered: (mesh) => entered.emit(mesh),
-        })
-      );
+    const nodeMesh = new AtFirstUse(async () =>
+      new (await loadMesh()).NodeMesh(node, {
+        ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
+        copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
+        foldersOf: (volume) => node.services.started.then(() => folders.facts?.(volume) ?? []),
+        onEntered: (mesh) => entered.emit(mesh),
+      })
+    );
 
-    if (isInMesh(node.home)) await (await load()).start();
+    if (isInMesh(node.home)) await (await nodeMesh.get()).start();
     return {
       ...meshAccess(
-        () => nodeMesh?.running,
+        () => nodeMesh.value?.running,
         entered,
         (word, { name }, thrown) => log.failure(word, `/mesh/peers/${name}`, thrown),
       ),
@@ -52,15 +49,16 @@ export const mesh = declareService({
       /** Filled in by the service `folders`. */
       folders,
       catchUp: async (volume: string, signal: AbortSignal) =>
-        await nodeMesh?.volumes?.copyOf(volume)?.catchUp(signal) ?? [],
+        await nodeMesh.value?.volumes?.copyOf(volume)?.catchUp(signal) ?? [],
       /** Whether a member keeps all contents of a volume, by its last news. */
-      contentsOn: (volume: string, member: string) => nodeMesh?.volumes?.copyOf(volume)?.contentsOn(member),
+      contentsOn: (volume: string, member: string) =>
+        nodeMesh.value?.volumes?.copyOf(volume)?.contentsOn(member),
       get running(): RunningMesh | undefined {
-        return nodeMesh?.running;
+        return nodeMesh.value?.running;
       },
-      isAttested: (share: string, member: string) => nodeMesh?.isAttested(share, member) ?? false,
+      isAttested: (share: string, member: string) => nodeMesh.value?.isAttested(share, member) ?? false,
       commands: {
-        mesh: async (line, by) => await (await load()).command(line.replace(/^\s*mesh\s*/, ""), by),
+        mesh: async (line, by) => await (await nodeMesh.get()).command(line.replace(/^\s*mesh\s*/, ""), by),
       },
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
       verify: (next) => [
@@ -68,10 +66,10 @@ export const mesh = declareService({
         ...subscriptionChanges(node.config, next, isInMesh(node.home)),
       ],
       async apply(config) {
-        await (await loaded?.catch(() => undefined))?.configure(config);
+        await (await nodeMesh.settled())?.configure(config);
       },
       async stop() {
-        await (await loaded?.catch(() => undefined))?.close();
+        await (await nodeMesh.settled())?.close();
       },
     };
   },

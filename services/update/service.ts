@@ -11,6 +11,7 @@ import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 
 const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -24,15 +25,14 @@ export const update = declareService({
   start(node, { log, volumes: { volumes }, agreed }) {
     const { home, launch, users, configuration } = node;
     const isKept = launch?.isKept === true;
-    let loading: Promise<Updater> | undefined;
-    let loaded: Updater | undefined;
+    const loaded = new AtFirstUse(make);
     let isStopped = false;
     const onTrouble = (thrown: unknown) => log.failure("update", "/update", thrown);
 
     async function make(): Promise<Updater> {
       await node.services.started;
       const { Updater } = await loadUpdate();
-      return loaded = new Updater({
+      return new Updater({
         ...{ home, configuration, isKept, onTrouble, version: launch?.version ?? "0.0.0" },
         agreed: await agreed.load(),
         settings: () => node.config.update,
@@ -55,12 +55,12 @@ export const update = declareService({
 
     function load(call: Call = node.call): Promise<Updater> {
       requireUnscopedOwner(call, "use updates, and not by a token with scopes");
-      return loading ??= make().catch((thrown) => (loading = undefined, Promise.reject(thrown)));
+      return loaded.get();
     }
 
     /** A node that runs for one command only takes no part. */
     function stir(): void {
-      if (!launch?.keeper || !(isKept || loading || node.config.update)) return;
+      if (!launch?.keeper || !(isKept || loaded.isUsed || node.config.update)) return;
       load().then((updater) => isStopped || updater.stir(), onTrouble);
     }
 
@@ -81,12 +81,13 @@ export const update = declareService({
       commands: {
         update: async (line, by) => await (await load(by)).command(splitWords(line).slice(1), by.signal),
       },
-      status: () => loaded?.summary ? { update: `${loaded.summary}: see lux9 update status` } : {},
+      status: () =>
+        loaded.value?.summary ? { update: `${loaded.value.summary}: see lux9 update status` } : {},
       verify: (next) => valueChanges("update", node.config.update, next.update),
       apply: stir,
       async stop() {
         isStopped = true;
-        await loaded?.stop();
+        await loaded.value?.stop();
       },
     };
   },

@@ -10,6 +10,7 @@ import { links } from "../links/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
+import { AtFirstUse } from "../../node/service/at_first_use.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -26,30 +27,27 @@ export const vaults = declareService({
   streams: { vault: /^$/ },
   async start(node, needs) {
     const folder = `${node.home}/vaults`;
-    let loading: Promise<NodeVaults> | undefined;
-    let loaded: NodeVaults | undefined;
     let isStopped = false;
     const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
-    function load(): Promise<NodeVaults> {
-      if (isStopped) return Promise.reject(new NineError("EINTR", "The node stops"));
-      return loading ??= loadVaults().then(async ({ NodeVaults, volumeHost }) => {
-        const { volumes } = needs.volumes;
-        return loaded = await NodeVaults.open({
-          ...{
-            folder,
-            onTrouble,
-            volumes: volumeHost(node, needs.volumes),
-            isAttested: needs.mesh.isAttested,
-          },
-          isLasting: node.launch?.onlySocket === undefined,
-          mesh: () => needs.mesh.running,
-          foldersOf: needs.folders.facts,
-          flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
-          isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
-        });
-      }).catch((thrown) => (loading = undefined, Promise.reject(thrown)));
-    }
+    const loaded = new AtFirstUse(async () => {
+      const { NodeVaults, volumeHost } = await loadVaults();
+      const { volumes } = needs.volumes;
+      return await NodeVaults.open({
+        folder,
+        onTrouble,
+        volumes: volumeHost(node, needs.volumes),
+        isAttested: needs.mesh.isAttested,
+
+        isLasting: node.launch?.onlySocket === undefined,
+        mesh: () => needs.mesh.running,
+        foldersOf: needs.folders.facts,
+        flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
+        isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
+      });
+    });
+    const load = (): Promise<NodeVaults> =>
+      isStopped ? Promise.reject(new NineError("EINTR", "The node stops")) : loaded.get();
 
     function forOwner(call: Call): Promise<NodeVaults> {
       // Commands name folders of the machine, and restore whole volumes.
@@ -60,7 +58,7 @@ export const vaults = declareService({
     const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;
 
     const changed = () =>
-      void (loaded ? loaded.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
+      void (loaded.value ? loaded.value.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
     needs.mesh.use({ changed, met: changed });
     needs.mesh.accept(
       "vault",
@@ -74,15 +72,15 @@ export const vaults = declareService({
     const file = (text: (vaults: NodeVaults) => Promise<string>) => ({
       mode: 0o400,
       get isListed() {
-        return (loaded?.rows().length ?? 0) > 0;
+        return (loaded.value?.rows().length ?? 0) > 0;
       },
       text: async (call: Call) => text(await forOwner(call)),
     });
     return {
       /** Empty while nothing of vaults is loaded. */
-      rows: () => loaded?.rows() ?? [],
+      rows: () => loaded.value?.rows() ?? [],
       /** The rows after a look at the disks. */
-      report: async () => await loaded?.report() ?? [],
+      report: async () => await loaded.value?.report() ?? [],
       files: {
         vaults: file(async (vaults) =>
           (await vaults.report()).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
@@ -98,12 +96,12 @@ export const vaults = declareService({
         },
       },
       status() {
-        const summary = loaded?.summary;
+        const summary = loaded.value?.summary;
         return summary ? { vaults: summary } : {};
       },
       async stop() {
         isStopped = true;
-        await (await loading?.catch(() => undefined))?.stop();
+        await (await loaded.settled())?.stop();
       },
     };
   },
