@@ -12,6 +12,7 @@ import { unless } from "../../os/mod.ts";
 import { childPath, describe, type FileInfo, stat } from "./info.ts";
 import { mapConcurrently } from "../../lib/slots.ts";
 import { isPartName } from "./part.ts";
+import { unsearchedPaths } from "./unsearched_paths.ts";
 
 export interface Listing {
   readonly entries: FileInfo[];
@@ -28,8 +29,6 @@ export interface Found {
 const STATS_AT_ONCE = 32;
 const PAGE_BYTES = 32 * 1024;
 const SEARCH_MS_MAX = 10_000;
-/** These repeat the tree, or are no files of this node. A search enters them only if it starts there. */
-const NOT_SEARCHED = /^\/(snap|x|n|sync|log|mesh|quota|translators)$/;
 
 /** A page of a directory, in the server's order. A cursor stays valid while the directory changes. */
 export async function list(tree: Tree, path: string, cursor: string, limit: number): Promise<Listing> {
@@ -122,13 +121,13 @@ export async function search(
   const deadline = performance.now() + SEARCH_MS_MAX;
   const entries: FileInfo[] = [];
   const dirs = [top];
-  const closed = top === "/" ? await closedPaths(tree) : [];
+  const closed = top === "/" ? await unsearchedPaths(tree) : [];
   /** False when the search has to stop. */
   async function scan(dir: string): Promise<boolean> {
     for await (const { name, qid } of tree.list(dir, signal)) {
       if (performance.now() > deadline) return false;
       const path = childPath(dir, name);
-      if (isPartName(name) || NOT_SEARCHED.test(path) || closed.includes(path)) continue;
+      if (isPartName(name) || closed.includes(path)) continue;
       if (qid.type & Qt.DIR) dirs.push(path);
       if (!folded(name).includes(wanted)) continue;
       if (entries.length === limit) return false;
@@ -146,14 +145,4 @@ export async function search(
 
 function folded(text: string): string {
   return text.normalize("NFC").toLowerCase();
-}
-
-/** The paths that the node's services have closed to translators. Empty for a caller who may not read `/ns.json`. */
-async function closedPaths(tree: Tree): Promise<string[]> {
-  try {
-    const mounts: { path: string; openTo?: string[] }[] = JSON.parse(await tree.readText("/ns.json"));
-    return mounts.flatMap(({ path, openTo }) => openTo?.includes("translators") === false ? [path] : []);
-  } catch {
-    return [];
-  }
 }

@@ -12,3 +12,4 @@ export type { OpenFile } from "./open_file.ts";
 export { isPartName, type PartJournal } from "./part.ts";
 export { isOutput, type TransferOptions } from "./transfer.ts";
 export { type Contents, Draft, SaveRefused, type WriteOptions, type Written } from "./write.ts";
+export { LIKELY_CONTROL_PATHS, unsearchedPaths } from "./unsearched_paths.ts";

@@ -3,13 +3,12 @@ import { isWithin, reasonOf, unless } from "../../../os/mod.ts";
 import { outputName } from "../../../servers/computed/mod.ts";
 import { visible, warn } from "../../output.ts";
 import { addSources, type Computed, type Sources } from "./sources.ts";
-
-/** Other nodes' trees, the past, and control files. */
-const NOT_SEARCHED = /^\/(x|n|snap|sync|log|proc|mesh|quota|borrows|translators)$/;
+import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/files/mod.ts";
 
 /** The outputs of all recipes in a directory and below it, and their computed inputs. Directories at `first` go first. */
 export async function findRecipes(tree: Tree, top: string, first: string): Promise<Computed> {
   const computed: Computed = new Map();
+  const skipped = top === "/" ? await unsearchedPaths(tree, LIKELY_CONTROL_PATHS) : [];
   // A directory that is mounted twice is searched once.
   const seen = new Set<string>();
   async function search(dir: string): Promise<void> {
@@ -23,7 +22,7 @@ export async function findRecipes(tree: Tree, top: string, first: string): Promi
     const rank = ({ name }: { name: string }) => isWithin(first, pathOf(name)) ? 0 : 1;
     for (const { name, qid } of entries.sort((a, b) => rank(a) - rank(b))) {
       const path = pathOf(name);
-      if (!(qid.type & Qt.DIR) || computed.has(path) || NOT_SEARCHED.test(path) || seen.has(`${qid.path}`)) {
+      if (!(qid.type & Qt.DIR) || computed.has(path) || skipped.includes(path) || seen.has(`${qid.path}`)) {
         continue;
       }
       seen.add(`${qid.path}`);

@@ -1,5 +1,5 @@
 import { Qt, type Tree } from "../../../9p/mod.ts";
-import { isPartName } from "../../files/mod.ts";
+import { isPartName, LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../files/mod.ts";
 
 /** A file or folder of the tree. */
 export interface Entry {
@@ -14,9 +14,8 @@ export interface Entry {
 export const ENTRIES_MAX = 50_000;
 const LISTING_MS_MAX = 3000;
 const FOLDERS_AT_ONCE = 16;
-/** The node's own folders, for an asker who may not read the mount table; and folders that hold nothing that people name. */
-const NOT_ENTERED =
-  /^\/(snap|x|n|sync|log|mesh|quota|translators|proc|srv|net|dev|cpu|agreed|borrows|policies|configuration)$|\/(\.git|node_modules)$/;
+/** Folders that hold nothing that people name. */
+const TOOL_FOLDERS = [".git", "node_modules"];
 
 /** The names below some folders, nearest first, within bounds of number and time. Other `mounts` are not entered. */
 export async function listEntries(
@@ -24,6 +23,7 @@ export async function listEntries(
   roots: readonly string[],
   mounts: readonly string[] = [],
 ): Promise<{ entries: Entry[]; isComplete: boolean }> {
+  const skipped = roots.includes("/") ? await unsearchedPaths(tree, LIKELY_CONTROL_PATHS) : [];
   const signal = AbortSignal.timeout(LISTING_MS_MAX);
   const entries: Entry[] = roots.filter((path) => path !== "/").map((path) => ({ path, isFolder: true }));
   const folders = [...roots];
@@ -34,12 +34,13 @@ export async function listEntries(
       const path = `${folder === "/" ? "" : folder}/${name}`;
       const isFolder = (qid.type & Qt.DIR) !== 0;
       if (
-        isPartName(name) || mounts.includes(path) || folder === "/" && (!isFolder || NOT_ENTERED.test(path))
+        isPartName(name) || mounts.includes(path) ||
+        folder === "/" && (!isFolder || skipped.includes(path) || TOOL_FOLDERS.includes(name))
       ) {
         continue;
       }
       entries.push({ path, isFolder });
-      if (isFolder && !NOT_ENTERED.test(path)) folders.push(path);
+      if (isFolder && !TOOL_FOLDERS.includes(name)) folders.push(path);
     }
   }
   while (folders.length > 0 && !isSpent()) {
