@@ -1,8 +1,9 @@
+import { parseNamedAmount } from "../lib/amounts.ts";
 import { NineError } from "../9p/mod.ts";
 
 /**
  * The defaults, overridden by a server's `options`, which may be texts as `--option` gives them. Throws for an unknown
- * name, or a value that is no positive integer.
+ * name, or a value that is no positive integer. A name that ends in `bytes` also takes `200MB`, and one in `Sec` `10m`.
  */
 export function numberOptions<T extends Record<string, number>>(
   options: Readonly<Record<string, unknown>>,
@@ -13,7 +14,8 @@ export function numberOptions<T extends Record<string, number>>(
       const known = Object.keys(defaults).join(", ");
       throw new NineError("EINVAL", `There is no option ${JSON.stringify(name)}; the options are ${known}`);
     }
-    if (/^[1-9]\d{0,14}$/.test(`${value}`)) return [name, Number(value)];
+    const number = parseNamedAmount(name, `${value}`);
+    if (number >= 1 && number < 1e15) return [name, number];
     throw new NineError(
       "EINVAL",
       `The option ${name} is ${JSON.stringify(value)}: give a whole number from 1 on`,

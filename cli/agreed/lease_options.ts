@@ -1,16 +1,12 @@
 import { InvalidArgumentError } from "commander";
 import { Exit } from "../exit.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 
-/** Seconds, for commander. */
+/** Whole seconds, for commander. */
 export function parseTtl(text: string): number {
-  if (secondsOf(text) <= 86_400) return secondsOf(text);
+  const seconds = Math.ceil(secondsOf(text));
+  if (seconds <= 86_400) return seconds;
   throw new InvalidArgumentError("Write a time of up to a day: the lease is renewed while the command runs.");
-}
-
-/** Seconds, for commander. A plain number is seconds, as for flock(1), and 0 does not wait. */
-export function parseWait(text: string): number {
-  return /^\d{1,7}(\.\d{1,9})?$/.test(text) ? Number(text) : secondsOf(text);
 }
 
 /** The name of a lock or job. Throws the usage. */

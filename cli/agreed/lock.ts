@@ -1,8 +1,9 @@
 import type { Command } from "commander";
+import { waitSecondsOf } from "../command_line/duration.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "./ask.ts";
 import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
-import { checkedName, checkUsage, parseTtl, parseWait } from "./lease_options.ts";
+import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
 import { listLeases } from "./list_leases.ts";
 import { lockText, LockWaiter } from "./lock_waiter.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
@@ -34,7 +35,7 @@ export function define(command: Command): void {
       parseTtl,
     )
     .option("-n, --nonblock", "give up at once if the lock is held")
-    .option("-w, --wait <time>", "give up if the lock is still held after this time", parseWait)
+    .option("-w, --wait <time>", "give up if the lock is still held after this time", waitSecondsOf)
     .option("--list", "list the locks that are held")
     .option("--json", "with --list: as JSON")
     .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")

@@ -8,7 +8,7 @@ import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
 import { listLeases } from "./list_leases.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { note, print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 
@@ -84,7 +84,7 @@ async function once(given: string | undefined, words: string[], options: Options
 
 async function claim(tree: Tree, title: string, job: Job, options: Options): Promise<void> {
   const { keep = secondsOf(KEEP), ttl = secondsOf(TTL), retry, quiet } = options;
-  const [name, ttlMs, keepMs] = [`once/${title}`, ttl * 1000, keep * 1000];
+  const [name, ttlMs, keepMs] = [`once/${title}`, ttl * 1000, Math.round(keep * 1000)];
   // If several nodes ask at once, only the first may rerun the job.
   for (let mayRerun = options.rerun;; mayRerun = false) {
     const sentMs = uptimeMs();

@@ -3,9 +3,9 @@ import type { Command } from "commander";
 import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../9p/client_only.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
-import { checkUsage, parseTtl, parseWait } from "../agreed/lease_options.ts";
+import { checkUsage, parseTtl } from "../agreed/lease_options.ts";
 import { OpenBorrow } from "./open_borrow.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf, waitSecondsOf } from "../command_line/duration.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -35,7 +35,7 @@ export function define(command: Command): void {
     .argument("[command...]", "what to run")
     .option("-s, --shared", "let others read; nobody writes, not even the command")
     .option("-n, --nonblock", "give up at once if another borrow is in the way")
-    .option("-w, --wait <time>", "give up if one is still in the way after this time", parseWait)
+    .option("-w, --wait <time>", "give up if one is still in the way after this time", waitSecondsOf)
     .option("--for <time>", "end the borrow, and stop the command, after this time", secondsOf)
     .option(
       "--ttl <time>",
@@ -45,7 +45,7 @@ export function define(command: Command): void {
     .option(
       "--others-wait <time>",
       "how long others' requests wait before they get EBUSY (default: 30s)",
-      parseWait,
+      waitSecondsOf,
     )
     .option("--list", "list the borrows")
     .option("--json", "with --list: as JSON")

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from "commander";
+import { parseDurationIn } from "../../lib/amounts.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
@@ -56,8 +57,7 @@ async function apply(
 }
 
 function trialSeconds(text: string): number {
-  const [, count, unit] = /^(\d{1,5})([smh]?)$/.exec(text) ?? [];
-  const seconds = Number(count) * (unit === "h" ? 3600 : unit === "m" ? 60 : 1);
+  const seconds = Math.ceil(parseDurationIn("s", text));
   if (seconds > 0 && seconds <= 86_400) return seconds;
   throw new InvalidArgumentError("Write a time from 1s to 24h, as 60s or 5m.");
 }

@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
 import { print, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
 import { noteIfVague } from "../vague_error.ts";
 

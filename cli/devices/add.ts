@@ -1,4 +1,5 @@
 import { Argument, type Command, InvalidArgumentError } from "commander";
+import { parseDuration } from "../../lib/amounts.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { errnoOf, NineError, reasonOf, resolvePath } from "../../os/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
@@ -110,7 +111,7 @@ function idOf(text: string): number {
 }
 
 function millisecondsOf(text: string): number {
-  const [, count, unit] = /^(\d{1,6})(ms|s)$/.exec(text) ?? [];
-  if (count !== undefined) return Number(count) * (unit === "s" ? 1000 : 1);
-  throw new InvalidArgumentError("Write a whole number and a unit, as 200ms or 2s.");
+  const ms = Math.ceil(parseDuration(text));
+  if (Number.isFinite(ms)) return ms;
+  throw new InvalidArgumentError("Write a number and a unit, as 200ms or 2s.");
 }

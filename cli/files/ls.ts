@@ -5,7 +5,7 @@ import { mapConcurrently } from "../../lib/slots.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { printFolderNotes } from "../copy/translator_notes.ts";
 import { Exit } from "../exit.ts";
-import { shortSize } from "../text/file_size.ts";
+import { shortSize } from "../../lib/bytes_text.ts";
 import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";

@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 
 const LOOK_MS = 500;

@@ -1,4 +1,5 @@
 /** A snapshot or a time, as people write it. */
+import { parseDuration } from "../../lib/amounts.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { checkSnapshot } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
@@ -9,14 +10,7 @@ export const TIMES_HELP =
 "2026-11-25 22:10". It is local unless it ends in Z or an offset, and means the last state that history has kept from then
 or before. A snapshot with such a name comes first.`;
 
-const UNITS: readonly (readonly [RegExp, ms: number])[] = [
-  [/^s(ec(ond)?s?)?$/, 1000],
-  [/^m(in(ute)?s?)?$/, 60_000],
-  [/^h(ours?)?$/, 3_600_000],
-  [/^d(ays?)?$/, 86_400_000],
-  [/^w(eeks?)?$/, 604_800_000],
-];
-const AGO = /^(\d{1,5}|an?\b) *([a-z]+) +ago$/;
+const AGO = /^(\d{1,9}(?:\.\d+)?|an?\b) *([a-z]+) +ago$/;
 const DAY_AND_CLOCK =
   /^(today|yesterday|\d{4}-\d\d-\d\d)?[ t]?(?:(\d?\d):(\d\d)(?::(\d\d)(?:\.\d+)?)?(z|[+-]\d\d:\d\d)?)?$/;
 
@@ -62,9 +56,9 @@ export function momentNamed(
 export function timeOf(text: string, now: Date): Date | undefined {
   const words = text.trim().toLowerCase();
   if (words === "now") return now;
-  const [, count, unit] = AGO.exec(words) ?? [];
-  const unitMs = UNITS.find(([pattern]) => pattern.test(unit))?.[1];
-  if (unitMs !== undefined) return new Date(now.getTime() - (count[0] === "a" ? 1 : Number(count)) * unitMs);
+  const [, count = "", unit] = AGO.exec(words) ?? [];
+  const before = new Date(now.getTime() - parseDuration(`${count[0] === "a" ? 1 : count}${unit}`));
+  if (before.getFullYear() > 0) return before;
 
   const [whole, day = "today", hour, minute = "00", second = "00", zone = ""] = DAY_AND_CLOCK.exec(words) ??
     [];

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { resolvePath } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";

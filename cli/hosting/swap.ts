@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { waitSecondsOf } from "../command_line/duration.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
@@ -63,7 +63,7 @@ function probationOption(): Option {
     "--probation <time>",
     "a crash within this time undoes it; default: 10s, or as in lux9.yaml",
   )
-    .argParser((text) => /^0s?$/.test(text) ? 0 : secondsOf(text));
+    .argParser(waitSecondsOf);
 }
 
 async function swap(

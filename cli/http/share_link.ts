@@ -4,7 +4,7 @@ import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { reach } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";

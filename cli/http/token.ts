@@ -4,7 +4,7 @@ import { formatScope, isLive, parseScope, type Token, TOKEN_TEXT, Tokens } from 
 import { httpFolder, prepareHome } from "../../node/home/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";

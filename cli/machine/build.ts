@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { join, resolve } from "node:path";
+import { parseSize } from "../../lib/amounts.ts";
 import { checkName, parseInvitation } from "../../mesh/member/mod.ts";
-import { parseLimit } from "../../services/quotas/settings.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
@@ -9,7 +9,7 @@ import type { ImagePlan } from "./build_image.ts";
 import { DISK_BYTES } from "./disk.ts";
 import { FILES, USUAL_FOLDER } from "./image_folder.ts";
 import { print, printJson, printTable, shellWord } from "../output.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 import { momentText } from "../text/field_text.ts";
 import { oneLine } from "../mesh/join.ts";
 
@@ -133,7 +133,7 @@ async function diskOf(
 }
 
 function diskBytesOf(text: string): number {
-  const bytes = asUsage(() => parseLimit(text, "bytes")) ?? 0;
+  const bytes = parseSize(text.trim());
   if (bytes >= DISK_BYTES.min && bytes <= DISK_BYTES.max) return bytes;
   throw new InvalidArgumentError("Write a size from 1GB to 2TB.");
 }

@@ -1,7 +1,7 @@
 /** Puts Lux9 into a folder as a bundle has it, with Deno, wasmtime and the npm packages. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
-import { exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
+import { elfArchitecture, exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
 import { programOf } from "../../node/releases/versions/program.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
@@ -10,8 +10,6 @@ import { runtimeFor } from "./runtime.ts";
 import { filesBelow } from "./tools.ts";
 
 const PACKAGES = ".lux9/deno-dir/npm";
-/** `e_machine` of elf(5). */
-const ELF_MACHINES: Readonly<Record<number, Architecture>> = { 62: "x86_64", 183: "aarch64" };
 /** The sources that a node loads. The others are for commands, browsers and authors of translators. */
 const LOADED = /^(?!\.|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
 
@@ -48,7 +46,7 @@ export async function unpackProgram(archive: string, folder: string): Promise<Ar
   using file = Deno.openSync(deno);
   const header = Buffer.alloc(20);
   file.readSync(header);
-  const arch = ELF_MACHINES[header.readUInt16LE(18)];
+  const arch = elfArchitecture(header);
   if (arch === undefined) {
     throw new NineError("EINVAL", `The Deno in ${archive} is not for x86_64 or aarch64`);
   }

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { join } from "node:path";
+import { parseSize } from "../../lib/amounts.ts";
 import { NineError } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { temporaryFolder } from "../machine_paths.ts";
@@ -21,7 +22,7 @@ export function defineRun(command: Command): void {
   command
     .argument("[folder]", "as lux9 image build made it", USUAL_FOLDER)
     .argument("[qemu-arguments...]", "behind the folder and --")
-    .option("--memory <MiB>", "the machine's memory", within(768, 1_048_576), 1024)
+    .option("--memory <size>", "the machine's memory, as 2G, or in MiB", mebibytesOf, 1024)
     .option("--cpus <count>", "its processors", within(1, 255), 1)
     .option("--network <netdev>", "as QEMU's -netdev", "user")
     .option("--emulate", "do not use KVM")
@@ -78,6 +79,12 @@ async function run(
       `QEMU ended with code ${code}${hasKvm ? ": if KVM is the cause, add --emulate" : ""}`,
     );
   }
+}
+
+function mebibytesOf(text: string): number {
+  const mib = /^\d+$/.test(text) ? Number(text) : Math.ceil(parseSize(text) / 2 ** 20);
+  if (mib >= 768 && mib <= 2 ** 20) return mib;
+  throw new InvalidArgumentError("Write a size from 768M to 1T.");
 }
 
 function within(min: number, max: number): (text: string) => number {

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
-import { secondsOf } from "./duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { meshStatusOf } from "./order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { momentText } from "../text/field_text.ts";
@@ -51,7 +51,7 @@ Examples:
 }
 
 async function invite({ role, expires, uses, replace, json, ...where }: Options): Promise<void> {
-  const until = Math.floor(Date.now() / 1000) + expires;
+  const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(where, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);
     const line = await createInvitation(tree, inviter, { role, until, uses, replace });

@@ -1,3 +1,4 @@
+import { parseDurationIn } from "../../lib/amounts.ts";
 import { Exit } from "../exit.ts";
 import type { Where } from "../reach.ts";
 
@@ -5,7 +6,7 @@ export interface MountOptions extends Where {
   readonly with?: string;
   readonly dryRun?: boolean;
   readonly foreground?: boolean;
-  /** Seconds, as typed. */
+  /** As typed. */
   readonly wait?: string;
   readonly allowOther?: boolean;
   readonly readOnly?: boolean;
@@ -20,8 +21,12 @@ const IGNORED = /^(rw|(no)?(dev|suid|auto|atime)|exec|relatime|defaults|nofail|_
 
 /** How long programs wait for a server that is away, ms. */
 export function waitMsOf({ wait = `${WAIT_SEC}` }: MountOptions): number {
-  if (/^\d+(\.\d+)?$/.test(wait) && Number(wait) <= WAIT_SEC_MAX) return Number(wait) * 1000;
-  throw new Exit("usage", `--wait ${wait}: write a number of seconds from 0 to ${WAIT_SEC_MAX}`);
+  const seconds = parseDurationIn("s", wait);
+  if (seconds <= WAIT_SEC_MAX) return seconds * 1000;
+  throw new Exit(
+    "usage",
+    `--wait ${wait}: write a number of seconds from 0 to ${WAIT_SEC_MAX}, or a time as 5m`,
+  );
 }
 
 /** The options with those of `-o` among them. */

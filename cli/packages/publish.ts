@@ -1,6 +1,8 @@
 import { hostname } from "node:os";
 import { relative } from "node:path";
 import type { Command } from "commander";
+import { temporaryFolder } from "../machine_paths.ts";
+import { portableManifest } from "../../translators/library/mod.ts";
 import { exists, isWithin, NineError } from "../../os/mod.ts";
 import { hashFile } from "../../node/releases/manifest/mod.ts";
 import {
@@ -40,7 +42,9 @@ Examples:
             `${given} has neither ${MANIFEST}, as a translator has, nor ${DESCRIPTOR}, as a server has`,
           );
         }
-        const folder = await Deno.realPath(given);
+        using held = new DisposableStack();
+        const source = await Deno.realPath(given);
+        const folder = exists(`${source}/${DESCRIPTOR}`) ? source : await portableTranslator(source, held);
         const { paths, ...facts } =
           await (exists(`${folder}/${DESCRIPTOR}`) ? serverAt(folder) : translatorAt(folder));
         const files = await Promise.all(
@@ -77,6 +81,17 @@ export function defineWithdraw(command: Command): void {
 }
 
 type Described = Omit<Package, "files" | "publisher"> & { paths: string[] };
+
+/** The folder, or a temporary copy if older nodes could not read its manifest. */
+async function portableTranslator(folder: string, held: DisposableStack): Promise<string> {
+  const { manifestText = "", bytes } = await readModuleFiles(folder);
+  if (portableManifest(manifestText) === manifestText) return folder;
+  const copy = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-" });
+  held.defer(() => Deno.removeSync(copy, { recursive: true }));
+  await Deno.writeTextFile(`${copy}/${MANIFEST}`, portableManifest(manifestText));
+  await Deno.writeFile(`${copy}/${WASM}`, bytes);
+  return copy;
+}
 
 async function translatorAt(folder: string): Promise<Described> {
   const files = await readModuleFiles(folder);

@@ -19,7 +19,7 @@ import { realFolder } from "../mount/mounts.ts";
 import { note, plural, print, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { keepLocal, localOption } from "../local_globs.ts";
 import { interruptible } from "../interrupt.ts";

@@ -14,7 +14,7 @@ import {
 } from "../../node/releases/repository/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../mesh/duration.ts";
+import { secondsOf } from "../command_line/duration.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { note } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
@@ -96,7 +96,11 @@ export async function openPlace(
 ): Promise<OpenPlace> {
   const keyFolder = keyFolderOf(kind, given);
   const place = await placeOf(kind, given);
-  const common = { keyFolder, command: `lux9 ${kind.command}`, validMs: given.valid && given.valid * 1000 };
+  const common = {
+    keyFolder,
+    command: `lux9 ${kind.command}`,
+    validMs: given.valid && Math.ceil(given.valid) * 1000,
+  };
   if (place.folder !== undefined) {
     requireOutside(keyFolder, place.folder);
     return { options: { ...common, store: folderStore(place.folder) }, place };

@@ -8,7 +8,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { plural, print, printJson, printTable, table, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 import { cleanPath } from "../tree_paths.ts";
 
 const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {

@@ -6,7 +6,7 @@ import { mapConcurrently } from "../../lib/slots.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../text/file_size.ts";
+import { bytesText } from "../../lib/bytes_text.ts";
 
 interface Options extends Where {
   gallery?: boolean;

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
+import { parseDuration } from "../../lib/amounts.ts";
 import type { Stdin } from "../../translators/engine/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { millisecondsOf } from "../../translators/manifest/mod.ts";
 import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";
 import { asUsage, Exit } from "../exit.ts";
@@ -110,8 +110,8 @@ async function stepsOf(pipeline: string, home: string): Promise<Step[]> {
 
 function timeOf(text: string | undefined): number {
   if (text === undefined) return TIME_MS_MAX;
-  const ms = millisecondsOf(text);
-  if (ms === undefined || ms > TIME_MS_MAX) {
+  const ms = parseDuration(text);
+  if (Number.isNaN(ms) || ms > TIME_MS_MAX) {
     throw new Exit("usage", `--time ${text}: write an amount up to 24h, as 10s or 500ms`);
   }
   return ms;

@@ -1,12 +1,6 @@
+import { parseSize } from "../../lib/amounts.ts";
 import { c } from "../../os/libc/mod.ts";
-import {
-  bytesOf,
-  Cgroup,
-  type Limits,
-  RLIMIT,
-  type Steps,
-  words,
-} from "../../lib/supervisor/confine/for_sandbox.ts";
+import { Cgroup, type Limits, RLIMIT, type Steps, words } from "../../lib/supervisor/confine/for_sandbox.ts";
 
 /** Bubblewrap's two processes, which do not count for the user's limit. */
 const OWN_PROCESSES = 2;
@@ -57,7 +51,7 @@ export class SandboxLimits {
     if (this.#isOver || memory === undefined && (processes === undefined || Deno.uid() !== 0)) return;
     const look = async () => {
       const { bytes, threads } = await usageIn(proc);
-      if (memory !== undefined && bytes > bytesOf(memory)) this.#reached = "memory";
+      if (memory !== undefined && bytes > parseSize(memory)) this.#reached = "memory";
       else if (processes !== undefined && threads > processes) this.#reached = "processes";
       else return this.watch(proc, kill);
       kill();

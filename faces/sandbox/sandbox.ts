@@ -1,12 +1,12 @@
 import { Buffer } from "node:buffer";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
+import { parseSize } from "../../lib/amounts.ts";
 import { within } from "../../lib/pause.ts";
 import { c, MFD, OPEN, SEEK_SET } from "../../os/libc/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
   aboveChannel,
-  bytesOf,
   checked,
   Launch,
   launcherDescriptor,
@@ -120,7 +120,7 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   unlessStarted.defer(() => void launch.exited.then(() => limiter.end()));
   const outside = namespaceSteps();
   addStage(outside, {
-    bytes: limits.memory === undefined ? undefined : bytesOf(limits.memory),
+    bytes: limits.memory === undefined ? undefined : parseSize(limits.memory),
     folders: [EMPTY, ...furnishing.folders],
     texts: furnishing.texts,
     trees: mounts.filter(({ isOfMachine }) => !isOfMachine)

@@ -1,4 +1,5 @@
 import { html } from "hono/html";
+import { roundBytesText } from "../../lib/bytes_text.ts";
 import type { FileInfo } from "../files/mod.ts";
 import { plainPage, urlPath } from "../http/mod.ts";
 
@@ -28,7 +29,7 @@ export function listingPage({ top, name, below, isFolder, entries, next, expires
     // deno-fmt-ignore
     return type === "directory"
       ? html`<li><a href="${url}/">${name}/</a></li>`
-      : html`<li><a href="${url}">${name}</a> <span>${sizeText(size)}</span>
+      : html`<li><a href="${url}">${name}</a> <span>${roundBytesText(size)}</span>
         <a href="${url}?download" aria-label="Download ${name}">Download</a></li>`;
   });
   // deno-fmt-ignore
@@ -38,9 +39,4 @@ export function listingPage({ top, name, below, isFolder, entries, next, expires
     ${rows.length > 0 ? html`<ul>${rows}</ul>` : html`<p>This folder is empty.</p>`}
     ${next && html`<p><a href="${urlOf(below)}?after=${encodeURIComponent(next)}">More files</a></p>`}
     <p>This link works until ${expires.slice(0, 16).replace("T", " ")} UTC.</p>`);
-}
-
-function sizeText(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  return `${Number((bytes / 1000 ** power).toPrecision(3))} ${["B", "kB", "MB", "GB", "TB"][power]}`;
 }

@@ -1,4 +1,5 @@
 import { type Call, type Later, NineError, reasonOf } from "lux9";
+import { parseDurationIn } from "../../lib/amounts.ts";
 import { type Endpoint, formatEndpoint, parseEndpoint } from "./address.ts";
 import { type Channel, CLOSED } from "./channel.ts";
 import type { Permit, Rights } from "./rights.ts";
@@ -74,9 +75,11 @@ export class Conversation {
       case "tcp shutdown":
         this.#able("shutdown").shutdown();
         return void (this.#isShutDown = true);
-      case "tcp keepalive":
-        if (!/^[1-9]\d{3,6}$/.test(word ?? "60000")) break;
-        return this.#able("keepAlive").keepAlive(Number(word ?? 60_000));
+      case "tcp keepalive": {
+        const ms = Math.ceil(parseDurationIn("ms", word ?? "1m"));
+        if (ms >= 1000 && ms < 10_000_000) return this.#able("keepAlive").keepAlive(ms);
+        break;
+      }
       case "tcp sequenced":
         if (this.#bytesIn + this.#bytesOut > 0) {
           throw new NineError("EBUSY", "Write sequenced before any data");

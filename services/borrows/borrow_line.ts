@@ -1,3 +1,4 @@
+import { parseDurationIn } from "../../lib/amounts.ts";
 import { isBorrowKey } from "../../9p/client_only.ts";
 import { NineError } from "../../9p/mod.ts";
 import type { BorrowRequest } from "../../namespace/mod.ts";
@@ -36,7 +37,8 @@ export function parseBorrow(
   function ms(name: keyof typeof TIMES): number {
     const [text, [usual, min, max]] = [given.get(name), TIMES[name]];
     if (text === undefined) return usual * 1000;
-    if (/^\d+(\.\d+)?$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text) * 1000;
+    const seconds = parseDurationIn("s", text);
+    if (seconds >= min && seconds <= max) return seconds * 1000;
     throw invalid(`${name}=${text}`, `write ${min} to ${max} seconds`);
   }
 

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { parseDurationIn } from "../../lib/amounts.ts";
 import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import {
@@ -35,11 +36,17 @@ export function parseRequest([verb, ...words]: readonly string[]): Request {
     if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
     throw wrong(`${JSON.stringify(text)} is not a number from ${least} to ${most}`);
   }
+  function trialSec(text: string | undefined): number | undefined {
+    if (text === undefined) return undefined;
+    const seconds = Math.ceil(parseDurationIn("s", text));
+    if (seconds >= 1 && seconds <= TRIAL_SEC_MAX) return seconds;
+    throw wrong(`${JSON.stringify(text)} is not a time from 1 to ${TRIAL_SEC_MAX} seconds`);
+  }
   const option = (name: string) => words.find((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
   const options = verb === "plan" ? /^(name|bytes)=/ : /^(name|bytes|try)=/;
   if ((verb === "plan" || verb === "apply") && words.every((word) => options.test(word))) {
     const bytes = count(option("bytes"), 0, 2 * CONFIG_BYTES_MAX);
-    return { verb, name: option("name") ?? "input", bytes, trialSec: count(option("try"), 1, TRIAL_SEC_MAX) };
+    return { verb, name: option("name") ?? "input", bytes, trialSec: trialSec(option("try")) };
   }
   if (verb === "confirm" && words.length === 0) return { verb };
   if (verb === "rollback" && words.length <= 1) return { verb, generation: count(words[0], 1, 2 ** 48) };

@@ -11,7 +11,7 @@ import { FrameStream, type MeshPart, type RunningMesh } from "../../mesh/members
 import type { PeerStream } from "../../mesh/net/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
-import { type Module, MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
+import { type Module, MODULE_BYTES_MAX, portableManifest } from "../../translators/library/mod.ts";
 import { NAME } from "../../translators/manifest/mod.ts";
 import { parseRecipe, RECIPE_BYTES_MAX } from "../../translators/recipe/mod.ts";
 import type { Offer } from "../translators/missing_modules.ts";
@@ -134,7 +134,10 @@ export class SharedModules implements MeshPart {
     if (!stages.some((stage) => stage.name === name)) return;
     const { hash, size, path } = await host.module(name);
     const manifest = await unless(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
-    await stream.send(FRAME.offer, jsonBytes({ hash, size, manifest }));
+    await stream.send(
+      FRAME.offer,
+      jsonBytes({ hash, size, manifest: manifest && portableManifest(manifest) }),
+    );
     if (!wantsBytes) return;
     const bytes = await Deno.readFile(path);
     for (let at = 0; at < bytes.byteLength; at += PIECE_BYTES) {

@@ -3,6 +3,5 @@
  *
  * @module
  */
-export { parseLimit } from "./settings.ts";
 export { quotaFiles } from "./quota_files.ts";
 export { Quotas } from "./quotas.ts";

@@ -1,3 +1,4 @@
+import { parseDuration, parseSize } from "../../lib/amounts.ts";
 import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
 import { NineError } from "../../os/mod.ts";
 
@@ -32,11 +33,11 @@ interface Form {
 }
 
 const FORMS: Readonly<Record<Unit | Rate, Form>> = {
-  bytes: { parse: bytesOf, examples: "1000000, 500MB or 1.5GiB" },
+  bytes: { parse: parseSize, examples: "1000000, 500MB or 1.5GiB" },
   files: { parse: () => NaN, examples: "10000" },
   requests: { parse: () => NaN, per: "/s", examples: "100 for 100 a second" },
-  bandwidth: { parse: bytesOf, per: "/s", examples: "500kB or 10MiB for so much a second" },
-  compute: { parse: millisecondsOf, per: "/min", examples: "500ms or 10s for so much a minute" },
+  bandwidth: { parse: parseSize, per: "/s", examples: "500kB or 10MiB for so much a second" },
+  compute: { parse: parseDuration, per: "/min", examples: "500ms or 10s for so much a minute" },
 };
 
 /** A limit as it is typed; undefined for `none`. EINVAL. */
@@ -52,16 +53,4 @@ export function parseLimit(line: string, unit: Unit | Rate): number | undefined 
     "EINVAL",
     `${JSON.stringify(line)} is no limit: write none, or a number ${range}, as ${examples}`,
   );
-}
-
-/** As in coreutils, `G` and `GiB` are powers of 1024, `GB` of 1000. */
-function bytesOf(text: string): number {
-  const [, digits, prefix = "", suffix] = /^(\d+(?:\.\d{1,2})?) ?([kmgtp])(ib|b)?$/i.exec(text) ?? [];
-  const base = suffix?.toLowerCase() === "b" ? 1000 : 1024;
-  return Number(digits) * base ** (1 + "kmgtp".indexOf(prefix.toLowerCase()));
-}
-
-function millisecondsOf(text: string): number {
-  const [, digits, unit] = /^(\d+(?:\.\d{1,2})?) ?(ms|s|min)$/.exec(text) ?? [];
-  return Number(digits) * (unit === "min" ? 60_000 : unit === "s" ? 1000 : 1);
 }

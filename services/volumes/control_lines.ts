@@ -1,3 +1,4 @@
+import { parseDurationIn, parseSize } from "../../lib/amounts.ts";
 import { type Call, type Later, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
@@ -67,7 +68,7 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
       ]);
     }
     if (command === "volume" && action === "retention" && words.length > 1) {
-      const bounds = await boundsOf(words.slice(1).filter((word) => word !== "reset"));
+      const bounds = boundsOf(words.slice(1).filter((word) => word !== "reset"));
       return await options.changeRetention(
         name,
         (before) => ({ ...!words.includes("reset", 1) && before, ...bounds }),
@@ -110,21 +111,19 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
 }
 
 /** Words such as `daily=30` and `size=2GB`. */
-async function boundsOf(words: readonly string[]): Promise<RetentionConfig> {
-  const { parseLimit }: typeof import("../quotas/mod.ts") = await import(
-    import.meta.resolve("../quotas/mod.ts")
-  );
+function boundsOf(words: readonly string[]): RetentionConfig {
   return Object.fromEntries(words.map((word) => {
-    if (word.startsWith("size=")) {
-      return ["bytesMax", parseLimit(word.slice("size=".length), "bytes") ?? null];
-    }
-    const [, key, days] = /^(everything|hourly|daily)=(\d{1,5}(?:\.\d+)?)$/.exec(word) ?? [];
-    if (key !== undefined) return [key, Number(days)];
+    const [, key, written = ""] = /^(everything|hourly|daily|size)=(.*)$/.exec(word) ?? [];
+    const text = written.trim();
+    if (key === "size") {
+      if (text === "none") return ["bytesMax", null];
+      if (Number.isSafeInteger(parseSize(text))) return ["bytesMax", parseSize(text)];
+    } else if (parseDurationIn("d", text) < 100_000) return [key, parseDurationIn("d", text)];
     throw new NineError(
       "EINVAL",
       `${
         JSON.stringify(word)
-      } is no bound: everything, hourly and daily take a number of days below 100000, and size takes bytes`,
+      } is no bound: everything, hourly and daily take a number of days below 100000 or a time as 12h, and size takes none or a size as 500MB`,
     );
   }));
 }

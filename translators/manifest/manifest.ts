@@ -1,6 +1,7 @@
 import { z } from "zod";
+import { parseDuration, parseSize } from "../../lib/amounts.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
-import { bytesOf, bytesText, millisecondsOf, timeText } from "./amounts.ts";
+import { sizeSchema, timeSchema } from "./amounts.ts";
 import { NAME } from "./name.ts";
 
 const MANIFEST_CHARS_MAX = 64 * 1024;
@@ -35,9 +36,9 @@ const parameter = z.strictObject({
 const limits = z.strictObject({
   fuel: z.number().int().positive().max(LIMITS_MAX.fuel).optional()
     .describe("about as many instructions"),
-  memory: bytesText(LIMITS_MAX.memory).optional().describe("as 64MiB"),
-  time: timeText(LIMITS_MAX.time).optional().describe("wall-clock time, as 10s or 500ms"),
-  output: bytesText(LIMITS_MAX.output).optional().describe("as 1GiB"),
+  memory: sizeSchema(LIMITS_MAX.memory).optional().describe("as 64MiB"),
+  time: timeSchema(LIMITS_MAX.time).optional().describe("wall-clock time, as 10s or 500ms"),
+  output: sizeSchema(LIMITS_MAX.output).optional().describe("as 1GiB"),
 });
 
 const capability = z.strictObject({
@@ -94,9 +95,9 @@ export function parseManifest(source: string | Uint8Array, file = "manifest.yaml
     ...value,
     limits: {
       fuel,
-      memory: memory === undefined ? LIMITS_DEFAULT.memory : bytesOf(memory)!,
-      time: time === undefined ? LIMITS_DEFAULT.time : millisecondsOf(time)!,
-      output: output === undefined ? LIMITS_DEFAULT.output : bytesOf(output)!,
+      memory: memory === undefined ? LIMITS_DEFAULT.memory : parseSize(String(memory)),
+      time: time === undefined ? LIMITS_DEFAULT.time : parseDuration(time),
+      output: output === undefined ? LIMITS_DEFAULT.output : parseSize(String(output)),
     },
   };
 }

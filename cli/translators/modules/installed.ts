@@ -1,4 +1,5 @@
 import { parseDocument } from "yaml";
+import { portableManifest } from "../../../translators/library/mod.ts";
 import { Errno, errnoName, errnoOf, NineError, reasonOf, type Tree } from "../../../9p/mod.ts";
 import { parseManifest } from "../../../translators/manifest/mod.ts";
 import {
@@ -51,7 +52,9 @@ export async function install(
     if (errnoOf(thrown) !== Errno.EEXIST) throw await withReason(tree, folder, thrown);
   }
   // The manifest first: without a module it has no effect.
-  if (manifest !== undefined) await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(manifest));
+  if (manifest !== undefined) {
+    await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(portableManifest(manifest)));
+  }
   await put(tree, `${folder}/${WASM}`, bytes);
   if (manifest === undefined) await unless(["ENOENT"], tree.remove(`${folder}/${MANIFEST}`));
 }

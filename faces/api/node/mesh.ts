@@ -1,4 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
+import { duration } from "../../../lib/amount_schemas.ts";
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import { order } from "../../client/control/mod.ts";
 import type { Inviter } from "../../client/invitation/mod.ts";
@@ -72,7 +73,7 @@ const Mesh = z.looseObject({
 
 const Terms = z.strictObject({
   role: Role.default("member"),
-  seconds: z.int().min(1).max(365 * 86_400).default(3600).describe("How long it holds"),
+  seconds: duration("s", z.int().min(1).max(365 * 86_400)).default(3600).describe("How long it holds"),
   uses: z.int().min(1).max(1024).default(1),
 }).openapi("InvitationTerms");
 

@@ -1,9 +1,9 @@
 /** Limits by cgroups of version 2: see the kernel's admin-guide/cgroup-v2. */
 import { Buffer } from "node:buffer";
 import { basename, dirname } from "node:path";
+import { parseSize } from "../../amounts.ts";
 import { c } from "../../../os/libc/mod.ts";
 import type { Limits } from "./schema.ts";
-import { bytesOf } from "./size.ts";
 
 const ROOT = "/sys/fs/cgroup";
 /** A cgroup with controllers for its children may have no processes, so the node moves into this child. */
@@ -30,7 +30,7 @@ export class Cgroup {
     const cgroup = new Cgroup(folder, enforced);
     try {
       if (enforced.includes("memory")) {
-        await write(`${folder}/memory.max`, bytesOf(limits.memory!));
+        await write(`${folder}/memory.max`, parseSize(limits.memory!));
         // A kernel without swap accounting lacks the file.
         await write(`${folder}/memory.swap.max`, 0).catch(() => {});
       }

@@ -5,6 +5,5 @@ export { aboveChannel, addSending, Launch, launcherDescriptor } from "./launch.t
 export { CHANNEL, Steps, words } from "./launcher.ts";
 export { RLIMIT } from "./limiter.ts";
 export type { Limits } from "./schema.ts";
-export { bytesOf } from "./size.ts";
 export { ACTION, ARGUMENT, AUDIT_ARCH } from "./seccomp.ts";
 export { type Call, numberOf } from "./syscalls.ts";

@@ -6,7 +6,7 @@
  * runs with a part of its fences.
  */
 import { Buffer } from "node:buffer";
-import { NineError } from "../../../os/mod.ts";
+import { ELF_MACHINES, NineError } from "../../../os/mod.ts";
 import { type Architecture, type Call, numberOf } from "./syscalls.ts";
 
 /** The launcher's socket to the node. The descriptors of the program are below it. */
@@ -83,7 +83,7 @@ export const CODE: Record<Architecture, readonly (readonly [string, string])[]> 
 /** The launcher as an executable file, by elf(5). */
 export function launcherFile(architecture: Architecture = Deno.build.arch): Uint8Array<ArrayBuffer> {
   const [HEADER_BYTES, SEGMENT_BYTES, SEGMENTS] = [64, 56, 3];
-  const [ET_EXEC, EM_X86_64, EM_AARCH64, PT_LOAD, PT_GNU_STACK] = [2, 62, 183, 1, 0x6474e551];
+  const [ET_EXEC, PT_LOAD, PT_GNU_STACK] = [2, 1, 0x6474e551];
   const [EXECUTE, WRITE, READ] = [1, 2, 4];
   const entry = HEADER_BYTES + SEGMENTS * SEGMENT_BYTES;
   const segment = (type: number, flags: number, offset: number, at: number, stored: number, size: number) =>
@@ -92,7 +92,7 @@ export function launcherFile(architecture: Architecture = Deno.build.arch): Uint
   const head = Buffer.concat([
     // 64 bits, little-endian, version 1.
     Buffer.from("\x7fELF\x02\x01\x01".padEnd(16, "\0"), "latin1"),
-    words(2, ET_EXEC, architecture === "x86_64" ? EM_X86_64 : EM_AARCH64),
+    words(2, ET_EXEC, ELF_MACHINES[architecture]),
     words(4, 1),
     words(8, CODE_ADDRESS + entry, HEADER_BYTES, 0),
     words(4, 0),

@@ -1,10 +1,10 @@
+import { parseSize } from "../../amounts.ts";
 import { c } from "../../../os/libc/mod.ts";
 import { Cgroup } from "./cgroup.ts";
 import type { Fence } from "./fences.ts";
 import type { Launch } from "./launch.ts";
 import { type Steps, words } from "./launcher.ts";
 import type { Limits } from "./schema.ts";
-import { bytesOf } from "./size.ts";
 
 export const RLIMIT = { DATA: 2, NPROC: 6 } as const;
 /** RLIMIT_DATA counts memory that is mapped and never touched: V8 has 570 MB of it, and each thread its stack. */
@@ -47,7 +47,7 @@ export class Limiter {
       const lowest = Math.min(value, Number(now[0]));
       steps.add(purpose, "prlimit64", 0, resource, words(8, lowest, lowest), 0);
     };
-    if (memory !== undefined) lower("Limit memory", RLIMIT.DATA, bytesOf(memory) + UNTOUCHED_BYTES);
+    if (memory !== undefined) lower("Limit memory", RLIMIT.DATA, parseSize(memory) + UNTOUCHED_BYTES);
     if (processes !== undefined) {
       const threads = Number(/\/(\d+)/.exec(await Deno.readTextFile("/proc/loadavg"))![1]);
       lower("Limit processes", RLIMIT.NPROC, threads + OTHER_THREADS + processes);
@@ -98,7 +98,7 @@ export class Limiter {
     const status = await statusOf(this.#launch.pid);
     const { memory, processes } = this.#rest;
     const kib = status("RssAnon") + status("VmSwap");
-    if (memory !== undefined && kib * 1024 > bytesOf(memory)) this.#killedFor = "memory";
+    if (memory !== undefined && kib * 1024 > parseSize(memory)) this.#killedFor = "memory";
     else if (processes !== undefined && status("Threads") > processes) this.#killedFor = "processes";
     else return;
     this.#launch.signal("SIGKILL");

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { duration, rate, size } from "../../../lib/amount_schemas.ts";
 import { errnoOf, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
 import { checkedYaml, yamlText } from "../../../lib/yaml/mod.ts";
 import { ALLOW } from "./allow.ts";
@@ -41,13 +42,13 @@ const subscription = z.strictObject({
   receiveOnly: z.boolean().optional(),
 });
 
-const days = z.number().min(0).max(100_000);
+const days = duration("d", z.number().min(0).max(100_000));
 /** `bytesMax: null` lifts the node's bound for one volume. */
 const retention = z.strictObject({
   everything: days,
   hourly: days,
   daily: days,
-  bytesMax: z.number().int().min(0).nullable(),
+  bytesMax: size(z.number().int().min(0)).nullable(),
 }).partial();
 
 /** `order` and `create` are those of bind(1). */
@@ -62,7 +63,7 @@ const mount = z.union([
   }),
   z.strictObject({
     ...where,
-    mem: z.strictObject({ bytesMax: z.number().int().positive().optional() }),
+    mem: z.strictObject({ bytesMax: size(z.number().int().positive()).optional() }),
     isolated,
   }),
   z.strictObject({ ...where, import: z.string().min(1).max(4096), aname: z.string().max(4096).default("") }),
@@ -92,7 +93,7 @@ const mesh = z.strictObject({
   upnp: z.boolean().optional(),
   tpm: z.string().max(4096).startsWith("/", "must be the path of a TPM, as /dev/tpmrm0").optional(),
   /** Limits the sync traffic of each connection to a peer. Below the minimum, messages would time out. */
-  bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
+  bytesPerSecond: rate(z.number().int().min(50_000, "must be at least 50000")).optional(),
 });
 
 /** The keys that the node's core reads, or commands without a node. Every other key has its schema in its service. */
@@ -125,7 +126,7 @@ export const KEYS = {
   allow: ALLOW,
   audit: z.strictObject({
     owner: z.boolean().optional(),
-    fileBytes: z.number().int().min(4096).max(2 ** 30).optional(),
+    fileBytes: size(z.number().int().min(4096).max(2 ** 30)).optional(),
     files: z.number().int().min(2).max(100).optional(),
   }).optional(),
   users: z.record(name, z.strictObject({ uid: id, groups: z.array(name).max(100).default([]) })).default({}),

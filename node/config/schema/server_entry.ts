@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { parseNamedAmount } from "../../../lib/amounts.ts";
+import { duration } from "../../../lib/amount_schemas.ts";
 import { GRANTS, LIMITS, parseAddress } from "../../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
 
@@ -32,10 +34,10 @@ function entrySchema() {
     liveOptions: z.boolean().optional(),
     needs: z.array(SERVER_NAME).max(64).optional(),
     lazy: z.boolean().optional(),
-    idleSeconds: z.number().min(0.1).max(1_000_000).optional(),
-    hangSeconds: z.number().min(0.1).max(100_000).optional(),
+    idleSeconds: duration("s", z.number().min(0.1).max(1_000_000)).optional(),
+    hangSeconds: duration("s", z.number().min(0.1).max(100_000)).optional(),
     spare: z.boolean().optional(),
-    probation: z.number().min(0).max(100_000).optional(),
+    probation: duration("s", z.number().min(0).max(100_000)).optional(),
     openTo: z.array(z.enum(["peers", "translators"])).max(2).optional(),
     grants: GRANTS.extend({
       tree: z.array(z.strictObject({ path: treePath, write: z.boolean().default(false) })).max(256)
@@ -46,6 +48,18 @@ function entrySchema() {
   }).refine(
     ({ module, exec, builtin }) => [module, exec, builtin].filter(Boolean).length === 1,
     "must have exactly one of module, exec and builtin",
+  ).overwrite((entry) =>
+    entry.builtin && entry.options ? { ...entry, options: withoutUnits(entry.options) } : entry
+  );
+}
+
+/** The built-in servers of the third release, which may run again after a rollback, take only bare numbers. */
+function withoutUnits(options: Record<string, unknown>): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => {
+      const hasUnit = typeof value === "string" && /\D/.test(value);
+      return [name, hasUnit && parseNamedAmount(name, value) || value];
+    }),
   );
 }
 

@@ -1,9 +1,7 @@
-import { NineError, unless } from "../../../os/mod.ts";
+import { elfArchitecture, NineError, unless } from "../../../os/mod.ts";
 import { listFiles } from "./files.ts";
 import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
 
-/** `e_machine` of an ELF header, which is at byte 18 (elf(5)). */
-const MACHINES: Readonly<Record<number, Arch>> = { 62: "x86_64", 183: "aarch64" };
 const SOURCE_BYTES_MAX = 1024 * 1024;
 
 /** The manifest of an unpacked bundle. `usualArch` holds for one without Deno. */
@@ -42,7 +40,7 @@ async function archOf(program: string): Promise<Arch | undefined> {
   const header = new Uint8Array(20);
   await file.read(header);
   if (header.subarray(0, 4).toHex() !== "7f454c46") return undefined;
-  const arch = MACHINES[header[18] | header[19] << 8];
+  const arch = elfArchitecture(header);
   if (arch === undefined) throw notARelease("its Deno is neither for x86_64 nor for aarch64");
   return arch;
 }

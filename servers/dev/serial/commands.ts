@@ -1,5 +1,6 @@
 /** The words of a serial line's `ctl`. */
 import { NineError } from "lux9";
+import { parseDurationIn } from "../../../lib/amounts.ts";
 import { pause } from "../../../lib/pause.ts";
 import { withWord } from "../tty/line_settings.ts";
 import type { Port } from "../tty/port.ts";
@@ -37,7 +38,7 @@ function stepOf(port: Port, word: string): Step {
   if (/^[dr][01]$/.test(word)) {
     return () => port.tty.setModemBits(word[0] === "d" ? TTY.TIOCM_DTR : TTY.TIOCM_RTS, word[1] === "1");
   }
-  const breakMs = Number(/^k(\d+)$/.exec(word)?.[1]);
+  const breakMs = word[0] === "k" ? parseDurationIn("ms", word.slice(1)) : NaN;
   if (breakMs <= BREAK_MS_MAX) {
     return async (signal) => {
       // The kernel would wait for that itself, and stop the whole driver meanwhile.

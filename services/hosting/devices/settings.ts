@@ -1,5 +1,6 @@
 /** The key `devices`: the drivers below `/dev`. */
 import { z } from "zod";
+import { duration } from "../../../lib/amount_schemas.ts";
 import { parseAddress } from "../../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../../node/home/mod.ts";
 import type { Config, ConfigWith } from "../../../node/config/mod.ts";
@@ -77,7 +78,7 @@ function deviceSchema() {
       (text) => (parseAddress(text)?.host ?? "*") !== "*",
       "must be HOST:PORT, as 192.168.1.20:502",
     ).optional(),
-    timeoutMs: z.int().min(10).max(60_000).optional(),
+    timeoutMs: duration("ms", z.int().min(10).max(60_000)).optional(),
   }).superRefine(({ device, address, line, id, registers }, context) => {
     const refuse = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
     if (!device === !address) return refuse([], "must have either device, for RTU, or address, for TCP");

@@ -1,11 +1,13 @@
 import { z } from "zod";
+import { duration } from "../../../lib/amount_schemas.ts";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import { keepVersion } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
 
-const probation = z.number().min(0).max(100_000, "at most 100000 seconds, about 27 hours").optional();
+const probation = duration("s", z.number().min(0).max(100_000, "at most 100000 seconds, about 27 hours"))
+  .optional();
 
 /** The JSON behind `rollback NAME` and `swap NAME` in /servers.ctl. */
 export const ROLLBACK_ORDER = z.strictObject({ probation });

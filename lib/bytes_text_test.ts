@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { shortSize } from "./file_size.ts";
+import { shortSize } from "./bytes_text.ts";
 
 Deno.test("shortSize writes sizes as ls -h does", () => {
   const sizes = [0, 1023, 1024, 1025, 10_188, 10_300, 1_048_576, 5_000_000_000];
