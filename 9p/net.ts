@@ -1,5 +1,5 @@
 import { Errno, type ErrnoName, NineError, reasonOf } from "../os/mod.ts";
-import { orAborted } from "../lib/or_aborted.ts";
+import { orAborted } from "../lib/async/or_aborted.ts";
 import { type Address, formatAddress } from "./address.ts";
 import type { Duplex } from "./server/transport/connection.ts";
 

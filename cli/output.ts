@@ -1,7 +1,7 @@
-import { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
+import { escapeJson, escapeLines, escapeText } from "../lib/text/escape.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
-export { shellWord } from "../lib/shell_word.ts";
+export { shellWord } from "../lib/text/shell_word.ts";
 
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;

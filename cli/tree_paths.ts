@@ -1,7 +1,7 @@
 import { namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
 import type { RemoteEntry } from "../9p/mod.ts";
 import type { Bulk } from "../faces/bulk/mod.ts";
-import { mapConcurrently } from "../lib/slots.ts";
+import { mapConcurrently } from "../lib/async/slots.ts";
 import { Errno, errnoOf, unless } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */

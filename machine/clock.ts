@@ -1,5 +1,5 @@
 /** Keeps the time on boards that have no clock of their own. */
-import { pause } from "../lib/pause.ts";
+import { pause } from "../lib/async/pause.ts";
 import { c } from "../os/libc/mod.ts";
 import { statIfThere } from "../os/mod.ts";
 import { CLOCK_FILE } from "./layout.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { pause } from "../lib/pause.ts";
+import { pause } from "../lib/async/pause.ts";
 import { c } from "../os/libc/mod.ts";
 import { DISK, DISK_LABEL } from "./layout.ts";
 import { log } from "./report.ts";

@@ -1,4 +1,4 @@
-import { matchesGlob, parseGlob } from "../lib/glob.ts";
+import { matchesGlob, parseGlob } from "../lib/text/glob.ts";
 import { c, errno, failure } from "../os/libc/mod.ts";
 import { Errno } from "../os/mod.ts";
 import { type DriverIndex, MODULES_FOLDER } from "./layout.ts";

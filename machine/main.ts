@@ -1,5 +1,5 @@
 /** Process 1: brings up drivers, disk and network, and supervises the node. If it dies, the kernel panics and reboots. */
-import { pause } from "../lib/pause.ts";
+import { pause } from "../lib/async/pause.ts";
 import { c } from "../os/libc/mod.ts";
 import { exists, reasonOf } from "../os/mod.ts";
 import { keepClock, restoreClock, saveClock } from "./clock.ts";

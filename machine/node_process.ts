@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { within } from "../lib/pause.ts";
+import { within } from "../lib/async/pause.ts";
 import { exists, replaceFileSync } from "../os/mod.ts";
-import { programOf } from "../node/releases/versions/program.ts";
+import { programOf } from "../node/releases/versions/launch_command.ts";
 import { Child, type Instance, type Run } from "../lib/supervisor/mod.ts";
 import { FIRST_CONFIG_FILE, HOME, INVITATION_FILE, PROGRAM, STATUS_FILE } from "./layout.ts";
 import { log, publish } from "./report.ts";

@@ -1,5 +1,5 @@
 /** The machine's log and status, which the node shows in `/machine`. */
-import { escapeText } from "../lib/escape.ts";
+import { escapeText } from "../lib/text/escape.ts";
 import { STATUS_FILE } from "./layout.ts";
 
 /** The kernel refuses records of about 1,000 bytes. */

@@ -1,5 +1,5 @@
 /** Globs of rules: `*` and `?` within a name, `**` for any number of names, `\` before a character that means itself. */
-import { type GlobToken, matchesGlob, parseGlob } from "../lib/glob.ts";
+import { type GlobToken, matchesGlob, parseGlob } from "../lib/text/glob.ts";
 
 /** The names of an absolute path or glob. */
 export function splitPath(path: string): string[] {

@@ -1,5 +1,5 @@
 import { Client, Connection, Engine, NineError, Principals, reasonOf, Tree } from "../9p/mod.ts";
-import { duplexPair } from "../lib/duplex_pair.ts";
+import { duplexPair } from "../lib/io/duplex_pair.ts";
 import { OWNER } from "./files/mod.ts";
 import type { Context, ServerModule } from "./server_module.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 export * from "../9p/mod.ts";
-export { quoteWord, splitWords } from "../lib/words.ts";
+export { quoteWord, splitWords } from "../lib/text/words.ts";
 export { connect } from "./connect.ts";
 export {
   type Contents,

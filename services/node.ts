@@ -1,5 +1,5 @@
 import { type DirectSession, directSession, type Principals } from "../9p/mod.ts";
-import { pause } from "../lib/pause.ts";
+import { pause } from "../lib/async/pause.ts";
 import { startingConfig } from "../node/config/mod.ts";
 import { prepareHome, takeHome } from "../node/home/mod.ts";
 import type { DataPlace } from "../node/mounts/mod.ts";

@@ -1,5 +1,5 @@
 import { Errno, NineError, withoutStack } from "../../os/mod.ts";
-import { escapeJson, escapeText } from "../../lib/escape.ts";
+import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
@@ -19,7 +19,7 @@ import { Aborts } from "./aborts.ts";
 import { FAREWELL, RECALLED } from "./connection_lost.ts";
 import { FidNumbers } from "./fid_numbers.ts";
 import { Frames, type FrameSink } from "./frames.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { FLUSH_TAG, type Owed, PING_TAG, type ReplyOf, Requests, type Waiting } from "./requests.ts";
 
 /** The default msize: large enough that a bulk read costs little more than the copy. */

@@ -1,7 +1,7 @@
 import type { Duplex } from "../server/transport/connection.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
-import { ioBuffer } from "../../lib/io_buffer.ts";
+import { ioBuffer } from "../../lib/io/io_buffer.ts";
 import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";
 

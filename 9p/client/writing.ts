@@ -1,4 +1,4 @@
-import { ioBuffer } from "../../lib/io_buffer.ts";
+import { ioBuffer } from "../../lib/io/io_buffer.ts";
 import { mayTakeMessages, MESSAGES_XATTR } from "../xattrs.ts";
 import type { RemoteFile } from "./remote_file.ts";
 import { requestsAhead } from "./reading.ts";

@@ -1,4 +1,4 @@
-import { ioBuffer } from "../../lib/io_buffer.ts";
+import { ioBuffer } from "../../lib/io/io_buffer.ts";
 import { give, type Page } from "../../lib/pages/page.ts";
 import { Writer } from "../wire/writer.ts";
 import type { Gathered, Lent } from "./lent.ts";

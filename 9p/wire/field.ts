@@ -1,5 +1,5 @@
 /** The kinds of fields that messages are made of: how each is read, written, shown and made up for a fuzz test. */
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import type { Qid, U64 } from "../qid.ts";
 import type { Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { type Finding, muteFinding, readAdvice } from "../../faces/client/advice/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { findingLines, withTarget } from "./finding_lines.ts";
 import { Exit } from "../exit.ts";
 import { type Level, withLevel } from "../command_line/level.ts";

@@ -1,5 +1,5 @@
 import type { Finding } from "../../faces/client/advice/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import type { Level } from "../command_line/level.ts";
 import { shellWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";

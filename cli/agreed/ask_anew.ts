@@ -1,5 +1,5 @@
 import type { Answers, Request } from "../../mesh/agreed/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { Exit, EXITS } from "../exit.ts";
 import { reach, type Where } from "../reach.ts";

@@ -1,5 +1,5 @@
 import type { Answer, Plan } from "../../faces/ask/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
 import { print, printLines } from "../output.ts";
 import { progress } from "../terminal/mod.ts";

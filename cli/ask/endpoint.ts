@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { describeIntents, type Model } from "../../faces/ask/mod.ts";
-import { webFetch } from "../../lib/http_client.ts";
+import { webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
-import { shellWord } from "../../lib/shell_word.ts";
+import { escapeText } from "../../lib/text/escape.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { LAUNCHER, unless } from "../../os/mod.ts";
 import { afterOf, Journal, type Run } from "./journal.ts";
 import { changesIn, generationOf } from "./run_plan.ts";

@@ -1,4 +1,4 @@
-import { shellWord } from "../../lib/shell_word.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 
 /** The options that send a printed command to the same node, each after a blank. Without them it would change another node. */
 export function whereWords(

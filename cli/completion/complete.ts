@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Qt, type Tree } from "../../9p/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { buildProgram } from "../dispatch.ts";
 import { reach } from "../reach.ts";
 import { askServers, type ServerRow, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictsIn } from "../../faces/client/conflicts/mod.ts";
 
 interface Options extends Where {

@@ -6,7 +6,7 @@ import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
 import { findProgram } from "../system_tools.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
 
 /** Larger files are not compared line by line. */

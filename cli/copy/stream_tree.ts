@@ -9,8 +9,8 @@ import {
   type Tree,
 } from "../../9p/mod.ts";
 import type { Bulk, BulkEntry, Listed } from "../../faces/bulk/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 import { bulkOn } from "../tree_paths.ts";
 import type { MachineSide } from "./machine_side.ts";
 

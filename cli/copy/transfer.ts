@@ -6,9 +6,9 @@ import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
 import { print, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
-import { noteIfVague } from "../vague_error.ts";
+import { noteIfVague } from "./vague_error.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";

@@ -6,7 +6,7 @@ import { SIGPIPE_EXIT, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { Escapes } from "./escapes.ts";
 import { type RemoteJob, writeAll } from "./remote_job.ts";
-import { terminalSize } from "./terminal_size.ts";
+import { terminalSize } from "../terminal/terminal_size.ts";
 
 /** As with ssh, the exit code for a failure that is not the command's. */
 export const FAILED = 255;
@@ -30,8 +30,8 @@ const UNCONFIRMED_MAX = 3;
 const INPUT_BYTES = 256 * 1024;
 const WAIT_BYTES_MAX = 16 * 1024;
 
-const loadRawMode = (): Promise<typeof import("./raw_mode.ts")> =>
-  import(import.meta.resolve("./raw_mode.ts"));
+const loadRawMode = (): Promise<typeof import("../terminal/raw_mode.ts")> =>
+  import(import.meta.resolve("../terminal/raw_mode.ts"));
 
 /** Carries the standard streams, signals and window size until the job ends or is detached. Returns the exit code. */
 export async function attend(job: RemoteJob, how: Attendance): Promise<number> {

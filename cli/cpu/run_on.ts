@@ -7,7 +7,7 @@ import { reach, type Where } from "../reach.ts";
 import { attend, FAILED } from "./attend.ts";
 import { type Offered, offeredBy, type OfferOptions } from "./offered.ts";
 import { jobNumberOf, RemoteJob, type Target } from "./remote_job.ts";
-import { terminalSize } from "./terminal_size.ts";
+import { terminalSize } from "../terminal/terminal_size.ts";
 
 export interface CpuOptions extends Where, OfferOptions {
   readonly near?: string;

@@ -9,7 +9,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { printBytes, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
-import { noteIfVague } from "../vague_error.ts";
+import { noteIfVague } from "../copy/vague_error.ts";
 
 const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));

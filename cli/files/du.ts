@@ -4,8 +4,8 @@ import type { Usage, UsageReport } from "../../state/volume/mod.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { note, plural, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
-import { inVolume } from "../volume_path.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import { inVolume } from "../volumes/volume_path.ts";
 
 type Shown = UsageReport & { readonly path: string; readonly volume: string };
 

@@ -1,15 +1,15 @@
 import type { Command } from "commander";
 import { Qt, type Tree } from "../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../9p/mod.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { printFolderNotes } from "../copy/translator_notes.ts";
 import { Exit } from "../exit.ts";
-import { shortSize } from "../../lib/bytes_text.ts";
+import { shortSize } from "../../lib/text/bytes_text.ts";
 import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { noteIfVague } from "../vague_error.ts";
+import { noteIfVague } from "../copy/vague_error.ts";
 
 interface Options extends Where {
   long?: boolean;

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { locate } from "../mount/mounted_paths.ts";

@@ -1,12 +1,12 @@
 import type { Tree } from "../../9p/mod.ts";
-import { pause } from "../../lib/pause.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { folderGap } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 
 const LOOK_MS = 500;

@@ -4,7 +4,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printTable, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 
 export function define(command: Command): void {

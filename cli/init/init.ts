@@ -10,7 +10,7 @@ import { fuseMissing } from "../mount/fuse_missing.ts";
 import { print, printLines, printTable, shellWord, visible } from "../output.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { wrapped } from "../terminal/wrap.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 export function define(command: Command): void {
   command

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { httpAddedIn } from "../../node/config/mod.ts";
 import { exists, LAUNCHER } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";

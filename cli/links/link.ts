@@ -11,7 +11,7 @@ import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { note, plural, print, printJson, printLines, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 
 interface Options extends WhereAndJson {
   readonly from?: string;

@@ -9,7 +9,7 @@ import type { ImagePlan } from "./build_image.ts";
 import { DISK_BYTES } from "./disk.ts";
 import { FILES, USUAL_FOLDER } from "./image_folder.ts";
 import { print, printJson, printTable, shellWord } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { momentText } from "../text/field_text.ts";
 import { oneLine } from "../mesh/join.ts";
 

@@ -7,7 +7,7 @@ import { type DiskParts, writeDisk } from "./disk.ts";
 import { chooseDrivers } from "./drivers.ts";
 import { type About, FILES } from "./image_folder.ts";
 import { initramfs } from "./initramfs.ts";
-import { copyOwnProgram, precompile, unpackProgram } from "./program.ts";
+import { copyOwnProgram, precompile, unpackProgram } from "./lux9_copy.ts";
 import { needTool } from "./tools.ts";
 
 export interface ImagePlan {

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { constants, zstdCompressSync } from "node:zlib";
 import { type Image, IMAGE_FILE, MODULES_FOLDER, PROGRAM } from "../../machine/mod.ts";
-import { programOf } from "../../node/releases/versions/program.ts";
+import { programOf } from "../../node/releases/versions/launch_command.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
 import { cpio, type CpioEntry, parentDirectories } from "./cpio.ts";
 import type { Debian } from "./debian.ts";

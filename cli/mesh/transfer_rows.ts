@@ -1,5 +1,5 @@
 import { visible } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 /** The transfers of a shared volume that are running, for `lux9 mesh status`. */

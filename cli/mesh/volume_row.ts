@@ -1,6 +1,6 @@
 import { gapText, needsAttention } from "../../lib/stages/mod.ts";
 import { plural, visible } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
-import { escapeLines } from "../../lib/escape.ts";
+import { escapeLines } from "../../lib/text/escape.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { unmount } from "./unmount.ts";
 import { Exit } from "../exit.ts";

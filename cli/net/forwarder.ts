@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
-import { pause, within } from "../../lib/pause.ts";
-import { Slots } from "../../lib/slots.ts";
+import { pause, within } from "../../lib/async/pause.ts";
+import { Slots } from "../../lib/async/slots.ts";
 import { backOffMs, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { note, visible, warn } from "../output.ts";

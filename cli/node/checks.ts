@@ -16,7 +16,7 @@ import { visible } from "../output.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
 import { kernelHas9p } from "../system_tools.ts";
 import { addressOf, reach, type Where } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";
 
 /** One line of `lux9 doctor`. */

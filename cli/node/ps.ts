@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { printBytes, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, printTable } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";

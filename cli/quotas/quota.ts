@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 type Options = Where & Partial<Record<Setting, string>> & { volume?: boolean; json?: boolean };
 

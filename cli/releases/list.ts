@@ -5,7 +5,7 @@ import { homeOf } from "../home.ts";
 import { print, printJson, printTable } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { dateText, fingerprintOf, placeOf, sourceAt } from "../signing/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { RELEASES } from "./kind.ts";
 
 interface Options extends WhereAndJson {

@@ -7,7 +7,7 @@ import { interruptible } from "../interrupt.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { RELEASES } from "./kind.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { O, type Tree } from "../../9p/client_only.ts";
 import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";

@@ -23,7 +23,7 @@ import { onPath } from "../on_path.ts";
 import { note, print, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { transfer } from "../copy/transfer.ts";
-import { keepLocal, localOption } from "../local_globs.ts";
+import { keepLocal, localOption } from "../volumes/local_globs.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 interface Options extends Where {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { confirmed } from "./confirmed.ts";
+export { confirmed } from "../terminal/confirmed.ts";
 export { defineInit } from "./init.ts";
 export {
   dateText,

@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
 import { secretInPem, type SigningKey, signingKey } from "../../lib/signing/mod.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
-import { confirmed } from "./confirmed.ts";
+import { confirmed } from "../terminal/confirmed.ts";
 import {
   dateText,
   keepPlace,

@@ -1,7 +1,7 @@
 import type { Ending, Summary } from "../../state/sync/mod.ts";
 import type { LackingFiles, Told } from "../../state/worker/mod.ts";
 import { plural, visible } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 const NONE = { records: 0, recordBytes: 0, chunks: 0, chunkBytes: 0, messages: 0, bytes: 0 };
 /** An exchange that was not needed. */

@@ -1,4 +1,4 @@
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 
 /** The terminal that shows the progress line. */
 export interface ProgressTerminal {

@@ -1,7 +1,7 @@
 import { timeText } from "./file_text.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import { visible } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 const ISO_TIME = /^\d{4,}-\d\d-\d\dT[\d:.]+Z$/;
 

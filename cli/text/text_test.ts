@@ -4,7 +4,7 @@ import { modeText } from "./file_text.ts";
 import { table, visible } from "../output.ts";
 import { messageReader } from "../trace/message_reader.ts";
 import { durationText, Latencies } from "../trace/latencies.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 Deno.test("modeText writes permissions as ls(1) does", () => {
   assert.equal(modeText(S.IFDIR | 0o1777), "drwxrwxrwt");

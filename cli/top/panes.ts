@@ -3,7 +3,7 @@ import { peerRow } from "../mesh/peer_row.ts";
 import { transferRows } from "../mesh/transfer_rows.ts";
 import { volumeRow } from "../mesh/volume_row.ts";
 import { plural, table, visible } from "../output.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { timeText } from "../text/file_text.ts";
 import type { Readings } from "./watch.ts";
 import type { MemberStatus, VolumeStatus } from "../../services/mesh/mod.ts";

@@ -1,6 +1,6 @@
 import { plural, visible } from "../output.ts";
 import { styled, widthOf } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type Pane, panesOf } from "./panes.ts";
 import type { Readings } from "./watch.ts";
 

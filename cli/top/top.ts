@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import { terminalSize } from "../cpu/terminal_size.ts";
+import { terminalSize } from "../terminal/terminal_size.ts";
 import { printJson, printLines, writeOutput } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";

@@ -1,6 +1,6 @@
 import { O, type Tree } from "../../9p/mod.ts";
 import { type Advice, readAdvice } from "../../faces/client/advice/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Health } from "../../services/advice/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { reach, type Where } from "../reach.ts";

@@ -1,6 +1,6 @@
 import { HEADER_BYTES } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { FrameReader } from "../../lib/frame_reader.ts";
+import { FrameReader } from "../../lib/io/frame_reader.ts";
 
 /** The largest msize of any server: 8 MiB and the header. A larger frame is not 9P. */
 const FRAME_BYTES_MAX = 8 * 1024 * 1024 + 24;

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { type Address, formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { print, table, visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";

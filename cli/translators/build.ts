@@ -4,7 +4,7 @@ import { readModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
 import { print, visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 const NEWLINE = 10;
 /** Some compilers are silent for minutes, so their output alternates with the progress line. */

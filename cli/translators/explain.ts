@@ -1,14 +1,14 @@
 import type { Command } from "commander";
 import { Exit } from "../exit.ts";
 import { printDependents, printSources } from "./graph/mod.ts";
-import { escapeLines } from "../../lib/escape.ts";
+import { escapeLines } from "../../lib/text/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { plural, print, printJson, printTable, table, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { cleanPath } from "../tree_paths.ts";
 
 const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {

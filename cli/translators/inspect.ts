@@ -12,7 +12,7 @@ import { wasmShape } from "./modules/wasm_shape.ts";
 import { printJson, printTable, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 /** The report on a module. Grants and health are known only for an installed one. */
 interface Inspected extends Omit<Status, "grants"> {

@@ -10,7 +10,7 @@ import { isGalleryName } from "./modules/local_modules.ts";
 import { readModuleFiles, WASM } from "./modules/module_files.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 interface Options extends Where {
   name?: string;

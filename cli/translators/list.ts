@@ -2,11 +2,11 @@ import type { Command } from "commander";
 import { reasonOf, type Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { modulesOf, type Origin, type Status, statusOf } from "../../faces/client/modules/mod.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 interface Options extends Where {
   gallery?: boolean;

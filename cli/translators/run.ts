@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { parseDuration } from "../../lib/amounts.ts";
 import type { Stdin } from "../../translators/engine/mod.ts";
-import { escapeLines } from "../../lib/escape.ts";
+import { escapeLines } from "../../lib/text/escape.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { join } from "node:path";
-import { escapeLines } from "../../lib/escape.ts";
+import { escapeLines } from "../../lib/text/escape.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
 import { checkCase, loadCases, type RunResult } from "../../translators/gallery/mod.ts";
 import type { Environment } from "../../translators/listing/mod.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { order } from "../../faces/client/control/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible, warn } from "../output.ts";

@@ -4,7 +4,7 @@ import { ask } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 
 const PROGRESS_MS = 500;

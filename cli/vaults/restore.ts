@@ -5,7 +5,7 @@ import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { askVaults, readPaperKey, vaultArgument, vaultsOf } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
 

@@ -13,7 +13,7 @@ import { serveOnNode } from "../sync/serve.ts";
 import { lackingText } from "../sync/words.ts";
 import { checkVolumeArgument } from "../sync/written_name.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
 
 interface Options {

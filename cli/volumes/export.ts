@@ -7,7 +7,7 @@ import { note, visible, warn, writeOutput } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { TarWriter } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { exportTree } from "./archive/volume_export.ts";
 import { interruptible } from "../interrupt.ts";
 

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 
 export function defineGc(command: Command): void {

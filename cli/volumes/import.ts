@@ -8,7 +8,7 @@ import { note, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { importTree } from "./archive/volume_import.ts";
 import { interruptible } from "../interrupt.ts";
 

@@ -6,8 +6,8 @@ import { Exit } from "../exit.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { plural, print, printJson, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
-import { inVolume } from "../volume_path.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import { inVolume } from "./volume_path.ts";
 
 interface Options extends Where {
   yes?: boolean;

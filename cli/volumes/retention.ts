@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { printJson, printTable } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 const SETTINGS = ["everything", "hourly", "daily", "size"] as const;
 

@@ -4,7 +4,7 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/bytes_text.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 
 interface Options {
   home?: string;

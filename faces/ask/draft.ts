@@ -1,4 +1,4 @@
-import { shellWord } from "../../lib/shell_word.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { isWithin } from "../../os/mod.ts";
 import { type Intent, nameOf } from "./intents/intent.ts";
 import type { Mention } from "./names/mentions.ts";

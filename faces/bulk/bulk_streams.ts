@@ -1,5 +1,5 @@
 import type { Call, DirectSession, Duplex, FidStream } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { NineError } from "../../os/mod.ts";
 import { serveBulk } from "./serve_bulk.ts";
 

@@ -1,6 +1,6 @@
 import type { Call, FileServer, Later } from "../../9p/mod.ts";
-import { Serial } from "../../lib/serial.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Serial } from "../../lib/async/serial.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Bulk } from "./bulk.ts";
 import { HeldFiles } from "./held_files.ts";

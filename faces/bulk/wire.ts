@@ -7,7 +7,7 @@
  */
 import { Reader, type Writer } from "../../9p/client_only.ts";
 import type { Timestamp } from "../../9p/mod.ts";
-import { FrameReader } from "../../lib/frame_reader.ts";
+import { FrameReader } from "../../lib/io/frame_reader.ts";
 import { NineError, withoutStack } from "../../os/mod.ts";
 import { CONTENT_BYTES_MAX, type Listed, type NewEntry } from "./bulk.ts";
 import { checkPath } from "./paths.ts";

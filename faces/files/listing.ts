@@ -10,7 +10,7 @@ import {
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { childPath, describe, type FileInfo, stat } from "./info.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 import { isPartName } from "./part.ts";
 import { unsearchedPaths } from "./unsearched_paths.ts";
 

@@ -1,7 +1,7 @@
 import { Qt, type Tree } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { childPath } from "./info.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 
 const FILES_AT_ONCE = 8;
 

@@ -1,4 +1,4 @@
-import { ioBuffer } from "../../lib/io_buffer.ts";
+import { ioBuffer } from "../../lib/io/io_buffer.ts";
 
 /** Smaller ones are cheap to make. */
 const POOLED_BYTES_MIN = 32 * 1024;

@@ -8,7 +8,7 @@ import {
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
-import { Slots } from "../../lib/slots.ts";
+import { Slots } from "../../lib/async/slots.ts";
 import type { Device } from "./kernel/device.ts";
 import type { Lengths } from "./lengths.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";

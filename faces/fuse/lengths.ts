@@ -8,7 +8,7 @@
  *   Where the kernel would not repeat it and another client is changing the file, the program gets EINTR.
  */
 import { NineError } from "../../9p/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Inode } from "./inodes.ts";
 import { PAGE_BYTES } from "./kernel/abi.ts";
 import { waitChannelOf } from "./kernel/caller.ts";

@@ -7,10 +7,10 @@ import {
   LockType,
   NineError,
 } from "../../9p/mod.ts";
-import { Serial } from "../../lib/serial.ts";
-import { within } from "../../lib/pause.ts";
+import { Serial } from "../../lib/async/serial.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { Inode } from "./inodes.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { OpenFile } from "./open_file.ts";
 

@@ -10,7 +10,7 @@ import {
   type U64,
 } from "../../9p/mod.ts";
 import { type FileSystem, isGone } from "./file_system.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Dentry, Inode } from "./inodes.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 

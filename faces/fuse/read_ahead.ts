@@ -1,5 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Inode } from "./inodes.ts";
 
 /** Below this latency the kernel's own read-ahead is enough, and faster: its bytes stay in the processor's cache. */

@@ -1,6 +1,6 @@
 import type { Call } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 
 const READ_BYTES = 64 * 1024;

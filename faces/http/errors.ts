@@ -1,5 +1,5 @@
 import { type ErrnoName, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { escapeJson, escapeLines } from "../../lib/escape.ts";
+import { escapeJson, escapeLines } from "../../lib/text/escape.ts";
 import { ConditionFailed, SaveRefused } from "../files/mod.ts";
 
 /** An error whose status does not follow from its errno. */

@@ -5,9 +5,9 @@
 import { z } from "zod";
 import { errnoName, errnoOf, NineError, reasonOf, type Scope } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { explained } from "../http/mod.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import type { Agent } from "./change.ts";
 import { READING_TOOLS } from "./reading_tools.ts";
 import type { Content, Tool } from "./tool.ts";

@@ -1,7 +1,7 @@
 /** The transport stdio: one message a line. A process is one session. */
 import type { Agent } from "./change.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { Slots } from "../../lib/slots.ts";
+import { Slots } from "../../lib/async/slots.ts";
 import { Outline } from "./outline.ts";
 import {
   answer,

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { parseSize } from "../../lib/amounts.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import { c, MFD, OPEN, SEEK_SET } from "../../os/libc/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import {

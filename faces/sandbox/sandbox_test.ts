@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { directSession, Engine, type FileServer, Principals } from "../../9p/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Errno, exists, NineError } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";

@@ -1,5 +1,5 @@
 import { html } from "hono/html";
-import { roundBytesText } from "../../lib/bytes_text.ts";
+import { roundBytesText } from "../../lib/text/bytes_text.ts";
 import type { FileInfo } from "../files/mod.ts";
 import { plainPage, urlPath } from "../http/mod.ts";
 

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import type { Files, OpenFile } from "../files/mod.ts";
-import { Slots } from "../../lib/slots.ts";
+import { Slots } from "../../lib/async/slots.ts";
 import { HttpError } from "../http/mod.ts";
 
 export const OWNCLOUD = "http://owncloud.org/ns";

@@ -1,6 +1,6 @@
 import { errnoOf, NineError, phraseOf, READS_XATTR, S } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { type FileInfo, type Files, isOutput } from "../files/mod.ts";
 import { attachment, HttpError } from "../http/mod.ts";
 import { ENTRIES_MAX, type ZipEntry, zipStream } from "./zip_stream.ts";

@@ -1,4 +1,4 @@
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { log, publish } from "../report.ts";
 import { attribute, namesIn } from "../system.ts";

@@ -2,8 +2,8 @@ import { setImmediate } from "node:timers";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { CHANGE, type Change, type Refusal, type Unnamed } from "../ledger/mod.ts";
 import { type Host, isConditional, type Output, type Replica } from "../replica/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { pause } from "../../lib/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Journal } from "./journal.ts";
 
 /** How long a request waits for a quorum. */

@@ -4,7 +4,7 @@ import { copyFile, readFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { Entry } from "../replica/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Disk, type DiskFile, realDisk } from "../../state/disk/mod.ts";
 import { JOURNAL_FORMAT, journalHeader } from "../home/mod.ts";

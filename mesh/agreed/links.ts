@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Announcement, type Message, type Output, parseMessage, placementOf } from "../replica/mod.ts";
-import { turns } from "../../lib/turns.ts";
+import { turns } from "../../lib/async/turns.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Voter } from "../finality/mod.ts";
 import type { Member } from "../member/mod.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { EXPECTED, hash, MEASURED, NODE } from "./_fixture.ts";
 import { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
 import { judge, shortfall, type SignedRelease } from "./judge.ts";

@@ -1,6 +1,6 @@
 import type { Call, Later } from "../../9p/mod.ts";
 import { type CtlFile, type CtlTree, quoteWord } from "../../servers/ctl/mod.ts";
-import { escapeJson, escapeText } from "../../lib/escape.ts";
+import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import type { Feed } from "../../servers/log/mod.ts";
 import { metricsText } from "./metrics.ts";
 import type { CopyStatus } from "../volumes/mod.ts";

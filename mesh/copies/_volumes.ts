@@ -4,7 +4,7 @@ import { copyFolder } from "../../state/simulated/folder_exchange.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });

@@ -3,7 +3,7 @@ import { until } from "../../tests/slowness.ts";
 import { flipStored } from "../../state/simulated/damaged_pack.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./_volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 

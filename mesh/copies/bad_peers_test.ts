@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, noise, put, withNodes } from "./_volumes.ts";
 import { jsonPayload, packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { flipStored } from "../../state/simulated/damaged_pack.ts";
 import { until } from "../../tests/slowness.ts";
 import { overlayOf } from "../presence/mod.ts";

@@ -5,7 +5,7 @@ import { DatabaseGuard } from "../../state/guard/mod.ts";
 import { xattrSum } from "../../state/store/mod.ts";
 import { DATABASE } from "../../state/volume/mod.ts";
 import { until } from "../../tests/slowness.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, openNode, put, withNodes } from "./_volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { S } from "../../9p/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 
 const ROOT_INO = 1;

@@ -1,5 +1,5 @@
 /** How long a small file takes to be visible on another node, without a network between them: `deno run -A mesh/copies/visible_bench.ts`. */
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { connect, get, put, withNodes } from "./_volumes.ts";
 
 const ROUNDS = 100;

@@ -1,6 +1,6 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
-import { FrameReader } from "../../lib/frame_reader.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
+import { FrameReader } from "../../lib/io/frame_reader.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 
 /** A frame is `length[4] kind[1]` and `length` bytes. */
 const HEAD_BYTES = 5;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Duplex, Errno, errnoOf } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";
 
 /** A stream that returns its bytes in pieces of that length. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { until } from "../../tests/slowness.ts";
 import type { Peer } from "../net/mod.ts";
 import { twoMembers } from "./_members.ts";

@@ -1,6 +1,6 @@
 import { admit, type InvitationLine, joinRequest, type TpmPin } from "../member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Net, PeerStream } from "../net/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
 import { FrameStream } from "./frame_stream.ts";

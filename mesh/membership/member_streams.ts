@@ -1,7 +1,7 @@
 import type { Duplex } from "../../9p/mod.ts";
 import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { Key, Operation } from "../member/mod.ts";
-import { onAbort, orAborted } from "../../lib/or_aborted.ts";
+import { onAbort, orAborted } from "../../lib/async/or_aborted.ts";
 import { TimeBudget } from "../../lib/time/time_budget.ts";
 import type { Gossip } from "../net/mod.ts";
 import { Subscribers } from "../../os/mod.ts";

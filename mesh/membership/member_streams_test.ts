@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Key } from "../member/mod.ts";
 import { until } from "../../tests/slowness.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";
 import { twoMembers } from "./_members.ts";
 import type { StoredMembership } from "./stored_membership.ts";

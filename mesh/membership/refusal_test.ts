@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { joinedAt, twoMembers } from "./_members.ts";
 import { askWhyRefused } from "./refusal.ts";
 import { serveJoin } from "./join.ts";

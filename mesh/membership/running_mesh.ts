@@ -11,8 +11,8 @@ import {
   startNet,
   Topics,
 } from "../net/mod.ts";
-import { within } from "../../lib/pause.ts";
-import { Serial } from "../../lib/serial.ts";
+import { within } from "../../lib/async/pause.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { MemberStream } from "../tls/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 import type { Key } from "./types.ts";
 
 interface Call {

@@ -1,5 +1,5 @@
 import { stretched } from "../../lib/time/slowdown.ts";
-import { firstOf } from "../../lib/first_of.ts";
+import { firstOf } from "../../lib/async/first_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { OldMembers } from "../legacy/net/mod.ts";
 import type { P2p } from "../p2p/mod.ts";

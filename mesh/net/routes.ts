@@ -1,8 +1,8 @@
 import { stretched } from "../../lib/time/slowdown.ts";
 import { Errno, errnoOf, formatAddress, NineError } from "../../9p/mod.ts";
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
-import { firstOf } from "../../lib/first_of.ts";
-import { pause } from "../../lib/pause.ts";
+import { firstOf } from "../../lib/async/first_of.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { OldMembers } from "../legacy/net/mod.ts";
 import type { P2p } from "../p2p/mod.ts";
 import type { AddressBook } from "./address_book.ts";

@@ -1,4 +1,4 @@
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { MUTE_MS, type Offence } from "./messages.ts";
 
 /** An offence that goes on is reported again after this long. */

@@ -1,8 +1,8 @@
 import { stretched } from "../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
-import { onAbort, orAborted } from "../../lib/or_aborted.ts";
-import { within } from "../../lib/pause.ts";
+import { escapeText } from "../../lib/text/escape.ts";
+import { onAbort, orAborted } from "../../lib/async/or_aborted.ts";
+import { within } from "../../lib/async/pause.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";

@@ -1,6 +1,6 @@
 import { type Call, Errno, errnoOf, type FileServer, O, type Principal } from "../../9p/mod.ts";
 import type { ChangeEvent, Namespace } from "../../namespace/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { changesIn } from "./changes_in.ts";
 import { OwnChanges } from "./own_changes.ts";
 

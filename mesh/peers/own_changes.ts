@@ -1,5 +1,5 @@
 import type { ChangeEvent, Namespace } from "../../namespace/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 /** How long a peer's event waits for the matching local one, which may come later. */
 const HELD_MS = 100;

@@ -1,6 +1,6 @@
 import http from "node:http";
 import https from "node:https";
-import { httpClient } from "../../lib/http_client.ts";
+import { httpClient } from "../../lib/io/http_client.ts";
 
 const REPLY_BYTES_MAX = 256 * 1024;
 const REPLY_MS = 5000;

@@ -1,7 +1,7 @@
 import { isIPv4 } from "node:net";
 import { parseAddress } from "../../9p/mod.ts";
-import { within } from "../../lib/pause.ts";
-import { Serial } from "../../lib/serial.ts";
+import { within } from "../../lib/async/pause.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { backOffMs } from "../../os/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { isPublic } from "../net/mod.ts";

@@ -1,6 +1,6 @@
 import { stretched } from "../../lib/time/slowdown.ts";
 import { type Address, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";
 import type { Identity } from "./identity.ts";
 import { readAnswer } from "./kind_request.ts";

@@ -3,7 +3,7 @@
  * be cancelled and would read libp2p's first bytes. It reads only when epoll reports data, though, and epoll reports nothing
  * below the socket's low-water mark. So accepted sockets inherit a high mark, and it is lowered once the first byte is known.
  */
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import {
   AF_UNIX,
   c,

@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { stretched } from "../../lib/time/slowdown.ts";
 import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
-import { pause } from "../../lib/pause.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { c, SHUT_RDWR } from "../../os/libc/mod.ts";
 import { holdFirstBytes, sortSocket } from "./first_byte.ts";
 import type { Identity } from "./identity.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import type { Lobby } from "./lobby.ts";
 import {
   answer,

@@ -1,4 +1,4 @@
-import { clientWithSettings } from "../../lib/http_client.ts";
+import { clientWithSettings } from "../../lib/io/http_client.ts";
 
 let isPinned = false;
 

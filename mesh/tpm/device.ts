@@ -1,6 +1,6 @@
 import { concatenate } from "../../lib/concatenate.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { pause } from "../../lib/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { NineError } from "../../os/mod.ts";
 import { Reader, sized, u16, u32 } from "./structures.ts";
 

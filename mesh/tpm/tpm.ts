@@ -1,5 +1,5 @@
 import { concatenate } from "../../lib/concatenate.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Device } from "./device.ts";
 import { checkQuote, PCR_COUNT, type Quote, QUOTED_PCRS } from "./quote.ts";

@@ -4,7 +4,7 @@ import { accessTo, type Member, type OperationId, type SharedVolume } from "../m
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { firstCopy, isAuthority, writeUnconfirmed } from "../copies/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
-import { pause, within } from "../../lib/pause.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import type { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 

@@ -5,7 +5,7 @@ import { secretIn } from "../../state/identity/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { CloneProgress } from "../../state/worker/mod.ts";
 import type { LocalSettings, RunningMesh } from "../membership/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
 import type { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";

@@ -1,6 +1,6 @@
 import type { BorrowStatus, MountAnswer } from "../../9p/client_only.ts";
 import { type Call, type Later, NineError, Qt, then } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { locationOf } from "../aliases.ts";
 import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
 import type { Namespace } from "../namespace.ts";

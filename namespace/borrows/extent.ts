@@ -1,6 +1,6 @@
 /** Which files a borrowed path stands for. */
 import { type Call, type Entry, O, Qt, REACHED_BY_XATTR } from "../../9p/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { type Location, locationOf } from "../aliases.ts";
 import type { Mount } from "../mount.ts";
 import type { Backing, Node } from "../node.ts";

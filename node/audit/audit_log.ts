@@ -1,8 +1,8 @@
 import type { AuditEntry, Auditor } from "../../namespace/mod.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import { errnoName, errnoOf, reasonOf, Subscribers } from "../../os/mod.ts";
 import type { StoredLog } from "../../servers/log/mod.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { auditFiles, ChainFiles, type Rotation } from "./chain_files.ts";
 
 /** `audit:` in lux9.yaml. */

@@ -3,7 +3,7 @@ import { type Auditor, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { NineError, Subscribers } from "../../os/mod.ts";
 import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { volumeStore } from "./origins.ts";
 
 /** Policy files by name. */

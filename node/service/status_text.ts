@@ -1,4 +1,4 @@
-import { escapeJson, escapeText } from "../../lib/escape.ts";
+import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
 
 /** One line for each value, `KEY VALUE`. */

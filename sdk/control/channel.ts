@@ -1,5 +1,5 @@
 import type { Duplex } from "../../9p/mod.ts";
-import { type FrameFormat, FrameReader } from "../../lib/frame_reader.ts";
+import { type FrameFormat, FrameReader } from "../../lib/io/frame_reader.ts";
 import { NineError } from "../../os/mod.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;

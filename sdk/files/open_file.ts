@@ -1,5 +1,5 @@
 import { type Call, canRead, canWrite, type Later, NineError, then } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 import { type SavedStream, StreamReader } from "./stream_reader.ts";
 

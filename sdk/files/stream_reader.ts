@@ -1,5 +1,5 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 
 /** Bounds of reading ahead, since a stream may never wait. */

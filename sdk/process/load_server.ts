@@ -1,5 +1,5 @@
 import { Client, type FileServer, NineError, Tree } from "../../9p/mod.ts";
-import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { FD, type Load } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
 

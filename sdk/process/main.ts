@@ -1,6 +1,6 @@
 /** The entry point of a TypeScript server's process. It loads the runtime, and then obeys the node's orders. */
 import "../mod.ts";
-import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { mapPages } from "../../lib/supervisor/pages/mod.ts";
 import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";

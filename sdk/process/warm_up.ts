@@ -1,5 +1,5 @@
 import { Client, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import type { Pages } from "../../lib/pages/page.ts";
 import { files } from "../mod.ts";
 import type { Loaded } from "./load_server.ts";

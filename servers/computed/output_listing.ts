@@ -12,7 +12,7 @@ import {
   type U64,
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
 import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";

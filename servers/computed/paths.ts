@@ -15,7 +15,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { Children } from "./children.ts";
 import {

@@ -6,4 +6,4 @@
 export { besides } from "./beside.ts";
 export { ctl, type CtlOptions, type CtlTree } from "./ctl.ts";
 export type { CtlFile, Stream } from "./ctl_file.ts";
-export { quoteWord, splitWords } from "../../lib/words.ts";
+export { quoteWord, splitWords } from "../../lib/text/words.ts";

@@ -1,5 +1,5 @@
 import { type Later, NineError, type User } from "../../9p/mod.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 
 const utf8 = new TextEncoder();

@@ -20,7 +20,7 @@ import {
   Tree,
   type User,
 } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Pulse } from "./pulse.ts";
 
 /** One connection of the link. Its fids die with it. */

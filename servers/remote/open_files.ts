@@ -27,7 +27,7 @@ import {
 } from "../../9p/mod.ts";
 import { Drafts } from "./drafts.ts";
 import { appendsHere, type Handle, listFrom } from "./handle.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";

@@ -1,7 +1,7 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import type { Advice } from "../../faces/client/advice/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
-import { splitWords } from "../../lib/words.ts";
+import { escapeText } from "../../lib/text/escape.ts";
+import { splitWords } from "../../lib/text/words.ts";
 import { type Gauged, healthGauge } from "./health_gauge.ts";
 import type { Health } from "./health.ts";
 import { Mutes } from "./mutes.ts";

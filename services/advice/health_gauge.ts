@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { User } from "../../9p/mod.ts";
 import { isLive, Tokens } from "../../faces/access/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import {
   type CopyFacts,

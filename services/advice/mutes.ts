@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { NineError, replaceFile, unless } from "../../os/mod.ts";
 
 const MUTED_MAX = 1000;

@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { Advice, Finding } from "../../faces/client/advice/mod.ts";
 import { readErrors } from "../../faces/client/control/mod.ts";
-import { shellWord } from "../../lib/shell_word.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { certificateExpiring } from "./checks/certificate_expiring.ts";
 import type { Check, Problem, Sources } from "./checks/check.ts";

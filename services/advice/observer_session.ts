@@ -1,5 +1,5 @@
 import { Client, type Duplex, type Listener, Tree, type User } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 
 /** The two files that the observer may read. The guard refuses it every other file, and every change. */
 const SCOPES = ["/health.json", "/log/errors"].map((path) => ({ path, write: false }));

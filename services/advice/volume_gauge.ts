@@ -1,4 +1,4 @@
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { type CopyFacts, copyGap, type Gap } from "../../lib/stages/mod.ts";
 import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { BORROW_KEYS_MAX, type BorrowStatus, isBorrowKey } from "../../9p/client_only.ts";
 import { type Call, type FileServer, NineError, serverSide } from "../../9p/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { type Auditor, type Borrows, loadBorrows, type Loan, type Namespace } from "../../namespace/mod.ts";
 import { Errno, errnoName, errnoOf } from "../../os/mod.ts";
 import { ctl, type CtlOptions, quoteWord, splitWords, type Stream } from "../../servers/ctl/mod.ts";

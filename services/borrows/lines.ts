@@ -1,5 +1,5 @@
 import type { Later } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 
 /** Lines that wait for the reader of a control file. Their writers keep them few. */
 export class Lines {

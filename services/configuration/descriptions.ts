@@ -1,4 +1,4 @@
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import type { Change, Generation, Generations } from "../../node/config/mod.ts";
 
 export type ListedGeneration = Generation & { readonly isCurrent: boolean; readonly isOnTrial: boolean };

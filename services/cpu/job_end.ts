@@ -1,6 +1,6 @@
 import { Client, Errno, errnoOf, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
-import { pause } from "../../lib/pause.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Client, O, S, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { FileServers } from "../../node/mounts/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";

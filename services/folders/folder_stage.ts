@@ -1,5 +1,5 @@
 import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { awaitStage, type FolderFacts, folderGap, type Gap, STALL_MS } from "../../lib/stages/mod.ts";

@@ -1,6 +1,6 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
 import { type Content, decodeDescriptor } from "../../state/chunks/mod.ts";

@@ -7,9 +7,9 @@ import {
   type RunningFolder,
   type TreeAccess,
 } from "./sync/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { Serial } from "../../lib/serial.ts";
-import { splitWords } from "../../lib/words.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { Serial } from "../../lib/async/serial.ts";
+import { splitWords } from "../../lib/text/words.ts";
 import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
-import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
@@ -8,8 +8,8 @@ import { ControlChannel, FD, type Order, type Received, type Report } from "../.
 import { parseReport } from "../../sdk/launch/mod.ts";
 import { type Confined as Process, socketPair, startConfined } from "../../lib/supervisor/confine/mod.ts";
 import type { PagePool, PagePools } from "../../lib/supervisor/pages/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
-import { pause, within } from "../../lib/pause.ts";
+import { escapeText } from "../../lib/text/escape.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import type { Launch } from "./launch.ts";
 import type { ServerLog } from "./server_log.ts";
 

@@ -1,11 +1,11 @@
 import { type Client, type Duplex, type Later, NineError, reasonOf } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Handover } from "../../servers/remote/handover/mod.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
 import { Child, type Instance, type Run } from "../../lib/supervisor/mod.ts";
 import { PagePools } from "../../lib/supervisor/pages/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { claimOf } from "./claims.ts";
 import { GrantGate } from "./grant_gate.ts";

@@ -1,6 +1,6 @@
 import { type Duplex, type Later, NineError } from "../../9p/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { escapeText } from "../../lib/text/escape.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 
 const BYTES_MAX = 256 * 1024;

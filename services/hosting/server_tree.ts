@@ -1,6 +1,6 @@
 import { type Attr, type Call, type Later, pathOfText, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { untrusted } from "./untrusted.ts";
 

@@ -2,7 +2,7 @@ import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mo
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "./certificates/mod.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
-import { pause, within } from "../../lib/pause.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
 

@@ -5,7 +5,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
 import type { Report, Start } from "./messages.ts";

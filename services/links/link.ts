@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import type { FolderSpec, FolderStatus, IncomingChange, RunningFolder } from "../folders/sync/mod.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { backOffMs, exists, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { describeChange } from "./describe_change.ts";
 import { filesInTheWay, moveIntoHistory } from "./in_the_way.ts";

@@ -1,6 +1,6 @@
 /** The lines of `/links.ctl`. Each is answered with JSON. */
 import { isWithin, NineError } from "../../os/mod.ts";
-import { splitWords } from "../../lib/words.ts";
+import { splitWords } from "../../lib/text/words.ts";
 import { type Configuration, EditedList } from "../../node/config/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import type { Link } from "./link.ts";

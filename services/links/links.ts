@@ -1,5 +1,5 @@
 import { Client, type Duplex, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import type { Events } from "../../namespace/mod.ts";
 import { isWithin, NineError, unless } from "../../os/mod.ts";
 import { type Change, type Config, refusal } from "../../node/config/mod.ts";

@@ -1,4 +1,4 @@
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
 import type { Mapping, PortMapping } from "../../mesh/port_mapping/mod.ts";
 

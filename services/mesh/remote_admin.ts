@@ -3,8 +3,8 @@
  * 9P follows, as that node's owner.
  */
 import { type Duplex, type Listener, NineError, type User } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { pause } from "../../lib/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Key, Member } from "../../mesh/member/mod.ts";
 import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
 import type { PeerStream } from "../../mesh/net/mod.ts";

@@ -1,6 +1,6 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";

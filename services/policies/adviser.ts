@@ -18,8 +18,8 @@ import {
   stemOf,
   type Subject,
 } from "../../policies/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { Slice } from "../../lib/turns.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import {
   agreedFailures,
   decide,

@@ -13,7 +13,7 @@ import {
 import { isPolicyName, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { Query } from "./query.ts";
 import type { StoredPolicies } from "./stored_policies.ts";
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { concatenate } from "../../lib/concatenate.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson } from "../../lib/text/escape.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Adviser } from "./adviser.ts";
 

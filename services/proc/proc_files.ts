@@ -1,6 +1,6 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import { ctl, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../lib/supervisor/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";

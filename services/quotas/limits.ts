@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
-import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
+import { PRIORITIES, type Priority } from "../../lib/async/precedence.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { replaceFile } from "../../os/mod.ts";
 import type { Kind, Rate, Unit, Value } from "./settings.ts";

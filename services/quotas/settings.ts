@@ -1,5 +1,5 @@
 import { parseDuration, parseSize } from "../../lib/amounts.ts";
-import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
+import { PRIORITIES, type Priority } from "../../lib/async/precedence.ts";
 import { NineError } from "../../os/mod.ts";
 
 /** Limits on what is stored. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PRIORITIES } from "../../lib/precedence.ts";
+import { PRIORITIES } from "../../lib/async/precedence.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { type Sent, Simulation } from "./_simulation.ts";
 import { ACTIVE_MS, OUTRANKED } from "./pace.ts";

@@ -1,4 +1,4 @@
-import type { Priority } from "../../lib/precedence.ts";
+import type { Priority } from "../../lib/async/precedence.ts";
 
 /** How long requests may follow each other before the node looks at its sockets. */
 export const SLICE_MS = 2;

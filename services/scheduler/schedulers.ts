@@ -1,4 +1,4 @@
-import { Precedence, type Priority } from "../../lib/precedence.ts";
+import { Precedence, type Priority } from "../../lib/async/precedence.ts";
 
 /** Something that waits for a turn. Its user's priority must not change while a scheduler has it. */
 export interface Waiter {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PASSED_OVER_MAX, PRIORITIES } from "../../lib/precedence.ts";
+import { PASSED_OVER_MAX, PRIORITIES } from "../../lib/async/precedence.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { type Scheduler, type SchedulerName, SCHEDULERS, type Waiter } from "./schedulers.ts";
 

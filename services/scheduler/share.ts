@@ -1,5 +1,5 @@
 import type { Account } from "../../9p/mod.ts";
-import type { Priority } from "../../lib/precedence.ts";
+import type { Priority } from "../../lib/async/precedence.ts";
 import type { Lane } from "./lane.ts";
 import { Rate } from "./rate.ts";
 

@@ -12,7 +12,7 @@ import {
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
 import { isOutput, isPartName } from "../../faces/files/mod.ts";
-import { mapConcurrently } from "../../lib/slots.ts";
+import { mapConcurrently } from "../../lib/async/slots.ts";
 import { joinPath } from "../../os/mod.ts";
 import { documentReader, plainText } from "./file_text.ts";
 import { isStored, namesToStored, type Place, stampOf } from "./places.ts";

@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { NineError } from "../../os/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import type { Calls, Report, Request, Start } from "./messages.ts";

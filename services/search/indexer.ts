@@ -1,5 +1,5 @@
 import { NineError, reasonOf, type Tree } from "../../9p/mod.ts";
-import { pause, within } from "../../lib/pause.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import { joinPath } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Crawler } from "./crawler.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { type Call, Tree } from "../../9p/mod.ts";
 import { parseScope } from "../../faces/access/mod.ts";
 import { type Hits, search } from "../../faces/client/search/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { liveNode } from "../_live_node.ts";

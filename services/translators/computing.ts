@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, type FileServer, type Later, NineError } from "../../9p/mod.ts";
 import { outputName, REFUSED_NAME } from "../../servers/computed/mod.ts";
-import { escapeLines } from "../../lib/escape.ts";
+import { escapeLines } from "../../lib/text/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";

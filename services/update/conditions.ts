@@ -1,5 +1,5 @@
 import { O } from "../../9p/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Condition } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";

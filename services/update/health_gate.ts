@@ -1,5 +1,5 @@
-import { pause } from "../../lib/pause.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { reasonOf } from "../../os/mod.ts";
 
 const RETRY_MS = 1000;

@@ -1,4 +1,4 @@
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
 import type { Voters } from "./roll/mod.ts";
 

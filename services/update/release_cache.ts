@@ -1,5 +1,5 @@
-import { orAborted } from "../../lib/or_aborted.ts";
-import { Serial } from "../../lib/serial.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import type { Releases } from "../../node/releases/client/mod.ts";
 import type { Release } from "../../node/releases/manifest/mod.ts";

@@ -1,5 +1,5 @@
 import { type Call, Client, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/duplex_pair.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
 import { jsonText } from "../../node/service/status_text.ts";

@@ -1,5 +1,5 @@
-import { orAborted } from "../../lib/or_aborted.ts";
-import { pause, within } from "../../lib/pause.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import { backOffMs, NineError, reasonOf } from "../../os/mod.ts";
 import {
   nextOrder,

@@ -1,6 +1,6 @@
-import { orAborted } from "../../lib/or_aborted.ts";
-import { pause, within } from "../../lib/pause.ts";
-import { Serial } from "../../lib/serial.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { pause, within } from "../../lib/async/pause.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import type { Duplex } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { within } from "../../lib/pause.ts";
-import { Serial } from "../../lib/serial.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { within } from "../../lib/async/pause.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";

@@ -1,4 +1,4 @@
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { accessTo, type Key, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { backOffMs, Errno, errnoOf, NineError } from "../../os/mod.ts";

@@ -1,6 +1,6 @@
 import { basename, dirname } from "node:path";
-import { orAborted } from "../../lib/or_aborted.ts";
-import { Serial } from "../../lib/serial.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
 import { errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";

@@ -1,6 +1,6 @@
 import type { Principal } from "../../9p/mod.ts";
 import type { ChangeEvent } from "../../namespace/mod.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Annexes, LocalRule } from "./annexes/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { within } from "../../lib/async/pause.ts";
 import { openedOnDemand } from "../../node/service/opened_on_demand.ts";
 import {
   checkVolumeName,

@@ -1,4 +1,4 @@
-import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../lib/glob.ts";
+import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../lib/text/glob.ts";
 
 const GLOB_LENGTH_MAX = 255;
 

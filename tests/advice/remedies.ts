@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Tree } from "../../9p/mod.ts";
 import { type Finding, readAdvice } from "../../faces/client/advice/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { ok, run } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";
 

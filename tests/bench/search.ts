@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { Tree } from "../../9p/mod.ts";
 import { search } from "../../faces/client/search/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type ApiDocument, methodsOf } from "../../faces/api/events/rpc_methods.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { expect, get } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

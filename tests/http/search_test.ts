@@ -3,7 +3,7 @@ import { Tree } from "../../9p/mod.ts";
 import type { Hits } from "../../faces/client/search/mod.ts";
 import { zipStream } from "../../faces/zip/zip_stream.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { ok } from "../scenarios/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { ALICE, expect } from "./requests.ts";

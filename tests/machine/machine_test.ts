@@ -1,7 +1,7 @@
 /** An image in QEMU, without KVM, in a network namespace that has only its admin's node. */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { copyOwnProgram } from "../../cli/machine/program.ts";
+import { copyOwnProgram } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";

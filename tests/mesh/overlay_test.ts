@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { until } from "../slowness.ts";
 import { allEqual, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";

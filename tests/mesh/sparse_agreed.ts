@@ -1,6 +1,6 @@
 /** Six nodes on a ring. The only voter has no connection with the node opposite. */
 import assert from "node:assert/strict";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { until } from "../slowness.ts";

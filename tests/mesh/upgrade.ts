@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { treeOf } from "../agreed/local_node.ts";
 import { MESH_RELEASE, unpackRelease } from "../released/program.ts";
 import { LAUNCHER } from "../scenarios/lux9_command.ts";

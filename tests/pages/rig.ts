@@ -8,7 +8,7 @@ import {
   type FileServer,
   Principals,
 } from "../../9p/mod.ts";
-import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { AF_UNIX, c, F_DUPFD_CLOEXEC, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { mapPages, PagePools } from "../../lib/supervisor/pages/mod.ts";
 import { until } from "../slowness.ts";

@@ -1,5 +1,5 @@
 /** Clients that keep writing through mounts while their nodes update. */
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Lab, LabNode } from "../mesh/lab.ts";
 import { ok } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";

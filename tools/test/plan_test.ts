@@ -58,10 +58,10 @@ Deno.test("plan: parts and paths of --all are jobs of the whole run, and the par
   assert.deepEqual(names([1, 2, 3].flatMap((part) => partOf(jobs, part, 3))), [...new Set(names(jobs))]);
   const named = plan(SOURCES, {
     tier: ALL,
-    paths: ["lib/glob_test.ts"],
+    paths: ["lib/text/glob_test.ts"],
     history: { commit: "a", changed: [] },
   });
-  assert.deepEqual(named.jobs, jobs.filter(({ files }) => files.includes("lib/glob_test.ts")));
+  assert.deepEqual(named.jobs, jobs.filter(({ files }) => files.includes("lib/text/glob_test.ts")));
 });
 
 Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ is not", () => {

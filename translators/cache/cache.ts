@@ -1,6 +1,6 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import { type Later, then } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
 import { type NineError, removeQuietly } from "../../os/mod.ts";

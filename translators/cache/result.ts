@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { About } from "./trailer.ts";

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { removeQuietly } from "../../os/mod.ts";
 import type { Result } from "./result.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { type About, decodeTrailer, encodeTrailer, TRAILER_BYTES_MAX } from "./trailer.ts";
 
 /** Read and hashed at once. */

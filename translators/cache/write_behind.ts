@@ -1,4 +1,4 @@
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Result } from "./result.ts";
 import { writeResult } from "./result_file.ts";
 

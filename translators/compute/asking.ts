@@ -1,6 +1,6 @@
 import type { Call } from "../../9p/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Input } from "./inputs/input.ts";
 import type { Pins } from "./inputs/stored_input.ts";

@@ -1,6 +1,6 @@
 import type { About, Result } from "../cache/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { onAbort } from "../../lib/or_aborted.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 import { type Input, UNWANTED } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
 import type { SharedRun } from "./runs/shared_run.ts";

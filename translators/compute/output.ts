@@ -1,7 +1,7 @@
 import { type Call, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
-import { always } from "../../lib/later.ts";
+import { always } from "../../lib/async/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";

@@ -1,6 +1,6 @@
 import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
 import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
-import { always } from "../../lib/later.ts";
+import { always } from "../../lib/async/later.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";

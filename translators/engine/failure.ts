@@ -1,6 +1,6 @@
 import { type ErrnoName, NineError } from "../../9p/mod.ts";
 import type { Outcome } from "./protocol/messages.ts";
-import { escapeText } from "../../lib/escape.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 import type { FailureReason, RunFailure, RunRequest, RunResult } from "./run.ts";
 
 /** What a reader gets where a run fails. */

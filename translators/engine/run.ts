@@ -1,5 +1,5 @@
 import type { Call, FileServer } from "../../9p/mod.ts";
-import type { Priority } from "../../lib/precedence.ts";
+import type { Priority } from "../../lib/async/precedence.ts";
 import type { NineError } from "../../os/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 

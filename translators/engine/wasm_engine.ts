@@ -1,4 +1,4 @@
-import { orAborted } from "../../lib/or_aborted.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { callersOf } from "./pool/callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";

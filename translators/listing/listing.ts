@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { Slice } from "../../lib/turns.ts";
+import { Slice } from "../../lib/async/turns.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { LINE_BYTES_MAX, type MemberLine, parseLine } from "./line.ts";
 import { NameTable } from "./name_table.ts";

@@ -1,4 +1,4 @@
-import { matchesGlob, parseGlob } from "../../lib/glob.ts";
+import { matchesGlob, parseGlob } from "../../lib/text/glob.ts";
 
 /** Whether one name of a path stands for more than itself: `*`, `?` and `[a-z]`, as glob(7); `\` takes it back. */
 export function isGlob(name: string): boolean {

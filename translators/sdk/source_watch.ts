@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { pause } from "../../lib/pause.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { NineError, statIfThere, unless } from "../../os/mod.ts";
 import { DECLARATIONS } from "./script/declarations.ts";
 

@@ -9,7 +9,7 @@ import { join, type Listed, listTree } from "./listed.ts";
 import { FIRST_BYTES, overwrite } from "./overwrite.ts";
 import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
 import { isLinkTo, isSamePlace, type Place } from "./same.ts";
-import { Slots } from "../../../lib/slots.ts";
+import { Slots } from "../../../lib/async/slots.ts";
 import { type FolderPair, SmallFiles } from "./small_files.ts";
 
 export interface CopyOptions {

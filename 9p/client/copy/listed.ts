@@ -1,7 +1,7 @@
 import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { CopySide } from "./side.ts";
-import type { Slots } from "../../../lib/slots.ts";
+import type { Slots } from "../../../lib/async/slots.ts";
 
 /** The names in a directory. With a failure, those that came before it. */
 export interface Listed {

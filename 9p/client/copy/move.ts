@@ -4,7 +4,7 @@ import { splitPath } from "../path.ts";
 import { type CopyOptions, copyTree } from "./copy.ts";
 import { isSamePlace, type Place } from "./same.ts";
 import type { CopyAttr } from "./side.ts";
-import { mapConcurrently, Slots } from "../../../lib/slots.ts";
+import { mapConcurrently, Slots } from "../../../lib/async/slots.ts";
 
 export interface MoveOptions
   extends Pick<CopyOptions, "concurrency" | "onProgress" | "onError" | "onLost" | "signal"> {

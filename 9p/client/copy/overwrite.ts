@@ -1,7 +1,7 @@
 /** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
 import type { Source } from "../writing.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import type { Place } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
 

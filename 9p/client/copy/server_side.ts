@@ -3,7 +3,7 @@ import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
 import type { Call, Created, Creation, FileServer, Later } from "../../server/file_server.ts";
-import { ioBuffer } from "../../../lib/io_buffer.ts";
+import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { namesOf, splitPath } from "../path.ts";
 import { HOLE_BYTES, isZero, type Source } from "../writing.ts";
 import { copyAttr, type CopyEntry, type CopyFile, type CopySide, type CopySink } from "./side.ts";

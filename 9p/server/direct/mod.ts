@@ -17,7 +17,7 @@ import {
   then,
   type User,
 } from "../file_server.ts";
-import { turns } from "../../../lib/turns.ts";
+import { turns } from "../../../lib/async/turns.ts";
 import { Calls } from "./calls.ts";
 import { type OpenFile, OpenFiles } from "./open_files.ts";
 

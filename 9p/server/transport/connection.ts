@@ -1,7 +1,7 @@
 import { HEADER_BYTES, NOTAG } from "../../wire/codec.ts";
 import { NineError } from "../../../os/mod.ts";
 import { MESSAGES } from "../../wire/messages.ts";
-import { ioBuffer } from "../../../lib/io_buffer.ts";
+import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import type { Pages } from "../../../lib/pages/page.ts";
 import { Reader } from "../../wire/reader.ts";
 import { release } from "../../wire/release.ts";

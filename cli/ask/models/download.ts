@@ -1,7 +1,7 @@
 /** The process that fetches a model: its arguments are the model's name and a new folder. Only a new process can choose its certificates. */
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { webFetch } from "../../../lib/http_client.ts";
+import { webFetch } from "../../../lib/io/http_client.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
 const FILE_BYTES_MAX = 100_000_000;

@@ -1,7 +1,7 @@
 /** Reads the blobs of an image by their digests. Nothing here is verified. */
 import { resolve } from "node:path";
 import type { Source } from "../../../9p/mod.ts";
-import { webFetch } from "../../../lib/http_client.ts";
+import { webFetch } from "../../../lib/io/http_client.ts";
 import { joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { decompressed, TarReader } from "../../tar/mod.ts";
 import type { Reference } from "./reference.ts";

@@ -2,7 +2,7 @@ import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Place, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { readMounts } from "../../../servers/host/mod.ts";
-import { keepLocal } from "../../local_globs.ts";
+import { keepLocal } from "../../volumes/local_globs.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";

@@ -11,7 +11,7 @@ import {
   TRANSLATORS,
 } from "../../../faces/client/modules/mod.ts";
 import { readErrors } from "../../../faces/client/control/mod.ts";
-import { escapeLines } from "../../../lib/escape.ts";
+import { escapeLines } from "../../../lib/text/escape.ts";
 import { removeTree } from "../../tree_paths.ts";
 import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";

@@ -1,9 +1,9 @@
 import { NineError, type RemoteFile } from "../../../9p/mod.ts";
 import { isPartName } from "../../files/mod.ts";
-import { escapeJson } from "../../../lib/escape.ts";
+import { escapeJson } from "../../../lib/text/escape.ts";
 import type { Caller } from "../../http/mod.ts";
-import { within } from "../../../lib/pause.ts";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { within } from "../../../lib/async/pause.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 
 export interface Numbered {
   readonly id: number;

@@ -1,6 +1,6 @@
 import type { Context } from "hono";
-import { pause } from "../../../lib/pause.ts";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { type FaceEnv, type FaceNode, logFault } from "../../http/mod.ts";
 import type { Numbered } from "./event_journal.ts";

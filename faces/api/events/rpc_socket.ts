@@ -1,6 +1,6 @@
 /** JSON-RPC 2.0 on a WebSocket. A call becomes a request to the API's own route. */
 import { concatenate } from "../../../lib/concatenate.ts";
-import { escapeJson } from "../../../lib/escape.ts";
+import { escapeJson } from "../../../lib/text/escape.ts";
 import { NineError } from "../../../os/mod.ts";
 import { isLive, Tokens } from "../../access/mod.ts";
 import { fileRoutes, FILES_PATH } from "../../contents/mod.ts";

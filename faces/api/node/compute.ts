@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { bodyOf } from "../../http/mod.ts";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { type Api, ERRORS, json, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";

@@ -1,7 +1,7 @@
 /** How many files a plan touches, and their size. */
 import { Qt, type Tree } from "../../../9p/mod.ts";
-import { bytesText } from "../../../lib/bytes_text.ts";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { Errno, errnoOf, joinPath } from "../../../os/mod.ts";
 import type { Draft } from "../draft.ts";
 import { ENTRIES_MAX } from "../names/entries.ts";

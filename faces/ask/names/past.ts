@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { historyOf } from "../../client/history/mod.ts";
 import { timeText } from "../language/times.ts";
 import { type Entry, listEntries } from "./entries.ts";

@@ -1,5 +1,5 @@
 import { errnoName, errnoOf, NineError, type Scope, type Tree } from "../../../9p/mod.ts";
-import { escapeLines } from "../../../lib/escape.ts";
+import { escapeLines } from "../../../lib/text/escape.ts";
 import { unless } from "../../../os/mod.ts";
 
 /** A line of `/log/errors`. */

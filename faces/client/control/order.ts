@@ -1,7 +1,7 @@
 import { errnoOf, NineError, O, pieces, type Tree } from "../../../9p/mod.ts";
 import { quoteWord } from "../../../servers/ctl/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { readErrors } from "./error_log.ts";
 
 /** Writes one line to a control file. A refusal is thrown with the reason from the node's log. */

@@ -1,6 +1,6 @@
 import { bytesOfName, type Call, type Entry, Errno, errnoOf, NineError, O, S } from "../../../9p/mod.ts";
 import { type FileSystem, Handles, type Operations } from "../file_system.ts";
-import { Slots } from "../../../lib/slots.ts";
+import { Slots } from "../../../lib/async/slots.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fopen } from "../kernel/abi.ts";
 import { STORED_PATH_MIN } from "../kernel_cache.ts";

@@ -15,7 +15,7 @@ import {
   type Whence,
 } from "../../../9p/mod.ts";
 import { Buffers } from "../buffers.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { isMadeUp, isStream } from "../kernel_cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";

@@ -1,5 +1,5 @@
 /** The report of /proc/NAME/fences. */
-import { escapeText } from "../../escape.ts";
+import { escapeText } from "../../text/escape.ts";
 import type { Capability } from "./capabilities.ts";
 import { SINCE } from "./landlock.ts";
 import type { Grants } from "./schema.ts";

@@ -1,7 +1,7 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { startWorker } from "../../../os/mod.ts";
 import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
 import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../wire/peer_frames.ts";

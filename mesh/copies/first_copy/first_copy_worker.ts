@@ -10,7 +10,7 @@ import {
   STATE,
   type Wish,
 } from "../../../state/worker/mod.ts";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { writeUnconfirmed } from "../unconfirmed.ts";

@@ -1,4 +1,4 @@
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import {
   awaitStage,
   type Clock,

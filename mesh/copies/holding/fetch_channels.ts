@@ -1,4 +1,4 @@
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import type { FetchSearch } from "../../../state/volume/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holders } from "./holders.ts";

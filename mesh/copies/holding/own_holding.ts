@@ -1,6 +1,6 @@
 import { S } from "../../../9p/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import type { Amount, Holding } from "../wire/peer_frames.ts";
 
 const FILES_AT_ONCE = 500;

@@ -4,7 +4,7 @@ import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holders } from "./holders.ts";
 import { type Holding, VECTOR_MAX } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
-import { pause, within } from "../../../lib/pause.ts";
+import { pause, within } from "../../../lib/async/pause.ts";
 import { realClock } from "../../../lib/time/real_clock.ts";
 import { type FolderFacts, type FolderSummary, type Gap, summarize } from "../../../lib/stages/mod.ts";
 import { catchUp } from "./catch_up.ts";

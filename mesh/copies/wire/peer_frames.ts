@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { FrameFormat } from "../../../lib/frame_reader.ts";
+import type { FrameFormat } from "../../../lib/io/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 import { GAP_STATES } from "../../../lib/stages/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";

@@ -1,7 +1,7 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
-import { FrameReader } from "../../../lib/frame_reader.ts";
-import { Serial } from "../../../lib/serial.ts";
-import { pause } from "../../../lib/pause.ts";
+import { FrameReader } from "../../../lib/io/frame_reader.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { jsonPayload, packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../../lib/duplex_pair.ts";
+import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import { PEER } from "./peer_frames.ts";
 import { PeerLink } from "./peer_link.ts";
 

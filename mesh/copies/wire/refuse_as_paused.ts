@@ -1,5 +1,5 @@
 import type { Duplex } from "../../../9p/mod.ts";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { PEER, PEER_PROTOCOL } from "./peer_frames.ts";
 import { PeerLink } from "./peer_link.ts";
 

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from "node:crypto";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import { KEY_BYTES, secretInPem, sharedSecret, SIGNATURE_BYTES } from "../../../lib/signing/mod.ts";
 import { isSignedBy, type Key, type OperationId, type Signer, signerOf } from "../../member/mod.ts";
 

@@ -1,6 +1,6 @@
 import { reasonOf } from "../../../os/mod.ts";
 import type { Key } from "../../member/mod.ts";
-import { Redial } from "../../../lib/redial.ts";
+import { Redial } from "../../../lib/io/redial.ts";
 
 export interface HeldCopiesOptions {
   readonly self: Key;

@@ -1,6 +1,6 @@
 import { type MemberStream, writeAll } from "../../tls/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import {
   type About,
   Held,

@@ -7,7 +7,7 @@ import {
 } from "@libp2p/gossipsub";
 import type { Connection, PeerId, Stream, StreamHandler, StreamHandlerOptions } from "@libp2p/interface";
 import { createHash } from "node:crypto";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import type { Post } from "../messages.ts";
 import { GOSSIP_BYTES_MAX, type Verdict } from "../types.ts";
 import type { Components } from "./components.ts";

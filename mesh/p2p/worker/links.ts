@@ -1,7 +1,7 @@
 import type { Connection } from "@libp2p/interface";
 import type { Libp2p } from "libp2p";
 import { slowdown } from "../../../lib/time/slowdown.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import type { Post, Settings, StreamEnd } from "../messages.ts";
 import { bridge } from "./bridge.ts";

@@ -1,5 +1,5 @@
 import type { PeerId } from "@libp2p/interface";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import type { Post } from "../messages.ts";
 import type { Links } from "./links.ts";

@@ -18,7 +18,7 @@ import {
   type Verified,
   verifyRepository,
 } from "../repository/mod.ts";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 
 const LISTED = RELEASE_FACTS.extend({
   bytes: z.number().min(0),

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { NineError, unless } from "../../../os/mod.ts";
 
 export const FILES_MAX = 50_000;

@@ -1,5 +1,5 @@
 import type { z } from "zod";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 
 /** JSON checked by a schema. Throws EINVAL with the first problem; `name` names the text in the message. */

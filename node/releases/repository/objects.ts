@@ -1,7 +1,7 @@
 /** The contents of files, stored by hash: a file that two releases share is stored and sent once. */
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { Errno, errnoOf, NineError, syncFile, unless } from "../../../os/mod.ts";
 import { differences, type FileEntry, hashFile, sha256 } from "../manifest/mod.ts";
 import { filePieces, foldersAbove, writeDurably } from "./folder_store.ts";

@@ -7,7 +7,7 @@ import { basename, dirname } from "node:path";
 import { BadVersionError, EqualVersionError, ExpiredMetadataError } from "tuf-js/dist/error.js";
 import { TrustedMetadataStore } from "tuf-js/dist/store.js";
 import { z } from "zod";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { Errno, errnoOf, NineError, reasonOf, replaceFile, unless } from "../../../os/mod.ts";
 import { parseJson, SHA256, sha256 } from "../manifest/mod.ts";
 import { lockFolder } from "./lock_folder.ts";

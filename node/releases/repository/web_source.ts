@@ -1,4 +1,4 @@
-import { webFetch } from "../../../lib/http_client.ts";
+import { webFetch } from "../../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { RepositorySource } from "./source.ts";
 

@@ -1,9 +1,9 @@
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { compareVersions } from "../manifest/mod.ts";
 import { KeeperLink } from "./keeper_link.ts";
 import { KeptNode, spawnNode } from "./kept_node.ts";
-import { type Program, programOf } from "./program.ts";
+import { type Program, programOf } from "./launch_command.ts";
 import { afterTrial, type Trial, type TrialEnd, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
 

@@ -1,8 +1,8 @@
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { removeQuietly } from "../../../os/mod.ts";
 import { ControlChannel } from "../../../sdk/control/mod.ts";
 import { FROM_NODE, type FromKeeper, type FromNode, KEEPER_VARIABLE } from "./messages.ts";
-import type { Program } from "./program.ts";
+import type { Program } from "./launch_command.ts";
 
 /** How long the last words of a node may take to arrive after its exit. Its children may hold the pipe open for ever. */
 const LAST_WORDS_MS = 100;

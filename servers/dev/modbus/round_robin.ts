@@ -1,5 +1,5 @@
 import { NineError } from "lux9";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 
 export const WAITING_MAX = 1000;
 

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { NineError } from "lux9";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { byteMs, type LineSettings } from "../tty/line_settings.ts";
 import { Port } from "../tty/port.ts";
 import { answerBytes, EXCEPTION, EXCEPTION_BYTES, type Line, readOfMirrored } from "./pdu.ts";

@@ -1,6 +1,6 @@
 /** Modbus TCP: `transaction[2] protocol[2] length[2] id[1] pdu`. */
 import { NineError, reasonOf } from "lux9";
-import { type FrameFormat, FrameReader } from "../../../lib/frame_reader.ts";
+import { type FrameFormat, FrameReader } from "../../../lib/io/frame_reader.ts";
 import type { Line } from "./pdu.ts";
 
 /** The node connects for the driver, and may have to start a Worker for that on a small or busy machine. */

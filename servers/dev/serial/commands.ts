@@ -1,7 +1,7 @@
 /** The words of a serial line's `ctl`. */
 import { NineError } from "lux9";
 import { parseDurationIn } from "../../../lib/amounts.ts";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { withWord } from "../tty/line_settings.ts";
 import type { Port } from "../tty/port.ts";
 import { TTY } from "../tty/termios.ts";

@@ -1,5 +1,5 @@
 import { NineError } from "lux9";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 
 /** What one reader may leave unread: over 20 s at 115,200 baud. */
 export const UNREAD_BYTES_MAX = 256 * 1024;

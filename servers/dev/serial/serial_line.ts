@@ -1,7 +1,7 @@
 import { type Call, canRead, canWrite, NineError } from "lux9";
-import { orAborted } from "../../../lib/or_aborted.ts";
-import { within } from "../../../lib/pause.ts";
-import { Serial } from "../../../lib/serial.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { within } from "../../../lib/async/pause.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 import { type Fields, stateOf } from "../status_files.ts";
 import { type LineSettings, wordsOf } from "../tty/line_settings.ts";
 import { Port } from "../tty/port.ts";

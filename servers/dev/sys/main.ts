@@ -1,6 +1,6 @@
 /** The driver `sys`: load, memory and disks of the machine. */
 import { files, type FileServer, quoteWord } from "lux9";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { type Fields, stateOf, statusFiles, textAndJson } from "../status_files.ts";
 import { disks } from "./disks.ts";
 

@@ -1,5 +1,5 @@
 import { errnoOf, NineError, reasonOf } from "lux9";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import type { LineSettings } from "./line_settings.ts";
 import { Tty, unplugged } from "./tty.ts";
 

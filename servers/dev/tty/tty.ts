@@ -1,5 +1,5 @@
 import { Errno, NineError } from "lux9";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { c, errno, failure, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 import { openDevice } from "../open_device.ts";
 import type { LineSettings } from "./line_settings.ts";

@@ -1,7 +1,7 @@
 import { bytesOfPath, type FileServer, NineError } from "../../../9p/mod.ts";
 import { AT, c, SYS } from "../../../os/libc/mod.ts";
 import { isWithin } from "../../../os/mod.ts";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { MountWatch } from "./mount_watch.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */

@@ -1,5 +1,5 @@
 import { type CachingCall, type MountedServer, RECALLED } from "../../../9p/mod.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { withCopy } from "../../../lib/pages/spare_page.ts";
 import type { Handle } from "../handle.ts";
 import type { Place } from "../place.ts";

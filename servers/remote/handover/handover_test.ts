@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { served } from "../../../9p/client/_served.ts";
 import { Client, dial, type FileServer, NineError, O, Qt, Tree } from "../../../9p/mod.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { until } from "../../../tests/slowness.ts";
 import { mem } from "../../mem/mod.ts";
 import { remote } from "../mod.ts";

@@ -1,7 +1,7 @@
 import { type Call, type FileServer, NineError, O, pathOfText, plainAttr, Qt, S } from "../../../9p/mod.ts";
 import { differences } from "../../../state/store/mod.ts";
-import { escapeJson } from "../../../lib/escape.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { escapeJson } from "../../../lib/text/escape.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import type { VolumeStore } from "../store.ts";
 
 /** The name of the differences in the directory of snapshots. No snapshot's name begins with `@`. */

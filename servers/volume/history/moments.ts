@@ -1,6 +1,6 @@
 import { type Call, NineError } from "../../../9p/mod.ts";
 import { type NodeRow, type PastReader, ROOT_INO } from "../../../state/store/mod.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import { filesAt, namesTo } from "./history.ts";
 import type { Place } from "../tree/place.ts";
 import type { Tree } from "../tree/tree.ts";

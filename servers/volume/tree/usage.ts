@@ -1,6 +1,6 @@
 import { type Principal, S, type StatFs, type User } from "../../../9p/mod.ts";
 import type { Operation } from "../../../state/operation/mod.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import { type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
 import type { Tree } from "./tree.ts";

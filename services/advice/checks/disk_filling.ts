@@ -1,4 +1,4 @@
-import { bytesText } from "../../../lib/bytes_text.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { FORECAST_DAYS } from "../disk_trend.ts";
 import type { DiskHealth, Health } from "../health.ts";
 import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";

@@ -1,4 +1,4 @@
-import { bytesText } from "../../../lib/bytes_text.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { gapText } from "../../../lib/stages/mod.ts";
 import type { Health, VolumeHealth } from "../health.ts";
 import { capitalized, type Check, counted, type Problem } from "./check.ts";

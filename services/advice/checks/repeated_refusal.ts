@@ -1,5 +1,5 @@
 import type { LoggedError } from "../../../faces/client/control/mod.ts";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import type { Health, TokenHealth } from "../health.ts";
 import { type Check, HOUR_MS, type Problem, spanText } from "./check.ts";
 

@@ -14,8 +14,8 @@ import {
   S,
 } from "lux9";
 import { checkRootAname } from "../../../lib/aname.ts";
-import { escapeJson, escapeText } from "../../../lib/escape.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { escapeJson, escapeText } from "../../../lib/text/escape.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Control } from "./control.ts";
 import type { Job } from "./job.ts";
 import type { Jobs } from "./jobs.ts";

@@ -1,6 +1,6 @@
 import { Errno, NineError } from "lux9";
 import { type Polled, type Poller, POLLOUT } from "../../../faces/fuse/mod.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { c, errno, F_SETFL, OPEN } from "../../../os/libc/mod.ts";
 
 /** A job's standard input. A write waits until the kernel has taken all of it. */

@@ -1,6 +1,6 @@
 import { type Duplex, NineError } from "lux9";
 import { dialPolled, type Poller } from "../../../faces/fuse/mod.ts";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 import { c, OPEN } from "../../../os/libc/mod.ts";
 import { JsonLines } from "./json_lines.ts";
 import { type JobReport, NODE_SOCKET, type NodeRequest, type Refusal } from "./messages.ts";

@@ -1,6 +1,6 @@
 import { Errno } from "lux9";
 import type { Polled, Poller } from "../../../faces/fuse/mod.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { c, errno, F_SETFL, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 
 /** Unread output of one stream. One read takes all of it, so this is also what one round trip carries. */

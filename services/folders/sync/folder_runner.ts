@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { NineError, Subscribers } from "../../../os/mod.ts";
 import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../lib/supervisor/mod.ts";
 import { type CallMessage, Calls, type Remote } from "./calls.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { replaceFile } from "../../../os/mod.ts";
 import type { Versions } from "../../../lib/supervisor/swap_step.ts";
 import { CODE, Version } from "./version.ts";

@@ -1,7 +1,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { orAborted } from "../../../lib/or_aborted.ts";
-import { Serial } from "../../../lib/serial.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 import { errnoOf, exists, NineError, reasonOf, removeQuietly, syncFile } from "../../../os/mod.ts";
 
 /** With the old version's time to stop, it fits into the step `stop`. */

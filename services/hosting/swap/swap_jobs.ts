@@ -4,7 +4,7 @@ import { type Child, STOP_MS } from "../../../lib/supervisor/mod.ts";
 import type { SwapJob } from "../../../lib/supervisor/swap_step.ts";
 import type { WantedServer } from "../../../node/config/mod.ts";
 import type { ServerInstance } from "../instance.ts";
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import { keepsFiles } from "./state_folder.ts";
 import { adopt, prepare, restore, save, type Saved } from "./transfer.ts";
 import type { Code, Version } from "./version.ts";

@@ -8,7 +8,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../../faces/certificates/mod.ts";
-import { httpClient } from "../../../lib/http_client.ts";
+import { httpClient } from "../../../lib/io/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";

@@ -1,5 +1,5 @@
-import { escapeJson } from "../../../lib/escape.ts";
-import { splitWords } from "../../../lib/words.ts";
+import { escapeJson } from "../../../lib/text/escape.ts";
+import { splitWords } from "../../../lib/text/words.ts";
 import type { StoredMembership } from "../../../mesh/membership/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { AttestedMembers } from "./attested_members.ts";

@@ -1,4 +1,4 @@
-import { within } from "../../../lib/pause.ts";
+import { within } from "../../../lib/async/pause.ts";
 import type { Attestation } from "../../../mesh/attest/mod.ts";
 import type { MeshStatus } from "../../../mesh/control/mod.ts";
 import { accessTo, type AttestationLevel, type Key, type Member } from "../../../mesh/member/mod.ts";

@@ -1,5 +1,5 @@
-import { Serial } from "../../../lib/serial.ts";
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { isRacy } from "../../../lib/time/clock_grain.ts";
 import { NineError, unless } from "../../../os/mod.ts";
 import { hashFile, MANIFEST_FILE, parseManifest, sha256 } from "../../../node/releases/manifest/mod.ts";

@@ -1,5 +1,5 @@
 import { type Call, Client, type Duplex, type Listener, Tree } from "../../../9p/mod.ts";
-import { duplexPair } from "../../../lib/duplex_pair.ts";
+import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import type { SignedRelease } from "../../../mesh/attest/mod.ts";
 import { exists, reasonOf } from "../../../os/mod.ts";
 import { programOf } from "./program_files.ts";

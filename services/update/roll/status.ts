@@ -1,4 +1,4 @@
-import { escapeText } from "../../../lib/escape.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
 import { compareVersions } from "../../../node/releases/manifest/mod.ts";
 import type { Progress } from "./progress.ts";
 import type { Report } from "./shared.ts";

@@ -1,4 +1,4 @@
-import { onAbort, orAborted } from "../../../lib/or_aborted.ts";
+import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, startWorker } from "../../../os/mod.ts";
 import type { ExchangePort } from "../../../state/volume/mod.ts";
 import type { LockedStore } from "../exchange/mod.ts";

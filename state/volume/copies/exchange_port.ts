@@ -1,4 +1,4 @@
-import { FrameReader as AnyFrameReader } from "../../../lib/frame_reader.ts";
+import { FrameReader as AnyFrameReader } from "../../../lib/io/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 
 export const FRAME = {

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 
 /** Fetches are aligned blocks of this size, small enough to cross a slow link before the timeout. */
 const FETCH_BYTES = 2 * 1024 * 1024;

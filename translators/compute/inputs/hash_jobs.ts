@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Later } from "../../../9p/mod.ts";
-import { ioBuffer } from "../../../lib/io_buffer.ts";
-import { turns } from "../../../lib/turns.ts";
-import { onAbort } from "../../../lib/or_aborted.ts";
+import { ioBuffer } from "../../../lib/io/io_buffer.ts";
+import { turns } from "../../../lib/async/turns.ts";
+import { onAbort } from "../../../lib/async/or_aborted.ts";
 
 /** Bytes that are read and hashed in one turn: 0.2 ms. */
 export const PIECE_BYTES = 256 * 1024;

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { type Call, type Later, NineError, then } from "../../../9p/mod.ts";
 import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import { versionOf } from "../key.ts";
 
 /** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */

@@ -1,6 +1,6 @@
 import type { Later } from "../../../9p/mod.ts";
 import { type Manifest, readsText } from "../../manifest/mod.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import { type Concatenated, concatenated, type Input, textInput } from "./input.ts";
 
 /** What a module reads, and the environment that tells it where each file is. */

@@ -10,14 +10,14 @@ import {
   S,
   then,
 } from "../../../9p/mod.ts";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
 import { ageMs, GRAIN_MS, isRacy } from "../../../lib/time/clock_grain.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { ioBuffer } from "../../../lib/io_buffer.ts";
-import { turns } from "../../../lib/turns.ts";
+import { ioBuffer } from "../../../lib/io/io_buffer.ts";
+import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
-import { orElse } from "../../../lib/later.ts";
+import { orElse } from "../../../lib/async/later.ts";
 
 const HASHES_MAX = 20_000;
 /** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */

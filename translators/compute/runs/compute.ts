@@ -10,13 +10,13 @@ import {
   type User,
 } from "../../../9p/mod.ts";
 import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../../cache/mod.ts";
-import { Slice } from "../../../lib/turns.ts";
+import { Slice } from "../../../lib/async/turns.ts";
 import type { FailureReason, Preopen, RunResult } from "../../engine/mod.ts";
 import type { Library, Module } from "../../library/mod.ts";
 import type { Environment } from "../../listing/mod.ts";
 import { runLimits } from "../../manifest/mod.ts";
 import { argvOf, type Stage, withCommaHint } from "../../pipeline/mod.ts";
-import { orElse } from "../../../lib/later.ts";
+import { orElse } from "../../../lib/async/later.ts";
 import type { Askers } from "./askers.ts";
 import { Evaluation, type StageReport } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";

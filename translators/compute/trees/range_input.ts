@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type Later, NineError, then } from "../../../9p/mod.ts";
-import { orAborted } from "../../../lib/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Member } from "../../listing/mod.ts";
 import { concatenated, type Input, type Inputs } from "../inputs/input.ts";
 import type { Look, Opened } from "../output.ts";

@@ -1,5 +1,5 @@
 import { type Call, errnoOf, type Later, NineError, reasonOf } from "../../../9p/mod.ts";
-import { Serial } from "../../../lib/serial.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 import type { Input } from "../inputs/input.ts";
 import type { Look } from "../output.ts";
 import type { Draft } from "./draft.ts";

@@ -1,5 +1,5 @@
 import { type Call, Errno, errnoOf, type Later, NineError, O, then } from "../../../9p/mod.ts";
-import { Serial } from "../../../lib/serial.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../places.ts";

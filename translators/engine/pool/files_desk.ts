@@ -9,7 +9,7 @@ import {
   O,
   then,
 } from "../../../9p/mod.ts";
-import { always } from "../../../lib/later.ts";
+import { always } from "../../../lib/async/later.ts";
 import { DATA_BYTES_MAX, type FileOp, LIST_MAX, type NodeCard } from "../protocol/remote_files.ts";
 import type { Preopen } from "../run.ts";
 import type { RunOrder } from "../protocol/messages.ts";

@@ -1,8 +1,8 @@
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { type Later, then } from "../../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf, removeQuietly } from "../../../os/mod.ts";
-import { Precedence } from "../../../lib/precedence.ts";
+import { Precedence } from "../../../lib/async/precedence.ts";
 import type { Clockwork } from "../protocol/clockwork.ts";
 import { ANSWER_BYTES_MAX } from "../protocol/control.ts";
 import { FairQueue, type QueueBounds } from "../fair_queue.ts";

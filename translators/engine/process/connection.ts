@@ -1,5 +1,5 @@
 import type { Duplex } from "../../../9p/mod.ts";
-import { FrameReader } from "../../../lib/frame_reader.ts";
+import { FrameReader } from "../../../lib/io/frame_reader.ts";
 import { Errno, errnoOf, reasonOf, removeQuietly } from "../../../os/mod.ts";
 import type { FromWorker, Outcome, RunOrder } from "../protocol/messages.ts";
 import { openSpool } from "../guest/output.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { pause } from "../../../lib/pause.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { whyUnconfinable } from "../../../lib/supervisor/confine/mod.ts";
 import { children } from "../../../lib/supervisor/mod.ts";
 import { CAT, command, engineTest, LIMITS, testEngine } from "../_testing.ts";

@@ -1,4 +1,4 @@
-import { FrameReader } from "../../../lib/frame_reader.ts";
+import { FrameReader } from "../../../lib/io/frame_reader.ts";
 import { c, errno, POLLIN } from "../../../os/libc/mod.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";

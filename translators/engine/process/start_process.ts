@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Duplex } from "../../../9p/mod.ts";
-import { DescriptorStream } from "../../../lib/descriptor_stream.ts";
+import { DescriptorStream } from "../../../lib/io/descriptor_stream.ts";
 import { c } from "../../../os/libc/mod.ts";
 import { leaveRemovedDirectory, NO_INSPECTOR, PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
 import {

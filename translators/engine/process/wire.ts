@@ -1,5 +1,5 @@
 /** Messages between the node and a process that runs guests: `jsonBytes[4] dataBytes[4] json[jsonBytes] data[dataBytes]`. */
-import type { FrameFormat } from "../../../lib/frame_reader.ts";
+import type { FrameFormat } from "../../../lib/io/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { FromWorker, RunOrder } from "../protocol/messages.ts";
 

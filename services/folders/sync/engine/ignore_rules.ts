@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../../../lib/glob.ts";
+import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../../../lib/text/glob.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 

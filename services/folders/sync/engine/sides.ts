@@ -1,4 +1,4 @@
-import { Slice } from "../../../../lib/turns.ts";
+import { Slice } from "../../../../lib/async/turns.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { split } from "../entry.ts";

@@ -1,5 +1,5 @@
 import { type Attr, Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../../../9p/mod.ts";
-import { Slice } from "../../../../lib/turns.ts";
+import { Slice } from "../../../../lib/async/turns.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";

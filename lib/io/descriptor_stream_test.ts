@@ -4,7 +4,7 @@ import { nextTick } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { AF_UNIX, c, SOCK_STREAM } from "../os/libc/mod.ts";
+import { AF_UNIX, c, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { DescriptorStream } from "./descriptor_stream.ts";
 
 function pair(): DescriptorStream[] {

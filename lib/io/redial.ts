@@ -1,5 +1,5 @@
-import { backOffMs } from "../os/mod.ts";
-import { pause } from "./pause.ts";
+import { backOffMs } from "../../os/mod.ts";
+import { pause } from "../async/pause.ts";
 
 const FIRST_MS = 500;
 const LAST_MS = 30_000;

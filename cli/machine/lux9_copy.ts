@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { elfArchitecture, exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
-import { programOf } from "../../node/releases/versions/program.ts";
+import { programOf } from "../../node/releases/versions/launch_command.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import type { Architecture } from "./architectures.ts";

@@ -1,4 +1,4 @@
-import { NineError } from "../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * The words of a command line, rc(1) quoting: words are apart by blanks, `'…'` holds blanks, and `''` inside it is one

@@ -1,4 +1,4 @@
-import { Errno, NineError } from "../os/mod.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import { onAbort } from "./or_aborted.ts";
 
 /**

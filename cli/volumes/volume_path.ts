@@ -1,6 +1,6 @@
-import { namesOf, pathOf } from "../9p/client_only.ts";
-import { NineError } from "../os/mod.ts";
-import type { VolumeStatus } from "../faces/client/control/mod.ts";
+import { namesOf, pathOf } from "../../9p/client_only.ts";
+import { NineError } from "../../os/mod.ts";
+import type { VolumeStatus } from "../../faces/client/control/mod.ts";
 
 /** A path of the tree, and the same path relative to its volume's root. */
 export interface InVolume {

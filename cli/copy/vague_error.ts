@@ -1,10 +1,10 @@
-import type { Tree } from "../9p/client_only.ts";
-import { Errno, errnoOf } from "../os/mod.ts";
-import { note } from "./output.ts";
-import { cleanPath } from "./tree_paths.ts";
+import type { Tree } from "../../9p/client_only.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
+import { note } from "../output.ts";
+import { cleanPath } from "../tree_paths.ts";
 
-const loadControl = (): Promise<typeof import("../faces/client/control/mod.ts")> =>
-  import(import.meta.resolve("../faces/client/control/mod.ts"));
+const loadControl = (): Promise<typeof import("../../faces/client/control/mod.ts")> =>
+  import(import.meta.resolve("../../faces/client/control/mod.ts"));
 
 /** These hide a translator's or recipe's error, an input that changed, why a server is down, or who holds a borrow. */
 const VAGUE: readonly number[] = [Errno.EIO, Errno.EINVAL, Errno.ENOTCONN, Errno.EBUSY, Errno.ESTALE];

@@ -1,6 +1,6 @@
 import { Option } from "commander";
-import type { Tree } from "../9p/mod.ts";
-import { order } from "../faces/client/control/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
 
 /** `--local GLOB`, any number of times. */
 export function localOption(): Option {
