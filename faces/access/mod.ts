@@ -5,4 +5,4 @@
  */
 export { formatScope, parseScope } from "./scope.ts";
 export { ShareLinks, tokenOfLink } from "./share_links.ts";
-export { type Grant, isLive, type NewToken, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";
+export { type Grant, isLive, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";

@@ -12,7 +12,7 @@ export interface Grant {
 export interface NewToken extends Grant {
   /** A `session` is a browser's cookie. A `ticket` is good only for starting one session. A `link` is a share link. */
   readonly kind: "token" | "session" | "ticket" | "link";
-  /** What it is for, in the owner's words. */
+  /** Its purpose, in the owner's words. */
   readonly name?: string;
   /** ISO 8601. Absent: never. */
   readonly expires?: string;

@@ -139,8 +139,10 @@ const DESCRIBED: readonly RouteConfig[] = [{
   responses: { 204: { description: "It has ended" } },
 }];
 
+/** Adds these routes to the description, and the answers for errors to every route. */
 export function describeRoutes({ openAPIRegistry }: Api): void {
-  for (const route of DESCRIBED) {
-    openAPIRegistry.registerPath({ ...route, responses: { ...route.responses, ...ERRORS } });
+  for (const route of DESCRIBED) openAPIRegistry.registerPath(route);
+  for (const one of openAPIRegistry.definitions) {
+    if (one.type === "route") one.route = { ...one.route, responses: { ...one.route.responses, ...ERRORS } };
   }
 }

@@ -1,11 +1,11 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { type Api, ERRORS, FileInfoSchema, json, jsonBody, TreePath } from "./schemas.ts";
+import { type Api, FileInfoSchema, json, jsonBody, TreePath } from "./schemas.ts";
 
 const tags = ["files"];
 const AtPath = z.object({ path: TreePath });
 const entries = z.array(FileInfoSchema);
 const limit = (usual: number, max: number) => z.coerce.number().int().min(1).max(max).default(usual);
-const INFO = { 200: json(FileInfoSchema, "The file as it is now"), ...ERRORS };
+const INFO = { 200: json(FileInfoSchema, "The file as it is now") };
 
 const Listing = z.object({
   entries,
@@ -63,7 +63,7 @@ const LIST = createRoute({
       ),
     }),
   },
-  responses: { 200: json(Listing, "One page"), ...ERRORS },
+  responses: { 200: json(Listing, "One page") },
 });
 
 const SEARCH = createRoute({
@@ -73,7 +73,7 @@ const SEARCH = createRoute({
   tags,
   summary: "Find files below a directory by a part of their name, in any case",
   request: { query: AtPath.extend({ name: z.string().min(1).max(255), limit: limit(100, 1000) }) },
-  responses: { 200: json(Found, "The files, nearest first"), ...ERRORS },
+  responses: { 200: json(Found, "The files, nearest first") },
 });
 
 const MKDIR = createRoute({
@@ -104,7 +104,7 @@ const ATTRIBUTES = createRoute({
   tags,
   summary: "Read the extended attributes named user.*",
   request: { query: AtPath },
-  responses: { 200: json(Attributes, "The attributes, as text"), ...ERRORS },
+  responses: { 200: json(Attributes, "The attributes, as text") },
 });
 
 const CHANGE = createRoute({

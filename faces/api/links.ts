@@ -1,7 +1,7 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { ShareLinks } from "../access/mod.ts";
 import type { FaceNode } from "../http/mod.ts";
-import { type Api, ERRORS, json, jsonBody, TreePath } from "./schemas.ts";
+import { type Api, json, jsonBody, TreePath } from "./schemas.ts";
 
 const tags = ["links"];
 const path = "/api/v1/links";
@@ -33,7 +33,7 @@ const CREATE = createRoute({
   tags,
   summary: "Make a link by which anybody reads a file or directory",
   request: { body: jsonBody(WantedLink) },
-  responses: { 201: json(NewLink, "The link"), ...ERRORS },
+  responses: { 201: json(NewLink, "The link") },
 });
 
 const LIST = createRoute({
@@ -43,7 +43,7 @@ const LIST = createRoute({
   tags,
   summary: "List your links, or those to one path",
   request: { query: z.object({ path: TreePath.optional() }) },
-  responses: { 200: json(z.object({ links: z.array(Link) }).openapi("Links"), "Oldest first"), ...ERRORS },
+  responses: { 200: json(z.object({ links: z.array(Link) }).openapi("Links"), "Oldest first") },
 });
 
 const REVOKE = createRoute({
@@ -53,7 +53,7 @@ const REVOKE = createRoute({
   tags,
   summary: "End a link, and its downloads",
   request: { params: z.object({ id: z.string().max(100) }) },
-  responses: { 204: { description: "It has ended" }, ...ERRORS },
+  responses: { 204: { description: "It has ended" } },
 });
 
 /** Share links. `faces/share_link` serves them. */

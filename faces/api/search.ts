@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { HITS_MAX, search, WORDS_LENGTH_MAX } from "../client/search/mod.ts";
-import { type Api, ERRORS, FileInfoSchema, json, TreePath } from "./schemas.ts";
+import { type Api, FileInfoSchema, json, TreePath } from "./schemas.ts";
 
 const { path, name, type, size, modified } = FileInfoSchema.shape;
 const Hit = z.object({
@@ -31,7 +31,7 @@ const SEARCH = createRoute({
       limit: z.coerce.number().int().min(1).max(HITS_MAX).default(20),
     }),
   },
-  responses: { 200: json(Hits, "The files that you may read, the best first"), ...ERRORS },
+  responses: { 200: json(Hits, "The files that you may read, the best first") },
 });
 
 export function searchRoutes(api: Api): void {

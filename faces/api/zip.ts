@@ -2,7 +2,7 @@ import { createRoute, z } from "@hono/zod-openapi";
 import { NineError } from "../../os/mod.ts";
 import type { Caller } from "../http/mod.ts";
 import { sendZip } from "../zip/mod.ts";
-import { type Api, ERRORS, json, jsonBody, TreePath } from "./schemas.ts";
+import { type Api, json, jsonBody, TreePath } from "./schemas.ts";
 
 const PATH = "/api/v1/zip";
 const SELECTION_MS = 600_000;
@@ -29,7 +29,6 @@ const ZIP = createRoute({
       description: "The archive. A file in it names the files that could not be read",
       content: { "application/octet-stream": { schema: z.string().openapi({ format: "binary" }) } },
     },
-    ...ERRORS,
   },
 });
 
@@ -45,7 +44,6 @@ const SELECT = createRoute({
       z.object({ url: z.string() }).openapi("ZipAddress"),
       "The archive is there for ten minutes, with the same token",
     ),
-    ...ERRORS,
   },
 });
 

@@ -83,8 +83,7 @@ export class Drafter {
   }
 
   #fill(slot: string): Filling | undefined {
-    if (!this.#filled.has(slot)) this.#filled.set(slot, SLOTS[slot].fill(this.situation));
-    return this.#filled.get(slot);
+    return this.#filled.getOrInsertComputed(slot, () => SLOTS[slot].fill(this.situation));
   }
 
   #words(part: string): readonly string[] {

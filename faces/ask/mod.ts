@@ -4,8 +4,8 @@
  *
  * @module
  */
-export { type Choice, forgetChoices, readChoices, rememberChoice } from "./choices.ts";
+export { forgetChoices, readChoices, rememberChoice } from "./choices.ts";
 export { describeIntents } from "./intent_texts.ts";
 export type { LocalPath } from "./names/mentions.ts";
-export { type Answer, type Place, type Plan, REQUEST_LENGTH_MAX, type Safeguard, shownOf } from "./plan.ts";
+export { type Answer, type Place, type Plan, type Safeguard, shownOf } from "./plan.ts";
 export { type Model, planRequest } from "./planner.ts";

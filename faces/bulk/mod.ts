@@ -6,5 +6,5 @@
  */
 export { type Bulk, type BulkEntry, CONTENT_BYTES_MAX, type Listed } from "./bulk.ts";
 export { BulkStreams } from "./bulk_streams.ts";
-export { openBulk, type RemoteBulk } from "./remote_bulk.ts";
+export { openBulk } from "./remote_bulk.ts";
 export { serverBulk } from "./server_bulk.ts";

@@ -29,7 +29,7 @@ interface Asked {
 
 /**
  * A `Bulk` on a directory of a node, as the directory's user. Undefined if the server offers none: it is an older node or
- * another server, or the session is that of a peer or a token.
+ * another server, or the session belongs to a peer or a token.
  */
 export async function openBulk(dir: RemoteFile): Promise<RemoteBulk | undefined> {
   const { client } = dir;
@@ -46,7 +46,7 @@ export async function openBulk(dir: RemoteFile): Promise<RemoteBulk | undefined>
   stream.letGo();
 }
 
-export class RemoteBulk implements Bulk {
+class RemoteBulk implements Bulk {
   readonly #out = new Writer(2 * FRAME_BYTES);
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;

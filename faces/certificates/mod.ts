@@ -3,6 +3,6 @@
  *
  * @module
  */
-export { AcmeError, type AcmeOrder, orderCertificate } from "./acme.ts";
+export { AcmeError, orderCertificate } from "./acme.ts";
 export { type Authority, fingerprintOf, isPermitted, issue, newAuthority } from "./authority.ts";
 export { type CertifiedKey, newKey, renewalMs } from "./x509.ts";

@@ -1,7 +1,7 @@
 import { NineError } from "../../os/mod.ts";
 import type { FileInfo } from "./info.ts";
 
-/** What must hold of a file for a change to be made (RFC 9110, 13.1). `*` matches any file that exists. */
+/** The preconditions of a change to a file (RFC 9110, 13.1). `*` matches any file that exists. */
 export interface Condition {
   readonly ifMatch?: readonly string[] | "*";
   readonly ifNoneMatch?: readonly string[] | "*";

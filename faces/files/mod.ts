@@ -5,11 +5,10 @@
  */
 export { isUserAttribute, readAttributes } from "./attributes.ts";
 export { checkCondition, type Condition, ConditionFailed, inTurn, matches } from "./condition.ts";
-export { type FileChange, Files } from "./files.ts";
+export { Files } from "./files.ts";
 export { type FileInfo, infoOf } from "./info.ts";
-export type { Found, Listing } from "./listing.ts";
 export type { OpenFile } from "./open_file.ts";
 export { isPartName, type PartJournal } from "./part.ts";
-export { isOutput, type TransferOptions } from "./transfer.ts";
-export { type Contents, Draft, SaveRefused, type WriteOptions, type Written } from "./write.ts";
+export { isOutput } from "./transfer.ts";
+export { type Contents, Draft, SaveRefused } from "./write.ts";
 export { LIKELY_CONTROL_PATHS, unsearchedPaths } from "./unsearched_paths.ts";

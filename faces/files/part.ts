@@ -8,7 +8,7 @@ export interface PartJournal {
   note(part: string): Disposable;
 }
 
-/** Whether a name is that of a file that is still being written. Listings leave these out. */
+/** Whether a name belongs to a file that is still being written. Listings leave these out. */
 export function isPartName(name: string): boolean {
   return /^\.lux9-part-[0-9a-f]{24}$/.test(name);
 }

@@ -1,5 +1,5 @@
 /** The path below which a proxy shows the node, as `/files`. It is empty where the node is at the root. */
-import { HttpError } from "./errors.ts";
+import { NineError } from "../../os/mod.ts";
 import { rawPath } from "./paths.ts";
 
 /** It goes into headers, XML and a Content-Security-Policy as it is. */
@@ -7,12 +7,11 @@ const BASE = /^(\/[\w~-][\w.~-]{0,63}){0,8}$/;
 /** Below such a base, nobody could tell whether the proxy has removed it from a URL. */
 const OWN_ROUTE = /^\/(api|app|dav|mcp|trust)(\/|$)/;
 
-/** The base of a request: that of its listener, or else what the proxy says. */
+/** The base of a request: its listener's, or else the proxy's X-Forwarded-Prefix. */
 export function baseOf({ headers }: Request, configured: string): string {
   const base = configured || (headers.get("x-forwarded-prefix") ?? "").replace(/\/$/, "");
   if (BASE.test(base) && !OWN_ROUTE.test(base)) return base;
-  throw new HttpError(
-    400,
+  throw new NineError(
     "EINVAL",
     "X-Forwarded-Prefix must be a path such as /files, which does not begin with api, app, dav, mcp or trust",
   );

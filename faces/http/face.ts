@@ -24,7 +24,7 @@ export interface Caller {
 export interface FaceEnv {
   Bindings: {
     readonly caller: Caller;
-    /** What a proxy puts before the node's paths, as `/files`. A request's URL comes without it; an answer's URLs need it. */
+    /** The prefix that a proxy puts before the node's paths, as `/files`. A request's URL comes without it; an answer's URLs need it. */
     readonly base: string;
   };
 }

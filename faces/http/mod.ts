@@ -1,5 +1,5 @@
 /**
- * What all faces on HTTP share: who is asking, paths, bodies, errors, and sending a file.
+ * Shared by all faces on HTTP: callers, paths, bodies, errors, and sending a file.
  *
  * @module
  */

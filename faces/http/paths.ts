@@ -18,7 +18,7 @@ export function treePath(url: string, prefix: string): string {
   return checkedPath(decoded(raw.slice(prefix.length)) || "/");
 }
 
-export function decoded(text: string): string {
+function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -1,3 +1,4 @@
+import { NineError } from "../../os/mod.ts";
 import { TOKEN_TEXT } from "../access/mod.ts";
 import { HttpError } from "./errors.ts";
 import { rawPath } from "./paths.ts";
@@ -37,14 +38,13 @@ export function checkUrl(url: string, site: Site): void {
     );
   }
   if (TOKEN_TEXT.test(url)) {
-    throw new HttpError(
-      400,
+    throw new NineError(
       "EINVAL",
       'A token in a URL ends up in logs: revoke it, and send a new one as "Authorization: Bearer TOKEN"',
     );
   }
   if (/\/(\.|%2e){1,2}(\/|$)/i.test(rawPath(url))) {
-    throw new HttpError(400, "EINVAL", 'A path cannot have "." or ".." in it');
+    throw new NineError("EINVAL", 'A path cannot have "." or ".." in it');
   }
 }
 
@@ -58,7 +58,7 @@ export function checkOrigin({ headers, url }: Request, site: Site): void {
     site.isSecure && site.names.some((name) => origin === `https://${name}`) &&
       !site.names.includes(hostOf(url).replace(/:\d+$/, ""));
   if (!isRelated || !isOwn) {
-    throw new HttpError(403, "EACCES", "Pages of other sites may not send requests to this node");
+    throw new NineError("EACCES", "Pages of other sites may not send requests to this node");
   }
 }
 

@@ -13,7 +13,7 @@ import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Backup, Journal, Session, State } from "./journal.ts";
 
 /** Of a file that an agent changes. */
-export const FILE_BYTES_MAX = 16 * 1024 * 1024;
+const FILE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A session with what it works on. */
 export interface Agent {
@@ -30,7 +30,7 @@ export interface Found {
   readonly bytes?: Uint8Array;
 }
 
-/** What is at a path now. The ETag is taken before the contents, so a write in between fails a later condition. */
+/** The present state of a path. The ETag is taken before the contents, so a write in between fails a later condition. */
 export async function inspect(files: Files, path: string): Promise<Found> {
   const info = await files.find(path, { follow: false });
   if (!info) return { path, state: "absent" };

@@ -12,13 +12,13 @@ export interface Session {
   readonly scopes?: readonly Scope[];
   /** The access token; undefined on stdio. */
   readonly tokenId?: string;
-  /** What the agent calls itself. */
+  /** The name that the agent gives. */
   readonly client: string;
   /** An undo is a session too: the id of the one that it takes back. */
   readonly undoes?: string;
 }
 
-/** What is at a path. A file is known by its contents, so that sessions can be undone one after the other. */
+/** The state of a path. A file is known by its contents, so that sessions can be undone one after the other. */
 export type State = "absent" | "directory" | "other" | `sha256:${string}`;
 
 export interface Change {
@@ -42,7 +42,7 @@ export interface Backup {
 
 const KEPT_MS = 30 * 24 * 3600 * 1000;
 const BYTES_PER_USER_MAX = 1024 ** 3;
-/** What a change counts beside its backup, which bounds their number. */
+/** The bytes charged for a change beside its backup, which bounds their number. */
 const CHANGE_BYTES = 8192;
 /** Of one user's sessions that changed nothing. */
 const EMPTY_SESSIONS_MAX = 200;

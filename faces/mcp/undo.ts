@@ -22,7 +22,7 @@ export interface Undone {
 const CHANGED = "somebody changed it since";
 const CHANGED_BETWEEN = "somebody changed it during the session; it is back at their version";
 
-/** What a session did to each path, in sum. */
+/** A session's net change to each path. */
 export function changedPaths(changes: readonly Change[]): ChangedPath[] {
   return Array.from(Map.groupBy(changes, ({ path }) => path), ([path, all]) => ({
     path,

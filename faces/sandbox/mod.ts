@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { type Bind, BINDS_MAX, type ServedTree } from "./bind.ts";
+export { type Bind, BINDS_MAX } from "./bind.ts";
 export { type Ending, type Sandbox, type SandboxOptions, startSandbox } from "./sandbox.ts";
-export { openTerminal, type Terminal, type TerminalSize } from "./terminal.ts";
+export { openTerminal, type Terminal } from "./terminal.ts";

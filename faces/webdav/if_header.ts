@@ -8,7 +8,7 @@ export interface Condition {
 }
 
 export interface IfList {
-  /** The resource that the list is about; undefined for that of the request. */
+  /** The resource that the list is about; undefined for the request's own. */
   readonly url: string | undefined;
   readonly conditions: readonly Condition[];
 }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
-/** What must hold before a request changes anything: its conditions, and the locks of others. */
-import { O } from "../../9p/mod.ts";
+/** The checks before a request changes anything: its conditions, and the locks of others. */
+import { NineError, O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
 import { checkCondition, type Condition } from "../files/mod.ts";
 import { isWithin, unless } from "../../os/mod.ts";
@@ -59,11 +59,7 @@ export function checkLocks(
   const { caller, locks } = request;
   // The node would refuse the change too, but a 423 before that would tell of locks outside the scopes.
   if (caller.scopes?.every((scope) => !scope.write || !isWithin(path, scope.path))) {
-    throw new HttpError(
-      403,
-      "EACCES",
-      `${caller.user} may not change ${path}: no scope of the token allows it`,
-    );
+    throw new NineError("EACCES", `${caller.user} may not change ${path}: no scope of the token allows it`);
   }
   const lock = blockingLock(locks.all(), path, change, isSubmitted);
   if (lock) throw locked("lock-token-submitted", shownPath(lock, path, caller));

@@ -1,12 +1,13 @@
+import { NineError } from "../../os/mod.ts";
 import type { Files } from "../files/mod.ts";
-import { type Caller, HttpError, readBody } from "../http/mod.ts";
+import { type Caller, readBody } from "../http/mod.ts";
 import type { Checksums } from "./checksums.ts";
 import type { IfList } from "./if_header.ts";
 import type { Locks } from "./locks.ts";
 import type { Resource } from "./resource.ts";
 import { isDav, parseXml, XML_BYTES_MAX, type XmlElement } from "./xml.ts";
 
-/** What the handler of a method gets. */
+/** The argument of a method's handler. */
 export interface DavRequest {
   readonly raw: Request;
   readonly caller: Caller;
@@ -24,7 +25,7 @@ export function depthOf({ raw }: DavRequest, ...allowed: number[]): number {
   const header = raw.headers.get("Depth")?.toLowerCase() ?? "infinity";
   const words = allowed.map((depth) => String(depth).toLowerCase());
   if (words.includes(header)) return allowed[words.indexOf(header)];
-  throw new HttpError(400, "EINVAL", `${raw.method} takes a Depth of ${words.join(" or ")} here`);
+  throw new NineError("EINVAL", `${raw.method} takes a Depth of ${words.join(" or ")} here`);
 }
 
 /** The body's root element, whatever its Content-Type says; undefined for an empty body. */
@@ -33,5 +34,5 @@ export async function xmlBody({ raw }: DavRequest, root: string): Promise<XmlEle
   if (bytes.length === 0) return undefined;
   const element = parseXml(bytes);
   if (isDav(element, root)) return element;
-  throw new HttpError(400, "EINVAL", `The body of ${raw.method} must be a ${root} in the namespace DAV:`);
+  throw new NineError("EINVAL", `The body of ${raw.method} must be a ${root} in the namespace DAV:`);
 }

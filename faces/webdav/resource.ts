@@ -1,6 +1,6 @@
 /** Finds the file that a URL means. */
 import { posix } from "node:path";
-import { namesOf } from "../../9p/mod.ts";
+import { namesOf, NineError } from "../../9p/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { HttpError, treePath } from "../http/mod.ts";
 import { PREFIX } from "./answers.ts";
@@ -19,7 +19,7 @@ export interface Resource {
 
 export async function resourceAt(url: string, request: Request, files: Files): Promise<Resource> {
   // Without its fragment, `folder/#name` would mean the whole folder.
-  if (url.includes("#")) throw new HttpError(400, "EINVAL", "The URL has a fragment: write # as %23");
+  if (url.includes("#")) throw new NineError("EINVAL", "The URL has a fragment: write # as %23");
   const asked = treePath(url, PREFIX);
   const agent = request.headers.get("User-Agent") ?? "";
   // Apple's systems decompose names. Others may have both forms as two files, and one must not replace the other.
@@ -27,8 +27,7 @@ export async function resourceAt(url: string, request: Request, files: Files): P
   const path = isLenient ? await storedSpelling(files, asked, agent.includes("WebDAVFS")) : asked;
   const info = await files.find(path);
   if (info && await isStream(files, info)) {
-    throw new HttpError(
-      403,
+    throw new NineError(
       "EPERM",
       `${path} is a stream, on which a file manager would wait for ever: use lux9 cat`,
     );
@@ -60,7 +59,7 @@ async function storedSpelling(files: Files, asked: string, composes: boolean): P
 
 /** 404 if nothing is there. */
 export function existing({ path, info }: Resource): FileInfo {
-  if (!info) throw new HttpError(404, "ENOENT", `${path} does not exist`);
+  if (!info) throw new NineError("ENOENT", `${path} does not exist`);
   return info;
 }
 

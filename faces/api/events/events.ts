@@ -1,5 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { type Api, ERRORS } from "../schemas.ts";
+import type { Api } from "../schemas.ts";
 import type { FaceNode } from "../../http/mod.ts";
 import { EventJournal, type Numbered } from "./event_journal.ts";
 import { acceptSocket, sendEvents } from "./event_socket.ts";
@@ -23,7 +23,6 @@ const EVENTS = createRoute({
       description: "Events, until the token ends",
       content: { "text/event-stream": { schema: z.string() } },
     },
-    ...ERRORS,
   },
 });
 
@@ -34,7 +33,7 @@ const RPC = createRoute({
   tags: ["rpc"],
   summary: "Call these operations by JSON-RPC 2.0 on a WebSocket",
   description: "A method is named by its operationId. The method rpc.discover describes all of them.",
-  responses: { 101: { description: "The WebSocket" }, ...ERRORS },
+  responses: { 101: { description: "The WebSocket" } },
 });
 
 export function eventRoutes(api: Api, node: FaceNode): void {

@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { muteFinding, readAdvice } from "../../client/advice/mod.ts";
-import { type Api, ERRORS, json, jsonBody } from "../schemas.ts";
+import { type Api, json, jsonBody } from "../schemas.ts";
 
 const tags = ["status"];
 
@@ -39,7 +39,7 @@ const READ = createRoute({
   operationId: "advice",
   tags,
   summary: "List the observer's findings; for the owner only",
-  responses: { 200: json(Advice, "As lux9 advise --json"), ...ERRORS },
+  responses: { 200: json(Advice, "As lux9 advise --json") },
 });
 
 const MUTE = createRoute({
@@ -49,7 +49,7 @@ const MUTE = createRoute({
   tags,
   summary: "Mute a finding, or show it again",
   request: { body: jsonBody(Muting) },
-  responses: { 204: { description: "It is done" }, ...ERRORS },
+  responses: { 204: { description: "It is done" } },
 });
 
 export function adviceRoutes(api: Api): void {

@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import type { FaceNode } from "../../http/mod.ts";
-import { type Api, ERRORS, json, jsonBody } from "../schemas.ts";
+import { type Api, json, jsonBody } from "../schemas.ts";
 import { load } from "./lazy.ts";
 
 const words = z.array(z.string()).readonly();
@@ -37,7 +37,7 @@ const ASK = createRoute({
       ),
     ),
   },
-  responses: { 200: json(Plans, "As lux9 ask --json"), ...ERRORS },
+  responses: { 200: json(Plans, "As lux9 ask --json") },
 });
 
 export function askRoutes(api: Api, { home }: FaceNode): void {

@@ -2,7 +2,7 @@ import { createRoute, z } from "@hono/zod-openapi";
 import { bodyOf } from "../../http/mod.ts";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { reasonOf } from "../../../os/mod.ts";
-import { type Api, ERRORS, json, TreePath } from "../schemas.ts";
+import { type Api, json, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";
 
 const tags = ["computing"];
@@ -13,7 +13,6 @@ const params = z.object({
 const content = { "application/octet-stream": { schema: z.string().openapi({ format: "binary" }) } };
 const responses = {
   200: { description: "The output. A run that fails after its first bytes breaks the connection", content },
-  ...ERRORS,
 };
 const ASKED_MAX = 16;
 
@@ -44,10 +43,7 @@ const LIST = createRoute({
   operationId: "listTranslators",
   tags,
   summary: "List the translators and their parameters",
-  responses: {
-    200: json(z.object({ translators: z.array(Translator) }).openapi("Translators"), "By name"),
-    ...ERRORS,
-  },
+  responses: { 200: json(z.object({ translators: z.array(Translator) }).openapi("Translators"), "By name") },
 });
 
 const RUN = createRoute({

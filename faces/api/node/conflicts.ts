@@ -3,7 +3,7 @@ import { lostName } from "../../../state/entries/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { checkCondition, type Files } from "../../files/mod.ts";
 import type { Caller } from "../../http/mod.ts";
-import { type Api, ERRORS, json, jsonBody, TreePath } from "../schemas.ts";
+import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";
 
 const tags = ["conflicts"];
@@ -31,7 +31,7 @@ const LIST = createRoute({
   operationId: "listConflicts",
   tags,
   summary: "List conflict files",
-  responses: { 200: json(Conflicts, `At most ${LISTED_MAX}`), ...ERRORS },
+  responses: { 200: json(Conflicts, `At most ${LISTED_MAX}`) },
 });
 
 const RESOLVE = createRoute({
@@ -41,7 +41,7 @@ const RESOLVE = createRoute({
   tags,
   summary: "Keep one version or both. To merge, write the current file and keep it",
   request: { body: jsonBody(Resolution) },
-  responses: { 204: { description: "It is resolved" }, ...ERRORS },
+  responses: { 204: { description: "It is resolved" } },
 });
 
 export function conflictRoutes(api: Api): void {

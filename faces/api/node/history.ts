@@ -1,5 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { type Api, ERRORS, FileInfoSchema, json, jsonBody, TreePath } from "../schemas.ts";
+import { type Api, FileInfoSchema, json, jsonBody, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";
 
 const tags = ["history"];
@@ -46,7 +46,7 @@ const HISTORY = createRoute({
   tags,
   summary: "List the versions of a file, a removed file or a folder",
   request: { query: z.object({ path: TreePath }) },
-  responses: { 200: json(History, "The versions that are kept"), ...ERRORS },
+  responses: { 200: json(History, "The versions that are kept") },
 });
 
 const DIFF = createRoute({
@@ -56,10 +56,7 @@ const DIFF = createRoute({
   tags,
   summary: "Compare two versions or snapshots of a folder",
   request: { query: z.object({ from: Source, to: Source }) },
-  responses: {
-    200: json(z.object({ differences: z.array(Difference) }).openapi("Differences"), "By path"),
-    ...ERRORS,
-  },
+  responses: { 200: json(z.object({ differences: z.array(Difference) }).openapi("Differences"), "By path") },
 });
 
 const RESTORE = createRoute({
@@ -69,7 +66,7 @@ const RESTORE = createRoute({
   tags,
   summary: "Bring back a version of a file or folder",
   request: { body: jsonBody(Restore) },
-  responses: { 200: json(Restored, "Posting undo takes the restore back"), ...ERRORS },
+  responses: { 200: json(Restored, "Posting undo takes the restore back") },
 });
 
 export function historyRoutes(api: Api): void {

@@ -3,7 +3,7 @@ import { duration } from "../../../lib/amount_schemas.ts";
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import { order } from "../../client/control/mod.ts";
 import type { Inviter } from "../../client/invitation/mod.ts";
-import { type Api, ERRORS, json, jsonBody } from "../schemas.ts";
+import { type Api, json, jsonBody } from "../schemas.ts";
 import { unless } from "../../../os/mod.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
@@ -89,7 +89,7 @@ const STATUS = createRoute({
   operationId: "meshStatus",
   tags,
   summary: "Who is here, who is behind and why",
-  responses: { 200: json(Mesh, "As lux9 mesh status --json"), ...ERRORS },
+  responses: { 200: json(Mesh, "As lux9 mesh status --json") },
 });
 
 const INVITE = createRoute({
@@ -99,7 +99,7 @@ const INVITE = createRoute({
   tags,
   summary: "Invite a node",
   request: { body: jsonBody(Terms) },
-  responses: { 201: json(Invitation, "Whoever has it can join"), ...ERRORS },
+  responses: { 201: json(Invitation, "Whoever has it can join") },
 });
 
 const REVOKE = createRoute({
@@ -109,7 +109,7 @@ const REVOKE = createRoute({
   tags,
   summary: "Remove a node from the mesh",
   request: { params: z.object({ name: Word }) },
-  responses: { 204: { description: "It is removed" }, ...ERRORS },
+  responses: { 204: { description: "It is removed" } },
 });
 
 export function meshRoutes(api: Api): void {

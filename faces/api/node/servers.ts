@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { askServers } from "../../client/control/mod.ts";
-import { type Api, ERRORS, json } from "../schemas.ts";
+import { type Api, json } from "../schemas.ts";
 
 const tags = ["servers"];
 
@@ -24,7 +24,6 @@ const LIST = createRoute({
   summary: "List the servers; for the owner only",
   responses: {
     200: json(z.object({ servers: z.array(Server) }).openapi("Servers"), "As lux9 server ls --json"),
-    ...ERRORS,
   },
 });
 
@@ -40,7 +39,7 @@ const ORDER = createRoute({
       action: z.enum(["start", "stop", "restart"]),
     }),
   },
-  responses: { 200: json(Server, "The server, once it answers or has stopped"), ...ERRORS },
+  responses: { 200: json(Server, "The server, once it answers or has stopped") },
 });
 
 export function serverRoutes(api: Api): void {

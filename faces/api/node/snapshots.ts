@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { order, restoreSnapshot, volumeOf } from "../../client/control/mod.ts";
-import { type Api, ERRORS, json, jsonBody, TreePath } from "../schemas.ts";
+import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
 import { Word } from "./word.ts";
 
 const tags = ["snapshots"];
@@ -15,10 +15,7 @@ const LIST = createRoute({
   tags,
   summary: "List the snapshots of a volume",
   request: { params: params.pick({ volume: true }) },
-  responses: {
-    200: json(z.object({ snapshots: z.array(Snapshot) }).openapi("Snapshots"), "Oldest first"),
-    ...ERRORS,
-  },
+  responses: { 200: json(z.object({ snapshots: z.array(Snapshot) }).openapi("Snapshots"), "Oldest first") },
 });
 
 const CREATE = createRoute({
@@ -28,7 +25,7 @@ const CREATE = createRoute({
   tags,
   summary: "Make a snapshot",
   request: { params },
-  responses: { 201: { description: "It is at /snap/VOLUME/NAME" }, ...ERRORS },
+  responses: { 201: { description: "It is at /snap/VOLUME/NAME" } },
 });
 
 const REMOVE = createRoute({
@@ -38,7 +35,7 @@ const REMOVE = createRoute({
   tags,
   summary: "Remove a snapshot",
   request: { params },
-  responses: { 204: { description: "It is removed" }, ...ERRORS },
+  responses: { 204: { description: "It is removed" } },
 });
 
 const RESTORE = createRoute({
@@ -56,7 +53,6 @@ const RESTORE = createRoute({
       z.object({ undo: z.string() }).openapi("SnapshotRestored"),
       "The name of a snapshot of the state before",
     ),
-    ...ERRORS,
   },
 });
 

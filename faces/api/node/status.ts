@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { volumesOf } from "../../client/control/mod.ts";
-import { type Api, ERRORS, json } from "../schemas.ts";
+import { type Api, json } from "../schemas.ts";
 
 const tags = ["status"];
 const count = z.int().openapi({ format: "int64" });
@@ -21,7 +21,7 @@ const STATUS = createRoute({
   operationId: "status",
   tags,
   summary: "Describe the node",
-  responses: { 200: json(Status, "As lux9 status --json"), ...ERRORS },
+  responses: { 200: json(Status, "As lux9 status --json") },
 });
 
 const VOLUMES = createRoute({
@@ -30,10 +30,7 @@ const VOLUMES = createRoute({
   operationId: "listVolumes",
   tags,
   summary: "List the volumes",
-  responses: {
-    200: json(z.object({ volumes: z.array(Volume) }).openapi("Volumes"), "As in /volumes.json"),
-    ...ERRORS,
-  },
+  responses: { 200: json(z.object({ volumes: z.array(Volume) }).openapi("Volumes"), "As in /volumes.json") },
 });
 
 export function statusRoutes(api: Api): void {

@@ -7,7 +7,7 @@ export async function readAdvice(tree: Tree, signal?: AbortSignal): Promise<Advi
   return JSON.parse(await tree.readText("/advice.json", undefined, signal).catch(explain));
 }
 
-/** `id` is that of a finding, or the name of a check for all its findings. */
+/** `id` names a finding, or a check for all its findings. */
 export async function muteFinding(tree: Tree, id: string, isMuted: boolean): Promise<void> {
   await tree.stat("/advice.json").catch(explain);
   await order(tree, [isMuted ? "mute" : "unmute", id], "/advice");

@@ -30,7 +30,7 @@ export async function isThere(tree: Tree, path: string): Promise<boolean> {
   return await unless(["ENOENT"], tree.stat(path)) !== undefined;
 }
 
-/** ENOENT where the path is that of no conflict file. */
+/** ENOENT where the path is no conflict file. */
 export async function conflictAt(tree: Tree, path: string): Promise<ShownConflict> {
   const found = (await conflictsIn(tree)).find((each) => each.path === path);
   if (found !== undefined) return found;

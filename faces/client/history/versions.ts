@@ -65,7 +65,7 @@ async function told(file: RemoteFile, name: string): Promise<FileVersions> {
   return JSON.parse(new TextDecoder().decode(await file.getxattr(name)));
 }
 
-export function isNothing(thrown: unknown): boolean {
+function isNothing(thrown: unknown): boolean {
   return errnoOf(thrown) === Errno.ENOENT || errnoOf(thrown) === Errno.ENOTDIR;
 }
 

@@ -38,7 +38,7 @@ const status = z.object({
   })),
 });
 
-/** What the node says of an installed module in its `status.json`. */
+/** The `status.json` of an installed module. */
 export type Status = z.infer<typeof status>;
 
 /** The folder of the module that the node uses under that name. ENOENT with what to do where there is none. */

@@ -1,7 +1,7 @@
 import { bytesOfName, Errno } from "../../../9p/mod.ts";
-import { c, errno, failure } from "../../../os/libc/mod.ts";
+import { c, errno, failure, POLLIN } from "../../../os/libc/mod.ts";
 import { abi, Fuse, IO_BYTES_MAX, PAGE_BYTES } from "./abi.ts";
-import { type Polled, type Poller, POLLIN } from "./poller.ts";
+import type { Polled, Poller } from "./poller.ts";
 import type { Reply } from "./request.ts";
 import { Packet } from "./struct.ts";
 

@@ -15,7 +15,7 @@ import {
 export interface MountPoint {
   /** An absolute path. */
   readonly folder: string;
-  /** What mount(8) and df show as the device. */
+  /** The name that mount(8) and df show as the device. */
   readonly source: string;
   /** Whether other users may enter the mount. */
   readonly allowOther: boolean;

@@ -1,9 +1,8 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 import { nap } from "../../../lib/time/nap.ts";
-import { c, OPEN } from "../../../os/libc/mod.ts";
+import { c, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 
-export const POLLIN = 1;
 export const POLLOUT = 4;
 
 /** How long this thread sleeps itself, before it leaves the waiting to other threads, ms. */

@@ -1,5 +1,5 @@
 import { type Address, dial, type Duplex, Errno, NineError } from "../../../9p/mod.ts";
-import { type Polled, type Poller, POLLIN, POLLOUT } from "./poller.ts";
+import { type Polled, type Poller, POLLOUT } from "./poller.ts";
 import {
   c,
   connectUnix,
@@ -7,6 +7,7 @@ import {
   errno,
   failure,
   MSG_NOSIGNAL,
+  POLLIN,
   setSocketOption,
   SHUT_RDWR,
   SOCKET_OPTION,
@@ -44,7 +45,7 @@ interface Transfer<T> {
 class PolledSocket implements Duplex, Polled {
   readonly #gathered = new Packet(GATHERED_BYTES_MAX);
   #reading: Transfer<number | null> | undefined;
-  /** What did not fit behind the gathered bytes. */
+  /** The write that did not fit behind the gathered bytes. */
   #writing: Transfer<number> | undefined;
   /** How many waits the gathered bytes have sat through; Infinity where they must leave now. */
   #waits = 0;

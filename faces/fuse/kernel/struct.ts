@@ -90,7 +90,7 @@ export class Packet {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly view: DataView;
   length = 0;
-  /** What comes behind those bytes, and is sent from where it is. */
+  /** Data that follows those bytes, and is sent without a copy. */
   tail: Uint8Array<ArrayBuffer> | undefined;
 
   constructor(capacity: number) {

@@ -8,15 +8,13 @@ import {
   Qt,
   S,
 } from "../../../9p/mod.ts";
+import { RENAME_NOREPLACE } from "../../../os/libc/mod.ts";
 import { type FileSystem, type Operations, stale } from "../file_system.ts";
 import type { Dentry, Inode } from "../inodes.ts";
 import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { LAG_SEC } from "../recent_opens.ts";
 import { creationOf, handOver } from "./creation.ts";
-
-/** renameat2(2). 9P cannot exchange two names. */
-const RENAME_NOREPLACE = 1;
 
 /** Finding, making, moving and removing names. */
 export function nameOperations(fs: FileSystem, mayLag = false): Operations {

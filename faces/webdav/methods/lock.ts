@@ -1,4 +1,5 @@
 /** LOCK and UNLOCK, RFC 4918 sections 9.10 and 9.11. */
+import { NineError } from "../../../os/mod.ts";
 import type { FileInfo } from "../../files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { activeLock, DavError, locked, xmlAnswer } from "../answers.ts";
@@ -47,11 +48,7 @@ export async function lock(request: DavRequest): Promise<Response> {
 function lockInfoOf(body: XmlElement): Pick<Lock, "exclusive" | "owner"> {
   const scope = ["exclusive", "shared"].find((name) => davChild(davChild(body, "lockscope"), name));
   if (!scope || !davChild(davChild(body, "locktype"), "write")) {
-    throw new HttpError(
-      400,
-      "EINVAL",
-      "A lockinfo needs the locktype write, and a lockscope exclusive or shared",
-    );
+    throw new NineError("EINVAL", "A lockinfo needs the locktype write, and a lockscope exclusive or shared");
   }
   const element = davChild(body, "owner");
   const owner = element ? formatXml(element) : "";
@@ -86,7 +83,7 @@ export async function unlock(request: DavRequest): Promise<Response> {
   const { raw, locks, resource: { path } } = request;
   // Windows sometimes leaves out the angle brackets.
   const token = raw.headers.get("Lock-Token")?.replace(/^<|>$/g, "");
-  if (!token) throw new HttpError(400, "EINVAL", "UNLOCK needs a Lock-Token header");
+  if (!token) throw new NineError("EINVAL", "UNLOCK needs a Lock-Token header");
   const lock = locks.covering(path).find((lock) => lock.token === token);
   if (!lock) throw noSuchLock(409, path);
   await checkHolder(request, lock);
@@ -99,7 +96,7 @@ async function checkHolder(request: DavRequest, lock: Lock): Promise<void> {
   const { caller, files } = request;
   if (caller.tokenId === lock.tokenId || caller.isOwner) return;
   if (caller.user !== lock.user) {
-    throw new HttpError(403, "EPERM", `Only ${lock.user} and the node's owner may release this lock`);
+    throw new NineError("EPERM", `Only ${lock.user} and the node's owner may release this lock`);
   }
   const { path } = lock;
   await checkWritable({ ...request, resource: { path, asked: path, info: await files.find(path) } });

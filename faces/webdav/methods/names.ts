@@ -1,6 +1,6 @@
 /** The methods that make and remove names: MKCOL, DELETE, COPY and MOVE, RFC 4918 sections 9.3 to 9.9. */
 import { bodyOf, HttpError, withoutBase } from "../../http/mod.ts";
-import { Errno, errnoOf, isWithin } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, NineError } from "../../../os/mod.ts";
 import { allowBut, PREFIX } from "../answers.ts";
 import { admit, commitCondition } from "../preconditions.ts";
 import { type DavRequest, depthOf } from "../request.ts";
@@ -67,7 +67,7 @@ export async function copyOrMove(request: DavRequest): Promise<Response> {
 /** Section 10.6: no header means T. */
 function overwriteOf(raw: Request): boolean {
   const header = raw.headers.get("Overwrite")?.toUpperCase() ?? "T";
-  if (header !== "T" && header !== "F") throw new HttpError(400, "EINVAL", "Overwrite must be T or F");
+  if (header !== "T" && header !== "F") throw new NineError("EINVAL", "Overwrite must be T or F");
   return header === "T";
 }
 
@@ -78,7 +78,7 @@ function destinationOf({ raw, base, files }: DavRequest): Promise<Resource> {
     (byte) => `%${byte.charCodeAt(0).toString(16)}`,
   );
   const url = header && URL.parse(header, raw.url);
-  if (!url) throw new HttpError(400, "EINVAL", `${raw.method} needs a URL in the header Destination`);
+  if (!url) throw new NineError("EINVAL", `${raw.method} needs a URL in the header Destination`);
   // Scheme and port differ behind a proxy.
   const { hostname } = new URL(raw.url);
   if (url.hostname !== hostname || !isWithin(withoutBase(url.pathname, base), PREFIX)) {

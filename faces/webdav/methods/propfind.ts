@@ -1,8 +1,7 @@
 /** PROPFIND, RFC 4918 section 9.1. */
 import { posix } from "node:path";
 import type { FileInfo, Files } from "../../files/mod.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
-import { HttpError } from "../../http/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { DavError, href, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY, OWNCLOUD } from "../checksums.ts";
 import { COMPUTE_MS_MAX, withLength } from "../computed.ts";
@@ -70,11 +69,7 @@ function queryOf(body: XmlElement | undefined): Query {
   const kinds = (["prop", "allprop", "propname"] as const).filter((kind) => davChild(body, kind));
   const names = elementsOf(davChild(body, "prop") ?? davChild(body, "include"));
   if (kinds.length === 1 && names.length <= NAMES_MAX) return { kind: kinds[0], names };
-  throw new HttpError(
-    400,
-    "EINVAL",
-    `A propfind has allprop, propname, or prop with up to ${NAMES_MAX} names`,
-  );
+  throw new NineError("EINVAL", `A propfind has allprop, propname, or prop with up to ${NAMES_MAX} names`);
 }
 
 /**

@@ -1,7 +1,6 @@
 /** PROPPATCH, RFC 4918 section 9.2: all instructions are carried out in their order, or none. */
 import type { FileInfo } from "../../files/mod.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
-import { HttpError } from "../../http/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { href, type PropertyStatus, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY } from "../checksums.ts";
 import { updateProperties } from "../dead_properties.ts";
@@ -37,7 +36,7 @@ export async function proppatch(request: DavRequest): Promise<Response> {
   const body = await xmlBody(request, "propertyupdate");
   const info = existing(request.resource);
   const instructions = body ? instructionsOf(body, info) : [];
-  if (instructions.length === 0) throw new HttpError(400, "EINVAL", "The body sets and removes no property");
+  if (instructions.length === 0) throw new NineError("EINVAL", "The body sets and removes no property");
   await checkWritable(request);
 
   // Office sets the Win32 properties without the token of its own lock.

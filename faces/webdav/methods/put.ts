@@ -1,4 +1,5 @@
 /** PUT, RFC 4918 section 9.7. The file is replaced when the whole body has arrived. */
+import { NineError } from "../../../os/mod.ts";
 import { bodyOf, HttpError } from "../../http/mod.ts";
 import { allowBut } from "../answers.ts";
 import { verified } from "../checksums.ts";
@@ -15,7 +16,7 @@ export async function put(request: DavRequest): Promise<Response> {
   }
   // RFC 9110 section 14.5: the part must not be taken for the whole file.
   if (raw.headers.has("Content-Range")) {
-    throw new HttpError(400, "EINVAL", "PUT takes no Content-Range: send the whole file");
+    throw new NineError("EINVAL", "PUT takes no Content-Range: send the whole file");
   }
   await checkParent(resource, files);
   checkLocks(request, path, resource.info ? "modify" : "bind");
@@ -47,11 +48,7 @@ async function* wholeBody(raw: Request): AsyncGenerator<Uint8Array> {
   }
   const expected = Number(raw.headers.get("X-Expected-Entity-Length"));
   if (length < expected) {
-    throw new HttpError(
-      400,
-      "EINVAL",
-      `${length} of ${expected} bytes arrived: does a proxy drop chunked bodies`,
-    );
+    throw new NineError("EINVAL", `${length} of ${expected} bytes arrived: does a proxy drop chunked bodies`);
   }
 }
 

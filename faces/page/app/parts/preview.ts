@@ -56,7 +56,7 @@ export function mayBeText(path: string): boolean {
     !(PICTURES.test(extension) || RECORDINGS.test(extension) || extension === "pdf");
 }
 
-/** What the translators had to guess. */
+/** The translators' notes on their guesses. */
 export function notesOf({ headers }: Contents): Child {
   return note(decodeURIComponent(headers.get("Lux9-Notes") ?? ""));
 }
