@@ -140,8 +140,7 @@ function textSigner({ key, sign }: ByteSigner): Signer {
 function memo<T>(max: number): (key: string, compute: () => T) => T {
   const results = new Map<string, T>();
   return (key, compute) => {
-    if (results.has(key)) return results.get(key)!;
-    if (results.size >= max) results.clear();
-    return results.set(key, compute()).get(key)!;
+    if (results.size >= max && !results.has(key)) results.clear();
+    return results.getOrInsertComputed(key, compute);
   };
 }

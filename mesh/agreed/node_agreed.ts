@@ -150,7 +150,7 @@ export class NodeAgreed {
     return { journal, isFresh, replica: new Replica(host, entries) };
   }
 
-  /** What a founder had in the folder before its mesh. The mesh starts with it. */
+  /** The state of a founder's folder before its mesh. The mesh starts with it. */
   async #ownState(name: string): Promise<Final | undefined> {
     const path = agreedJournal(this.#options.home);
     if (!isJournalUsed(path)) return undefined;

@@ -30,7 +30,7 @@ const REQUEST = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("release"), name: text, holder: text, code: number.optional() }),
   z.strictObject({ kind: z.literal("show"), name: text }),
   z.strictObject({ kind: z.literal("list"), prefix: text.default("") }),
-  // Removes the lease with this fence, whoever holds it. With `renewal`, only if it has not been renewed or ended since.
+  // Removes the lease with this fence, on any holder. With `renewal`, only if it has not been renewed or ended since.
   z.strictObject({ kind: z.literal("drop"), name: text, fence: count, renewal: count.optional() }),
   // Waits up to 10 s until the lease is free. With `renewal`, also until it has been renewed.
   z.strictObject({ kind: z.literal("wait"), name: text, renewal: count.optional() }),
@@ -40,7 +40,7 @@ export type Request = z.input<typeof REQUEST>;
 type Parsed = z.output<typeof REQUEST>;
 type Answer = Answers[keyof Answers];
 
-/** What a request did or was refused, for the audit log. `reason` tells of a refusal, or that the outcome is not known. */
+/** A request's action or refusal, for the audit log. `reason` tells of a refusal, or that the outcome is not known. */
 export interface Deed {
   readonly action: string;
   readonly path: string;

@@ -1,5 +1,6 @@
 /** A stream of the kind `attest` carries one challenge, and the evidence or a refusal. */
 import type { Duplex } from "../../9p/mod.ts";
+import { checkedJson } from "../../lib/json.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Key, OperationId } from "../member/mod.ts";
 import { FrameStream } from "../membership/mod.ts";
@@ -10,7 +11,6 @@ import {
   EVIDENCE,
   type Evidence,
   type Measurements,
-  parsed,
   quotedHash,
 } from "./report.ts";
 
@@ -48,7 +48,7 @@ export async function challenge(duplex: Duplex, asked: Challenge, signal: AbortS
   try {
     await stream.send(FRAME.challenge, encode(JSON.stringify(asked)));
     const { kind, payload } = await stream.next(signal);
-    if (kind === FRAME.evidence) return parsed(EVIDENCE, decode(payload), "The answer");
+    if (kind === FRAME.evidence) return checkedJson(EVIDENCE, decode(payload), "The answer");
     throw new NineError(
       "EIO",
       `It could not measure itself: ${decode(payload.subarray(0, REASON_LENGTH_MAX))}`,
@@ -66,7 +66,7 @@ export async function answerChallenge(
   const stream = new FrameStream(duplex, CHALLENGE_BYTES_MAX);
   try {
     const { payload } = await stream.next(AbortSignal.timeout(CHALLENGE_MS));
-    await answer(parsed(CHALLENGE, decode(payload), "The challenge")).then(
+    await answer(checkedJson(CHALLENGE, decode(payload), "The challenge")).then(
       (evidence) => stream.send(FRAME.evidence, encode(JSON.stringify(evidence))),
       (thrown) => stream.send(FRAME.failed, encode(reasonOf(thrown))),
     );

@@ -6,5 +6,5 @@
  */
 export { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
 export { type Attestation, judge, shortfall, type SignedRelease } from "./judge.ts";
-export type { Challenge, Evidence, Measurements, Report } from "./report.ts";
+export type { Challenge, Evidence, Measurements } from "./report.ts";
 export { reportOf } from "./report.ts";

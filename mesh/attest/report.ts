@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { checkedJson } from "../../lib/json.ts";
 import { PCR_COUNT } from "../tpm/mod.ts";
 
 const hex = (bytes: number) => z.string().regex(/^[0-9a-f]*$/).length(bytes * 2);
@@ -64,20 +64,9 @@ export type Evidence = z.infer<typeof EVIDENCE>;
 
 /** Throws EPROTO for a malformed report. It does not check that the report is fresh, or whose it is. */
 export function reportOf({ report }: Evidence): Report {
-  return parsed(REPORT, report, "The report");
+  return checkedJson(REPORT, report, "The report");
 }
 
 export function quotedHash(report: string): Uint8Array {
   return new Uint8Array(createHash("sha256").update(report).digest());
-}
-
-/** Throws EPROTO. */
-export function parsed<T>(schema: z.ZodType<T>, json: string, subject: string): T {
-  try {
-    return schema.parse(JSON.parse(json));
-  } catch (thrown) {
-    const issue = thrown instanceof z.ZodError ? thrown.issues[0] : undefined;
-    const reason = issue ? `${issue.path.join(".")}: ${issue.message}` : reasonOf(thrown);
-    throw new NineError("EPROTO", `${subject} is malformed: ${reason}`);
-  }
 }

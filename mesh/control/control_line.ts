@@ -99,4 +99,4 @@ const USAGES = {
   unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",
 } as const;
 
-export const MESH_USAGE = Object.values(USAGES).join("; ");
+const MESH_USAGE = Object.values(USAGES).join("; ");

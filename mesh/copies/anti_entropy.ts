@@ -44,7 +44,7 @@ export interface AntiEntropyOptions {
   onTrouble?(peer: PeerIdentity, reason: string): void;
 }
 
-/** What a replica needs to open and close its streams by itself. */
+/** The callbacks with which a replica opens and closes its streams by itself. */
 export interface OverlayOptions {
   overlayOf(keys: readonly string[]): Overlay;
   connect(peer: PeerIdentity, signal: AbortSignal): Promise<Duplex>;

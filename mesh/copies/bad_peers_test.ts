@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
+import { jsonBytes } from "../../lib/json.ts";
 import { until } from "../../tests/slowness.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, noise, put, withNodes } from "./_volumes.ts";
-import { jsonPayload, packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
+import { packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
 
 const bytesOf = (...frames: PeerFrame[]) => frames.map(packPeerFrame);
 const json = (kind: number, channel: number, value: unknown): PeerFrame => ({
   ...{ kind, channel },
-  payload: jsonPayload(value),
+  payload: jsonBytes(value),
 });
 const HEADS = `7-${"0".repeat(32)}`;
 

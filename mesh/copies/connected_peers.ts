@@ -45,10 +45,6 @@ const KEY_DIGITS = 16;
 export class ConnectedPeers {
   readonly #met = new Map<string, ConnectedPeer>();
 
-  get size(): number {
-    return this.#met.size;
-  }
-
   get(key: string): ConnectedPeer {
     return this.#met.get(key)!;
   }

@@ -18,14 +18,13 @@
  *
  * @module
  */
-export { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
+export { AntiEntropy } from "./anti_entropy.ts";
 export { refuseAsPaused } from "./wire/refuse_as_paused.ts";
 export { type Heads, SealedHeads } from "./wire/sealed_heads.ts";
-export type { PeerIdentity } from "./connected_peers.ts";
 export { OwnHolding } from "./holding/own_holding.ts";
 export type { PeerState } from "./holding/peer_states.ts";
 export type { Amount, Holding } from "./wire/peer_frames.ts";
-export { type Unconfirmed, writeUnconfirmed } from "./unconfirmed.ts";
-export { type AuthorHere, isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
+export { writeUnconfirmed } from "./unconfirmed.ts";
+export { isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
-export { firstCopy, type FirstCopyOptions } from "./first_copy/first_copy.ts";
+export { firstCopy } from "./first_copy/first_copy.ts";

@@ -5,7 +5,7 @@ import { Ghostdag, type Vertex } from "./ghostdag.ts";
 const K = 18;
 
 /** The most non-final blocks and characters of one account. This limits an author's rate: so much for each checkpoint. */
-export const ALLOWANCE = { blocks: 1024, length: 8 * 1024 * 1024 } as const;
+const ALLOWANCE = { blocks: 1024, length: 8 * 1024 * 1024 } as const;
 
 export interface Ordered {
   readonly block: Block;
@@ -35,7 +35,7 @@ export class Dag {
     this.#sealed = sealed;
   }
 
-  /** What is left after a later checkpoint. */
+  /** The blocks that remain after a later checkpoint. */
   pruned(sealed: (key: string) => number): Dag {
     const next = new Dag(sealed);
     for (const { block, account } of this.#held.values()) if (next.lacks(block)) next.add(block, account);
@@ -88,7 +88,7 @@ export class Dag {
       .map(({ vertex, isBlue }) => ({ block: this.#held.get(vertex.id)!.block, isBlue }));
   }
 
-  /** What has to be fetched next to complete the past of these blocks. */
+  /** The blocks to fetch next to complete the past of these blocks. */
   missing(refs: readonly Ref[]): Ref[] {
     if (refs.every((ref) => this.#vertex(ref))) return [];
     const open = new Map(refs.map((ref) => [ref.id, ref]));

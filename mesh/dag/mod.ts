@@ -7,7 +7,6 @@ export {
   type Block,
   blockFault,
   endorsementText,
-  type Header,
   headerOf,
   isEquivocation,
   PARENTS_MAX,
@@ -17,4 +16,4 @@ export {
   signBlock,
 } from "./block.ts";
 export type { Crypto, Signer } from "./crypto.ts";
-export { ALLOWANCE, Dag, type Ordered } from "./dag.ts";
+export { Dag, type Ordered } from "./dag.ts";

@@ -5,6 +5,6 @@
  */
 export { type Certificate, isCertificate, votesOf } from "./certificate.ts";
 export { type Checkpoint, checkpointId } from "./checkpoint.ts";
-export { type Event, type Height, startHeight, type Step, step } from "./step.ts";
+export { type Event, type Height, startHeight, step } from "./step.ts";
 export { isLie, isSignedVote, signVote, type Vote } from "./vote.ts";
 export { maySign, quorumOf, toleranceOf, type Voter, VOTERS_MAX } from "./voters.ts";

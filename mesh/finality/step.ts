@@ -11,7 +11,7 @@ const HEIGHTS_PER_LEADER = 64;
 /** Votes that are further ahead are dropped, unless they make a certificate. */
 const ROUNDS_AHEAD_MAX = 8;
 
-/** What a node knows of the height that is being decided. */
+/** A node's state for the height that is being decided. */
 export interface Height {
   readonly height: number;
   readonly voters: readonly Voter[];

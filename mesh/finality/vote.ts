@@ -2,7 +2,7 @@ import type { Crypto, Signer } from "../dag/mod.ts";
 import { type Checkpoint, checkpointId } from "./checkpoint.ts";
 import type { Voter } from "./voters.ts";
 
-/** What a voter signs. The leader's VOTE is the proposal. */
+/** A voter's signed message. The leader's VOTE is the proposal. */
 export interface Vote extends Voter {
   readonly kind: "VOTE" | "SKIP" | "FINAL";
   readonly height: number;

@@ -24,7 +24,7 @@ function row<K extends string, S extends z.ZodRawShape>(kind: K, shape: S) {
   return z.object({ kind: z.literal(kind), id: HASH, ...shape });
 }
 
-/** What a block can say. `id` is a random name that the author gives to each change. */
+/** The changes that a block can hold. `id` is a random name that the author gives to each change. */
 export const CHANGE = z.discriminatedUnion("kind", [
   // Where `base` does not hold, the text is kept beside the file. Where a condition does not hold, nothing happens.
   row("write", {

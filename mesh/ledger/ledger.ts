@@ -46,7 +46,7 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** What checkpoints have covered of the blocks of one key. */
+/** How far checkpoints have covered the blocks of one key. */
 export interface Chain {
   readonly author: string;
   /** The highest number. */

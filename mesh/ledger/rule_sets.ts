@@ -15,12 +15,12 @@ export const RULE_SET = 3;
 export const DROP_RULE_SET = 2;
 export const BORROW_RULE_SET = 3;
 
-/** What a member's identity signs to say that it can follow the rule sets up to this one. */
+/** The text that a member's identity signs to say that it can follow the rule sets up to this one. */
 export function supportText(ruleSet: number): string {
   return `lux9 supports agreed rules ${ruleSet}`;
 }
 
-export function ruleSetOf(ledger: Ledger, era: string): number {
+function ruleSetOf(ledger: Ledger, era: string): number {
   return ledger.count("counters", counterOf(era)) || 1;
 }
 

@@ -1,7 +1,7 @@
 import type { Crypto } from "../dag/mod.ts";
 import type { Ledger, Member } from "./ledger.ts";
 
-/** What the ledger asks of other parts. Every answer depends on the arguments alone. */
+/** The ledger's questions to other parts. Every answer depends on the arguments alone. */
 export interface Rules {
   readonly crypto: Crypto;
   /** Which offered membership operations are new and valid after those of the log, and who the members are then. */
@@ -9,7 +9,7 @@ export interface Rules {
     readonly added: readonly string[];
     readonly members: ReadonlyMap<string, Member>;
   };
-  /** What is wrong with a policy file, whose `data` is base64, under that rule set. */
+  /** The fault of a policy file, whose `data` is base64, under that rule set. */
   policyFault(path: string, data: string, ruleSet: number): string | undefined;
 }
 

@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
+import type { Body } from "./bodies.ts";
 import { admit, invite, joinRequest } from "./invitation.ts";
 import { recoverySigner, recoveryText } from "./recovery_key.ts";
 import { type Signer, signerOf } from "./key.ts";
 import { Operations } from "./operations.ts";
-import type { Body, Key, Operation, Role } from "./types.ts";
+import type { Key, Operation, Role } from "./types.ts";
 
 /** 16 bytes that are always the same for a name. */
 export function secretOf(name: string): Uint8Array {

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { NineError } from "../../9p/mod.ts";
 import type { Random } from "../../tests/fuzz/random.ts";
 import { Node, PAPER, signerNamed, textOf } from "./_fixture.ts";
+import type { Body } from "./bodies.ts";
 import { signOperation } from "./encoding.ts";
 import { Operations } from "./operations.ts";
 import { ROLES } from "./rules/bases.ts";
-import type { Body, Operation } from "./types.ts";
+import type { Operation } from "./types.ts";
 
 const NODES_MAX = 9;
 

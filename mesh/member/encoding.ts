@@ -4,9 +4,10 @@ import { z } from "zod";
 import { SIGNATURE_BYTES } from "../../lib/signing/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
-import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, TPM_PIN, unpack } from "./fields.ts";
+import { BODIES, type Body } from "./bodies.ts";
+import { check, KEY, OPERATION_ID, pack, TIME, TPM_PIN, unpack } from "./fields.ts";
 import { isSignedBy, type Signer } from "./key.ts";
-import type { Body, Operation, OperationId } from "./types.ts";
+import type { Operation, OperationId } from "./types.ts";
 
 /** Including the signature. */
 export const OPERATION_BYTES_MAX = 32 * 1024;
@@ -14,64 +15,8 @@ export const OPERATION_BYTES_MAX = 32 * 1024;
 export const SEEN_MAX = 64;
 /** How many operations one key may write. */
 export const NUMBER_MAX = 16_384;
-const KEYS_MAX = 64;
-const MEMBERS_MAX = 512;
-const COUNTS_MAX = 1024;
 /** The first field of an operation. A reader that does not know the format cannot read the rest. */
 const FORMAT = 1;
-
-const ROLE = z.enum(["admin", "member", "reader", "relay"]);
-const COUNTS = z.array(
-  z.object({ author: z.string().regex(/^[-\w]{11}$/), number: z.int().min(0).max(2 ** 48 - 1) }),
-)
-  .max(COUNTS_MAX);
-
-/** The fields of each kind of operation. Fields of later versions are ignored, but stay in the operation's bytes. */
-const BODIES = {
-  found: z.object({ name: NAME, founder: NAME, recovery: KEY }),
-  invite: z.object({
-    key: KEY,
-    role: ROLE,
-    isVault: z.literal(true).optional(),
-    expires: TIME,
-    uses: z.int().min(1).max(1024),
-    replaces: NAME.optional(),
-  }),
-  admit: z.object({
-    invitation: OPERATION_ID,
-    key: KEY,
-    name: NAME,
-    proof: SIGNATURE,
-    tpm: TPM_PIN.optional(),
-  }),
-  role: z.object({ member: KEY, instead: OPERATION_ID, role: ROLE, isVault: z.literal(true).optional() }),
-  remove: z.object({ member: KEY, last: OPERATION_ID.optional(), counts: COUNTS }),
-  leave: z.object({ counts: COUNTS }),
-  rename: z.object({ member: KEY, name: NAME }),
-  tpm: z.object({ member: KEY, tpm: TPM_PIN.optional() }),
-  "volume-keys": z.object({
-    keys: z.array(z.object({ key: KEY, proof: SIGNATURE.optional() })).min(1).max(KEYS_MAX),
-  }),
-  share: z.object({
-    volume: z.string().min(1).max(64),
-    changes: OPERATION_ID.optional(),
-    name: NAME,
-    with: z.array(KEY).max(MEMBERS_MAX).optional(),
-    isReadOnly: z.boolean(),
-    require: z.enum(["self-reported", "tpm"]).optional(),
-  }),
-  unshare: z.object({ share: OPERATION_ID }),
-  copy: z.object({ share: OPERATION_ID, isHeld: z.boolean() }),
-  taken: z.object({ member: KEY, counts: COUNTS }),
-  // The fences of a later era would not be exact as numbers.
-  era: z.object({
-    number: z.int().min(1).max(9000),
-    height: z.int().min(0).max(2 ** 48),
-    state: hex(32),
-    voter: KEY,
-  }),
-  merge: z.object({}),
-};
 
 const LIST = z.array(z.unknown());
 

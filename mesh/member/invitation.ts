@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import type { BodyOf } from "./bodies.ts";
 import { checkName, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TPM_PIN, unpack } from "./fields.ts";
 import { NineError } from "../../os/mod.ts";
 import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
-import type { Admit, Invite, Key, Membership, TpmPin } from "./types.ts";
+import type { Key, Membership, TpmPin } from "./types.ts";
 
 /** The request of a joining node. */
 const REQUEST = z.object({
@@ -18,7 +19,7 @@ const REQUEST_BYTES_MAX = 1024;
 const AGAIN = "ask for a new one: lux9 invite makes it";
 
 /** An invitation with the key of a new secret of 16 random bytes, for `Operations.write`. */
-export function invite(secret: Uint8Array, terms: Omit<Invite, "kind" | "key">): Invite {
+export function invite(secret: Uint8Array, terms: Omit<BodyOf<"invite">, "kind" | "key">): BodyOf<"invite"> {
   return { kind: "invite", key: invitationSigner(secret).key, ...terms };
 }
 
@@ -40,7 +41,7 @@ export function joinRequest(
  * 1970. Throws EPROTO for a malformed request, and EACCES, with advice, if the invitation is unknown, void, used or expired,
  * or the proof is wrong.
  */
-export function admit(request: Uint8Array, key: Key, membership: Membership, now: number): Admit {
+export function admit(request: Uint8Array, key: Key, membership: Membership, now: number): BodyOf<"admit"> {
   if (request.length > REQUEST_BYTES_MAX) {
     throw new NineError(
       "EPROTO",

@@ -24,7 +24,7 @@ export interface InvitationLine {
 const ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
 const BEGINNING = "lux9";
 const FORMAT = 1;
-export const SECRET_BYTES = 16;
+const SECRET_BYTES = 16;
 const CHECKSUM_BYTES = 4;
 const ADDRESSES_MAX = 8;
 const ADDRESS_LENGTH_MAX = 300;

@@ -5,8 +5,9 @@
  *
  * @module
  */
+export type { Body } from "./bodies.ts";
 export type { Received } from "./operation_sync.ts";
-export { checkName, NAME } from "./fields.ts";
+export { checkName } from "./fields.ts";
 export { admit, invitationSigner, invite, joinRequest } from "./invitation.ts";
 export { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";
 export { isSignedBy, newSecretKey, type Signer, signerOf, volumeKeyStatement } from "./key.ts";
@@ -15,15 +16,12 @@ export { recoverySigner, recoveryText } from "./recovery_key.ts";
 export { accessTo } from "./rules/shared_volumes.ts";
 export type {
   AttestationLevel,
-  Body,
   Count,
-  Invitation,
   Key,
   Member,
   Membership,
   Operation,
   OperationId,
-  Removed,
   Role,
   SharedVolume,
   TpmPin,

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import type { Body } from "./bodies.ts";
 import { Bases, namedBy, neededRole, ROLES } from "./rules/bases.ts";
 import { NineError } from "../../os/mod.ts";
 import { Decisions } from "./rules/decisions.ts";
@@ -8,7 +9,7 @@ import { compareAge, type Entry, History } from "./rules/history.ts";
 import { ScatteredKeys } from "./rules/scattered_keys.ts";
 import type { Signer } from "./key.ts";
 import { membershipOf } from "./rules/membership.ts";
-import type { Body, Key, Member, Membership, Operation, OperationId } from "./types.ts";
+import type { Key, Member, Membership, Operation, OperationId } from "./types.ts";
 
 /**
  * The mesh's operations on this node. Two nodes converge by messages of at most 64 KiB: one sends `hello()`, and both answer

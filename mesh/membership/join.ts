@@ -28,8 +28,8 @@ export async function joinBy(
   kept: StoredMembership,
   net: Net,
   tpm?: TpmPin,
-  signal: AbortSignal = AbortSignal.timeout(JOIN_MS),
 ): Promise<void> {
+  const signal = AbortSignal.timeout(JOIN_MS);
   net.learn(line.inviter, line.addresses);
   const stream = new FrameStream(await reached(net, line, signal), MESSAGE_BYTES_MAX);
   try {

@@ -25,7 +25,7 @@ export class StoredMembership {
   readonly operations: Operations;
   readonly #signer: Signer;
   readonly secret: string;
-  /** What was wrong with the file, for the log. */
+  /** The file's damage, for the log. */
   readonly trouble: string | undefined;
   #saving: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();

@@ -21,7 +21,7 @@ export class AddressBook {
   /** Adds the valid TCP addresses among these. Returns whether any was new. */
   learn(key: Key, addresses: readonly string[]): boolean {
     const known = this.#known.get(key) ?? [];
-    const taken = addresses.slice(0, ADDRESSES_MAX).map(normal).filter((text) => text !== undefined);
+    const taken = tcpAddresses(addresses.slice(0, ADDRESSES_MAX)).map((address) => formatAddress(address));
     const fresh = [...new Set(taken)].filter((text) => !known.includes(text));
     if (fresh.length === 0 || (known.length === 0 && this.#known.size >= MEMBERS_MAX)) return false;
     // The one that worked stays the first.
@@ -54,9 +54,7 @@ export class AddressBook {
 
 /** The TCP addresses in a peer's list that may be dialled. */
 export function tcpAddresses(texts: readonly string[]): TcpAddress[] {
-  return texts.map(normal).filter((text) => text !== undefined).map((text) =>
-    parseAddress(text) as TcpAddress
-  );
+  return texts.flatMap((text) => dialable(text) ?? []);
 }
 
 /** The host of a TCP address, or "". */
@@ -67,13 +65,11 @@ export function hostOf(text: string): string {
 /** Addresses that are never dialled: unspecified, link-local (where clouds have their own services), multicast. */
 const NOBODYS = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.|::$|(?:fe[89ab]|ff[\da-f])[\da-f]:)/i;
 
-function normal(text: string): string | undefined {
+function dialable(text: string): TcpAddress | undefined {
   if (text.length > LENGTH_MAX) return undefined;
   try {
     const address = parseAddress(text);
-    return address.net === "tcp" && address.port > 0 && !NOBODYS.test(address.host)
-      ? formatAddress(address)
-      : undefined;
+    return address.net === "tcp" && address.port > 0 && !NOBODYS.test(address.host) ? address : undefined;
   } catch {
     return undefined;
   }

@@ -10,7 +10,7 @@ export interface Entrance {
   readonly address: TcpAddress;
 }
 
-/** What a member says of itself. */
+/** A member's description of itself. */
 interface Offer {
   readonly relays: boolean;
   readonly addresses: readonly string[];

@@ -1,7 +1,7 @@
 import { slowdown, stretched } from "../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, reasonOf } from "../../9p/mod.ts";
 import { OldMembers } from "../legacy/net/mod.ts";
-import { type P2p, startP2p } from "../p2p/mod.ts";
+import { P2p } from "../p2p/mod.ts";
 import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { AddressBook } from "./address_book.ts";
@@ -100,7 +100,7 @@ export class Net implements AsyncDisposable {
         }),
       report: (message) => report({ message }),
     });
-    const p2p = this.#p2p = startP2p({
+    const p2p = this.#p2p = new P2p({
       ...{ ...incoming, secret: options.secret, run, relay: relays, mdns, beatMs },
       onLink: (link) => {
         const replaces = this.#contacts.get(link.key)?.link !== undefined;
@@ -388,11 +388,7 @@ export class Net implements AsyncDisposable {
 function gossipOn(p2p: P2p, mesh: string): Gossip {
   const topicOf = (name: string) => `lux9/${mesh}/${name}`;
   return {
-    subscribe: (name, topic) =>
-      p2p.subscribe(topicOf(name), {
-        validate: ({ data, from }) => topic.validate(data, from),
-        isOpenTo: topic.admits && ((key) => topic.admits!(key)),
-      }),
+    subscribe: (name, topic) => p2p.subscribe(topicOf(name), topic),
     publish: (name, bytes) => p2p.publish(topicOf(name), bytes),
   };
 }

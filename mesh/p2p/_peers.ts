@@ -1,6 +1,6 @@
 import { newSecretKey } from "../member/mod.ts";
 import { Identity, Listener, type ListenReport, Lobby, type MemberStream } from "../tls/mod.ts";
-import { type P2p, type P2pOptions, startP2p, type Verdict } from "./mod.ts";
+import { P2p, type P2pOptions, type Verdict } from "./mod.ts";
 
 /** A peer on the loopback that collects what happens to it. */
 export interface TestPeer extends AsyncDisposable {
@@ -15,7 +15,7 @@ export interface TestPeer extends AsyncDisposable {
   /** Each begins with the key that it concerns, if any. */
   readonly reports: string[];
   /** Subscribes, and returns the texts as they come. The first word of a text may be its verdict. */
-  listen(topic: string, isOpenTo?: (key: string) => boolean): string[];
+  listen(topic: string, admits?: (key: string) => boolean): string[];
   say(topic: string, text: string): void;
 }
 
@@ -32,7 +32,7 @@ export function testPeer(options: Partial<P2pOptions> = {}): TestPeer {
     take: (key: string, kind: string, stream: MemberStream) => seen.streams.push({ key, kind, stream }),
     report: ({ key, message }: ListenReport) => seen.reports.push(`${key}: ${message}`),
   };
-  const p2p = startP2p({
+  const p2p = new P2p({
     ...incoming,
     secret: identity.pem,
     run: crypto.randomUUID(),
@@ -58,13 +58,13 @@ export function testPeer(options: Partial<P2pOptions> = {}): TestPeer {
     key: identity.key,
     address,
     lobby,
-    listen(topic, isOpenTo) {
+    listen(topic, admits) {
       const texts: string[] = [];
-      const validate = ({ data }: { data: Uint8Array }) => {
+      const validate = (data: Uint8Array) => {
         texts.push(new TextDecoder().decode(data));
         return texts.at(-1)!.match(/^(?:ignore|reject)/)?.[0] as Verdict ?? "accept";
       };
-      p2p.subscribe(topic, { validate, isOpenTo });
+      p2p.subscribe(topic, { validate, admits });
       return texts;
     },
     say: (topic, text) => p2p.publish(topic, new TextEncoder().encode(text)),

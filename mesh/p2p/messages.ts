@@ -1,5 +1,5 @@
 import type { ErrnoName } from "../../os/mod.ts";
-import type { Link, Verdict } from "./types.ts";
+import type { Link, P2pOptions, Verdict } from "./types.ts";
 
 /** Messages between the main isolate and the Worker. Keys are 64 hex characters; ports are transferred. */
 export type ToWorker =
@@ -41,13 +41,7 @@ export type FromWorker =
 
 export type Post = (message: FromWorker, transfer?: Transferable[]) => void;
 
-export interface Settings {
-  readonly secret: string;
-  readonly run: string;
-  readonly relay: boolean;
-  readonly mdns: boolean | { readonly port: number };
-  readonly beatMs: number;
-}
+export type Settings = Pick<P2pOptions, "secret" | "run" | "relay" | "mdns" | "beatMs">;
 
 export interface Endpoint {
   readonly host: string;

@@ -4,13 +4,5 @@
  *
  * @module
  */
-export { startP2p } from "./worker_handle.ts";
-export {
-  GOSSIP_BYTES_MAX,
-  type GossipMessage,
-  type Link,
-  type P2p,
-  type P2pOptions,
-  type TopicOptions,
-  type Verdict,
-} from "./types.ts";
+export { P2p } from "./worker_handle.ts";
+export { GOSSIP_BYTES_MAX, type Link, type P2pOptions, type Topic, type Verdict } from "./types.ts";

@@ -12,7 +12,7 @@ export class Offences {
   readonly #strangers = new Map<string, number>();
   readonly #members = new Map<string, number>();
 
-  /** The sentence to report, unless the offence is a repetition, or that of one stranger among too many. */
+  /** The sentence to report, unless the offence is a repetition, or comes from one stranger among too many. */
   note(offence: Offence, nowMs: number): string | undefined {
     const isStranger = offence.kind === "no member";
     const table = isStranger ? this.#strangers : this.#members;

@@ -9,28 +9,20 @@ import { answer, type MemberStream, readKind, requestKind, splice, writeAll } fr
 import type { Endpoint, FromWorker, Request, StreamEnd, ToWorker } from "./messages.ts";
 import { Offences } from "./offences.ts";
 import { PortStream } from "./port_stream.ts";
-import {
-  GOSSIP_BYTES_MAX,
-  type Link,
-  type P2p,
-  type P2pOptions,
-  type TopicOptions,
-  type Verdict,
-} from "./types.ts";
+import { GOSSIP_BYTES_MAX, type Link, type P2pOptions, type Topic, type Verdict } from "./types.ts";
 
 /** How long a request waits for a Worker that restarts. */
 const RESTART_MS = 5000;
 /** How long a stream has to name its kind, or to answer that. */
 const KIND_MS = 10_000;
 
-/** Starts the Worker. It admits nobody before `allow`. */
-export function startP2p(options: P2pOptions): P2p {
-  return new WorkerHandle(options);
-}
-
-/** The main isolate's side of the Worker. It keeps everything that a new Worker must be told. */
-class WorkerHandle implements P2p {
+/**
+ * This node's libp2p peer, which runs in a supervised Worker. It dials only when asked. A new Worker is given the members,
+ * addresses, relays and topics again; links are not dialled again.
+ */
+export class P2p {
   readonly links = new Map<Key, Link & { latencyMs?: number }>();
+  /** The relays that hold a reservation for this node now. */
   reserved: ReadonlySet<Key> = new Set();
   readonly #child = new Child({ spawn: (run) => this.#spawn(run) });
   #thread: WorkerThread<ToWorker, FromWorker> | undefined;
@@ -39,18 +31,20 @@ class WorkerHandle implements P2p {
   #members = new Set<Key>();
   #addresses: readonly Endpoint[] = [];
   #relays: readonly Key[] = [];
-  readonly #topics = new Map<string, TopicOptions>();
+  readonly #topics = new Map<string, Topic>();
   readonly #waiting = new Map<number, PromiseWithResolvers<PortStream | undefined>>();
   readonly #streams = new Set<PortStream>();
   readonly #offences = new Offences();
   #lastId = 0;
   #isClosed = false;
 
+  /** Starts the Worker. It admits nobody before `allow`. */
   constructor(readonly options: P2pOptions) {
     this.#child.list("libp2p");
     this.#child.send("need");
   }
 
+  /** Sets the keys that may connect. All others lose their connections at once. */
   allow(keys: Iterable<Key>): void {
     this.#members = new Set(keys);
     this.#offences.forgive(this.#members);
@@ -60,19 +54,23 @@ class WorkerHandle implements P2p {
     }
   }
 
+  /** Sets this node's addresses, `tcp!host!port`, for identify and multicast DNS. */
   announce(addresses: readonly string[]): void {
     this.#addresses = endpointsOf(addresses);
     this.#thread?.post({ type: "announce", addresses: this.#addresses });
   }
 
+  /** Asks the local network for libp2p peers. Nothing asks periodically, as every peer there answers. */
   lookAround(): void {
     this.#thread?.post({ type: "look" });
   }
 
+  /** Runs libp2p on a duplicate of an accepted socket. `fd` must stay open until this resolves, which it does when the other end has proven a member's key, or is closed. */
   async accept(fd: number, address: string): Promise<void> {
     await this.#ask({ type: "accept", fd, address }).catch(() => {});
   }
 
+  /** Runs libp2p on a proven stream with a node of the first release, until either ends. One of both ends is the dialler. */
   carry(key: Key, isDialler: boolean, stream: Duplex & { readonly address?: string }): void {
     if (this.#thread === undefined) return stream.close();
     const { port1, port2 } = new MessageChannel();
@@ -81,23 +79,32 @@ class WorkerHandle implements P2p {
     splice(stream, this.#hold({ port: port1, address }));
   }
 
+  /**
+   * Connects directly, racing the addresses (`tcp!host!port`), unless there is a direct link. It replaces a relayed one.
+   * Throws EACCES if another key answers or the member hangs up on this node, EPROTO if the port speaks no libp2p (as that
+   * of the first release), EHOSTUNREACH, or the reason of `signal`.
+   */
   dial(key: Key, addresses: readonly string[], signal?: AbortSignal): Promise<Link> {
     return this.#link(key, { type: "dial", key, addresses: endpointsOf(addresses) }, signal);
   }
 
+  /** Connects through `relay`, unless there is a link. This node needs a direct or carried link with `relay`, and `key` a reservation there. */
   dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link> {
     return this.#link(key, { type: "dial through", key, relay }, signal);
   }
 
+  /** Ends the link, and the streams on it. */
   hangUp(key: Key, reason: string): void {
     this.#thread?.post({ type: "hang up", key, reason, onlyIdle: false });
   }
 
+  /** Ends the link unless it carries streams or circuits, or its member is among the relays of `reserve`. */
   hangUpIfIdle(key: Key): void {
     if (this.#relays.includes(key)) return;
     this.#thread?.post({ type: "hang up", key, reason: "The link was not needed any more", onlyIdle: true });
   }
 
+  /** Opens a stream on the link. Throws EHOSTUNREACH without a link, the other end's refusal of `kind`, or the reason of `signal`. */
   async open(key: Key, kind: string, signal?: AbortSignal): Promise<MemberStream> {
     const stream = (await this.#ask({ type: "open", key }, signal))!;
     using _listener = onAbort(signal, () => stream.close());
@@ -113,12 +120,14 @@ class WorkerHandle implements P2p {
     }
   }
 
+  /** Sets the relays through which others may reach this node. Each is asked whenever it has a direct or carried link. */
   reserve(relays: Iterable<Key>): void {
     this.#relays = [...relays];
     this.#thread?.post({ type: "reserve", relays: this.#relays });
   }
 
-  subscribe(topic: string, options: TopicOptions): () => void {
+  /** Returns the function that unsubscribes. A topic has one subscriber. */
+  subscribe(topic: string, options: Topic): () => void {
     if (this.#topics.has(topic)) throw new NineError("EEXIST", `The topic ${topic} has a subscriber already`);
     this.#topics.set(topic, options);
     this.#tellMembers();
@@ -129,6 +138,7 @@ class WorkerHandle implements P2p {
     };
   }
 
+  /** A hint: it is lost unless this node and a neighbour subscribe and the Worker runs. Throws EMSGSIZE above `GOSSIP_BYTES_MAX`. */
   publish(topic: string, data: Uint8Array): void {
     if (data.length > GOSSIP_BYTES_MAX) {
       throw new NineError(
@@ -183,7 +193,7 @@ class WorkerHandle implements P2p {
     const members = [...this.#members];
     const closedTo = new Map<string, Key[]>();
     for (const [topic, options] of this.#topics) {
-      closedTo.set(topic, members.filter((key) => options.isOpenTo?.(key) === false));
+      closedTo.set(topic, members.filter((key) => options.admits?.(key) === false));
     }
     this.#thread?.post({ type: "allow", members, closedTo });
   }
@@ -273,7 +283,7 @@ class WorkerHandle implements P2p {
     let verdict: Verdict = "ignore";
     try {
       if (this.#members.has(from)) {
-        verdict = await this.#topics.get(topic)?.validate({ data, from }) ?? "ignore";
+        verdict = await this.#topics.get(topic)?.validate(data, from) ?? "ignore";
       }
     } catch (thrown) {
       this.options.report({ message: `Cannot validate gossip on ${topic}: ${reasonOf(thrown)}`, key: from });

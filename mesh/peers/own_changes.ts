@@ -14,7 +14,7 @@ export class OwnChanges {
   #count = 0;
   readonly close: () => void;
 
-  constructor(events: Namespace["events"], readonly now: () => number = () => performance.now()) {
+  constructor(events: Namespace["events"]) {
     this.close = events.listen((change) => {
       if (change.via === undefined) this.#add(keyOf(change));
     });
@@ -30,7 +30,7 @@ export class OwnChanges {
 
   #add(key: string): void {
     if (this.#count >= REMEMBERED_MAX) this.#forget();
-    this.#made.getOrInsert(key, []).push(this.now());
+    this.#made.getOrInsert(key, []).push(performance.now());
     this.#count++;
   }
 
@@ -40,7 +40,7 @@ export class OwnChanges {
     const madeAt = times.shift()!;
     if (times.length === 0) this.#made.delete(key);
     this.#count--;
-    return this.now() - madeAt < REMEMBERED_MS || this.#take(key);
+    return performance.now() - madeAt < REMEMBERED_MS || this.#take(key);
   }
 
   #forget(): void {

@@ -12,7 +12,7 @@ import {
 import type { Namespace } from "../../namespace/mod.ts";
 import type { Connect, Remote } from "../../servers/remote/mod.ts";
 
-/** What mounting other nodes' trees needs of this node. */
+/** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
   readonly namespace: Namespace;
   /** Closes a connection once nothing mounts its tree. */

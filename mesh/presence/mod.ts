@@ -4,7 +4,7 @@
  * @module
  */
 export { DEGREE, neighboursOf, overlayOf } from "./neighbours.ts";
-export { type LinkState, LinkStates, type Summary } from "./link_states.ts";
+export { type LinkState, LinkStates } from "./link_states.ts";
 export { Overlay, type Plan } from "./overlay.ts";
 export { recordDelayBeats } from "./record_delay.ts";
 export { redialMs } from "./redial.ts";

@@ -1,6 +1,6 @@
 import { backOffMs } from "../../os/mod.ts";
 
-/** What the next attempt to reach a member depends on. */
+/** The facts that time the next attempt to reach a member. */
 export interface Attempts {
   /** The failed attempts in a row. */
   readonly failures: number;

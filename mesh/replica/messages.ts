@@ -1,6 +1,6 @@
 import { z } from "zod";
+import { checkedJson } from "../../lib/json.ts";
 import { PAYLOAD_LENGTH_MAX } from "../dag/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
 import { VOTERS_MAX } from "../finality/mod.ts";
 import { CHECKPOINT, COUNT, HASH, HEADER, Ledger, REF, SIGNATURE, SUPPORT, VOTE } from "../ledger/mod.ts";
 
@@ -69,20 +69,10 @@ export type Of<K extends Message["kind"]> = Extract<Message, { kind: K }>;
 
 /** Checks the form of a message, which travels as JSON. Throws EPROTO. */
 export function parseMessage(text: string): Message {
-  return parse(MESSAGE, text);
+  return checkedJson(MESSAGE, text, "A message about /agreed");
 }
 
 /** The same for an announcement. */
 export function parseAnnouncement(text: string): Announcement {
-  return parse(ANNOUNCEMENT, text);
-}
-
-function parse<T extends z.ZodType>(schema: T, text: string): z.output<T> {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch (thrown) {
-    const issue = thrown instanceof z.ZodError ? thrown.issues[0] : undefined;
-    const reason = issue ? `${issue.path.join(".")}: ${issue.message}` : reasonOf(thrown);
-    throw new NineError("EPROTO", `A message about /agreed is malformed: ${reason}`);
-  }
+  return checkedJson(ANNOUNCEMENT, text, "A message about /agreed");
 }

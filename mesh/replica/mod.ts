@@ -14,4 +14,4 @@ export {
 export { isConditional } from "./outbox.ts";
 export { type Placement, placementOf } from "./placement.ts";
 export { Replica } from "./replica.ts";
-export type { DrawnBlock, Entry, Era, Host, Output, Settled } from "./types.ts";
+export type { DrawnBlock, Entry, Era, Host, Output } from "./types.ts";

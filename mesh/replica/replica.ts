@@ -37,7 +37,7 @@ export class Replica {
   readonly #drawn: DrawnBlock[] = [];
   #eraId = "";
   #isMembershipNew = true;
-  /** What the node last wrote `enlist` for. */
+  /** The cause of the node's last `enlist`. */
   #enlistedFor = "";
   #quorumSince: number | undefined;
   #wake = Infinity;
@@ -98,7 +98,7 @@ export class Replica {
   }
 
   /**
-   * What stands between the mesh and a rule set: members that are not known to support it, or else the change that
+   * The obstacle to a rule set: members that are not known to support it, or else the change that
    * adopts it. Neither where it is in force.
    */
   latestRules(needed = RULE_SET): { readonly lacking: readonly string[]; readonly adoption?: Unnamed } {

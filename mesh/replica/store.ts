@@ -17,7 +17,7 @@ export interface Execution {
   readonly order: readonly Ordered[];
 }
 
-/** What a replica remembers across restarts. Each change of it adds its journal entry to `output`. */
+/** The state that a replica keeps across restarts. Each change of it adds its journal entry to `output`. */
 export class Store {
   readonly #host: Host;
   readonly #firstEra: Era;

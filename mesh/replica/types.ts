@@ -13,7 +13,7 @@ export interface Era {
   readonly voter: string;
 }
 
-/** What a replica is given. */
+/** A replica's environment. */
 export interface Host {
   readonly rules: Rules;
   readonly identity: Signer;
@@ -44,7 +44,7 @@ export interface KeyEntry {
   readonly last?: Ref | undefined;
 }
 
-/** What the journal holds. */
+/** An entry of the journal. */
 export type Entry =
   | KeyEntry
   | { readonly kind: "era"; readonly era: Era }

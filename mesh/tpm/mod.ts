@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { checkQuote, PCR_COUNT, publicKeyPem, type Quote } from "./quote.ts";
+export { checkQuote, PCR_COUNT, publicKeyPem } from "./quote.ts";
 export { quoteOf } from "./tpm.ts";

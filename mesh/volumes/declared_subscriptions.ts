@@ -1,3 +1,4 @@
+import { Serial } from "../../lib/serial.ts";
 import type { OperationId } from "../member/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
@@ -31,7 +32,7 @@ export interface DeclaredSubscriptionsOptions {
 export class DeclaredSubscriptions {
   readonly #options: DeclaredSubscriptionsOptions;
   #declared = new Map<string, { subscription: Subscription; fulfilledFor?: OperationId; reason?: string }>();
-  #turn = Promise.resolve();
+  readonly #turn = new Serial();
   #isDue = false;
 
   constructor(options: DeclaredSubscriptionsOptions) {
@@ -57,7 +58,7 @@ export class DeclaredSubscriptions {
   retry(): void {
     if (this.#isDue || this.#declared.size === 0) return;
     this.#isDue = true;
-    this.#turn = this.#turn.then(async () => {
+    this.#turn.run(async () => {
       this.#isDue = false;
       for (const [key, entry] of this.#declared) {
         try {

@@ -4,7 +4,7 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Key, OperationId, Role } from "../member/mod.ts";
 import type { SubscriptionSettings } from "./declared_subscriptions.ts";
 
-/** What shared volumes need of the node that stores and mounts them. Volumes go by their local names. */
+/** The node that stores and mounts shared volumes. Volumes go by their local names. */
 export interface VolumeHost {
   /** The file with the secret that signs this home's records. */
   readonly keyFile: string;

@@ -1,9 +1,10 @@
 /** A member with a real key and real connections that misbehaves towards a running node, while an honest one works with it. */
 import assert from "node:assert/strict";
 import { type Duplex, Errno, Tree } from "../../9p/mod.ts";
+import { jsonBytes } from "../../lib/json.ts";
 import { type Kind, startNet } from "../../mesh/net/mod.ts";
 import { writeAll } from "../../mesh/tls/tls_stream.ts";
-import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
+import { packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
 import { newSecret, pemOf } from "../../lib/signing/mod.ts";
@@ -24,7 +25,7 @@ function frame(kind: number, payload: Uint8Array): Uint8Array {
 }
 
 const copyFrame = (kind: number, value: unknown) =>
-  packPeerFrame({ kind, channel: 0, payload: jsonPayload(value) });
+  packPeerFrame({ kind, channel: 0, payload: jsonBytes(value) });
 
 /** Sends these frames over and over, and reads nothing, until the stream is closed. */
 async function flood(stream: Duplex, frames: readonly Uint8Array[]): Promise<void> {
@@ -84,7 +85,7 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
     const forged = genuine.with(-1, genuine.at(-1)! ^ 1);
     const wrong: [string, Kind, Uint8Array, RegExp][] = [
       ["a huge message", "member", Uint8Array.of(255, 255, 255, 127, 2), /message of 2147483647 bytes/],
-      ["a malformed message", "member", frame(MEMBER.about, jsonPayload([])), /cannot be read/],
+      ["a malformed message", "member", frame(MEMBER.about, jsonBytes([])), /cannot be read/],
       ["a forged operation", "member", frame(MEMBER.operations, forged), /sign/],
       ["noise in place of an exchange", sync, new Uint8Array(100).fill(99), /A frame of \d+ bytes/],
     ];
@@ -100,7 +101,7 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
     }
 
     const about = (addresses: string[]) =>
-      frame(MEMBER.about, jsonPayload({ protocol: 1, version: "", addresses }));
+      frame(MEMBER.about, jsonBytes({ protocol: 1, version: "", addresses }));
     const floods: [string, Kind, Uint8Array[]][] = [
       ["pings", "member", [frame(MEMBER.ping, new Uint8Array(8))]],
       ["new addresses", "member", [about([]), about([...addresses])]],

@@ -2,7 +2,7 @@ import { recordsIn } from "../schedule/anti_entropy_schedule.ts";
 import type { PeerIdentity } from "../connected_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 
-/** What is known of a connected peer. */
+/** The facts about a connected peer. */
 export interface PeerFacts {
   readonly peer: PeerIdentity;
   /** Its last known heads. */

@@ -17,7 +17,7 @@ export interface Holders {
   readonly denied?: readonly string[];
 }
 
-/** What one replica knows of the other holders, and what each is to it: a branch, a neighbour or neither. Pure. */
+/** One replica's view of the other holders. Each is a branch, a neighbour or neither. Pure. */
 export class Neighbourhood {
   readonly contacts = new Map<string, Contact>();
   /** In the order of the keys, from this node's on round the ring, so that holders do not all ask the same one first. */

@@ -43,7 +43,7 @@ export interface Own {
   readonly isOnDemand?: boolean;
 }
 
-/** What a peer says of its replica, with the fields of the frame `known`. */
+/** A peer's report on its replica, with the fields of the frame `known`. */
 export interface Hint {
   readonly has: string;
   readonly told: readonly string[];

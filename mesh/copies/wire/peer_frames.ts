@@ -39,7 +39,7 @@ export interface PeerFrame {
 
 const HEAD_BYTES = 9;
 /** Enough for the largest message of a session, and for a piece of a state transfer. */
-export const PEER_FRAME_BYTES_MAX = 2 * 1024 * 1024 + 64;
+const PEER_FRAME_BYTES_MAX = 2 * 1024 * 1024 + 64;
 /** The limit for all kinds but `message`. */
 const JSON_BYTES_MAX = 32 * 1024;
 /** The most peers that a hint can name. Any further peers get the hint from everybody. */
@@ -50,7 +50,7 @@ const has = z.string().regex(/^[0-9]{1,15}-[0-9a-f]{32}$/);
 /** Key prefixes of the peers that have these heads, or will hear of them from the sender. */
 const told = z.array(z.string().regex(/^[0-9a-f]{16}$/)).max(TOLD_MAX).default([]);
 
-export const helloSchema = z.object({
+const helloSchema = z.object({
   protocol: z.number().int(),
   volume: z.string().min(1).max(64),
   /** The sender has no replica yet, and wants a first copy. */
@@ -178,10 +178,6 @@ export function parseHello(frame: PeerFrame, volume: string): PeerHello {
   }
   if (hello.volume !== volume) throw new NineError("EINVAL", "The peer has another volume");
   return hello;
-}
-
-export function jsonPayload(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
 }
 
 /** Throws EINVAL unless the payload fits the schema. */

@@ -2,7 +2,8 @@ import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { FrameReader } from "../../../lib/io/frame_reader.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { jsonPayload, packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
+import { jsonBytes } from "../../../lib/json.ts";
+import { packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;
 /** The link is closed if the peer accepts no bytes for this long. */
@@ -64,7 +65,7 @@ export class PeerLink {
   }
 
   sendJson(kind: number, channel: number, value: unknown): Promise<void> {
-    return this.send({ kind, channel, payload: jsonPayload(value) });
+    return this.send({ kind, channel, payload: jsonBytes(value) });
   }
 
   close(): void {

@@ -26,7 +26,7 @@ const MARK_BYTES = 4;
 const CIPHER_KEY_BYTES = 16;
 const SLOT_BYTES = MARK_BYTES + CIPHER_KEY_BYTES;
 /** A volume with more holders hints at as many of them, chosen at random. */
-export const SLOTS_MAX = 512;
+const SLOTS_MAX = 512;
 const IV = new Uint8Array(12);
 
 export interface Heads {

@@ -24,7 +24,7 @@ const ADDRESSES_MAX = 8;
 /** Answers are multicast, so a second one within this time would add nothing (RFC 6762, 6). */
 const ANSWER_REST_MS = 1000;
 
-/** What this needs of the package `multicast-dns`. */
+/** The used part of the package `multicast-dns`. */
 interface Socket extends EventEmitter {
   query(name: string, type: string): void;
   respond(answers: { name: string; type: string; ttl: number; data: unknown }[]): void;

@@ -84,10 +84,6 @@ const about = z.object({
 
 export type About = z.infer<typeof about>;
 
-export function writeJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
 /** Throws EPROTO for an invalid body. Fields of later versions are dropped. */
 export function readAbout(bytes: Uint8Array): About {
   return readJson(about, bytes);

@@ -1,3 +1,4 @@
+import { jsonBytes } from "../../../lib/json.ts";
 import { type MemberStream, writeAll } from "../../tls/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
@@ -10,7 +11,6 @@ import {
   readCall,
   readHeldFrame,
   writeCall,
-  writeJson,
 } from "./held_frames.ts";
 
 export interface HeldLinkOptions {
@@ -72,7 +72,7 @@ export class HeldLink {
     this.#told = text;
     const waiting = this.#queue.findIndex(({ type }) => type === Held.About);
     if (waiting >= 0) this.#queue.splice(waiting, 1);
-    this.#send(Held.About, writeJson(about));
+    this.#send(Held.About, jsonBytes(about));
   }
 
   /** Asks the other end to open a stream. */
@@ -83,7 +83,7 @@ export class HeldLink {
   /** Asks at which of these addresses the other end reaches this node. Returns none if it does not answer in time. */
   async askReached(addresses: readonly string[], maxMs: number): Promise<string[]> {
     const reached = this.#reached ??= Promise.withResolvers<string[]>();
-    this.#send(Held.Try, writeJson(addresses));
+    this.#send(Held.Try, jsonBytes(addresses));
     using _timer = setTimeout(() => reached.resolve([]), maxMs);
     try {
       return (await reached.promise).filter((address) => addresses.includes(address));
@@ -159,7 +159,7 @@ export class HeldLink {
   async #try(addresses: readonly string[]): Promise<void> {
     if (this.#isTrying) return;
     this.#isTrying = true;
-    this.#send(Held.Reached, writeJson(await this.options.onTry(addresses).catch(() => [])));
+    this.#send(Held.Reached, jsonBytes(await this.options.onTry(addresses).catch(() => [])));
     this.#isTrying = false;
   }
 }

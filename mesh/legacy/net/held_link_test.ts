@@ -1,11 +1,12 @@
 /** Valid and invalid frames on a held link. */
 import assert from "node:assert/strict";
 import { NineError } from "../../../9p/mod.ts";
+import { jsonBytes } from "../../../lib/json.ts";
 import { amount } from "../../../tests/amount.ts";
 import { until } from "../../../tests/slowness.ts";
 import { PortStream } from "../../p2p/port_stream.ts";
 import { writeAll } from "../../tls/mod.ts";
-import { Held, heldFrame, readHeldFrame, writeJson } from "./held_frames.ts";
+import { Held, heldFrame, readHeldFrame } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 
 function link(): { link: HeldLink; other: PortStream; ends: string[]; asked: string[][] } {
@@ -28,8 +29,8 @@ Deno.test("HeldLink: ends at an invalid header, before allocating the body", asy
     "4 GiB": new Uint8Array([Held.Hint, 0xff, 0xff, 0xff, 0xff]),
     "no such type": heldFrame(99 as Held, new Uint8Array(1)),
     "no JSON": heldFrame(Held.About, new TextEncoder().encode("{")),
-    "too many addresses": heldFrame(Held.About, writeJson({ ...about, addresses: Array(17).fill("x") })),
-    "others that are no keys": heldFrame(Held.About, writeJson({ ...about, others: { "../..": [] } })),
+    "too many addresses": heldFrame(Held.About, jsonBytes({ ...about, addresses: Array(17).fill("x") })),
+    "others that are no keys": heldFrame(Held.About, jsonBytes({ ...about, others: { "../..": [] } })),
     "a call of nothing": heldFrame(Held.Call, new Uint8Array(3)),
   };
   for (const [name, frame] of Object.entries(bad)) {

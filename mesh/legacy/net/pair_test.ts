@@ -1,15 +1,16 @@
 /** Which held link with an old member stays, and when it ends. */
 import assert from "node:assert/strict";
+import { jsonBytes } from "../../../lib/json.ts";
 import { hear, ownClock, silent } from "../../net/presence/_streams.ts";
 import { OpenStreams } from "../../net/presence/open_streams.ts";
-import { Held, heldFrame, writeJson } from "./held_frames.ts";
+import { Held, heldFrame } from "./held_frames.ts";
 import { Pair } from "./pair.ts";
 
 const BEAT_MS = 60_000;
 const ABOUT = { addresses: [], seen: "", relays: false, others: {} };
 
 function held(isRelayed = false, more: object = {}) {
-  return silent(isRelayed, heldFrame(Held.About, writeJson({ ...ABOUT, ...more })));
+  return silent(isRelayed, heldFrame(Held.About, jsonBytes({ ...ABOUT, ...more })));
 }
 
 function pairWithB(streams = new OpenStreams()): Pair & Disposable {

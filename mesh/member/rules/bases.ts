@@ -1,7 +1,8 @@
+import type { Body } from "../bodies.ts";
 import type { Entry, History } from "./history.ts";
 import { NineError } from "../../../os/mod.ts";
 import { isSignedBy, joinStatement, volumeKeyStatement } from "../key.ts";
-import type { Body, Key, Operation, OperationId, Role } from "../types.ts";
+import type { Key, Operation, OperationId, Role } from "../types.ts";
 
 /** The roles by rank: a lower one may do less. */
 export const ROLES: readonly Role[] = ["relay", "reader", "member", "admin"];

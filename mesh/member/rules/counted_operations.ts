@@ -1,6 +1,7 @@
+import type { Body } from "../bodies.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type Entry, type History } from "./history.ts";
-import type { Body, Operation } from "../types.ts";
+import type { Operation } from "../types.ts";
 
 /** An operation of one kind. */
 export type Of<K extends Body["kind"]> = Entry & {

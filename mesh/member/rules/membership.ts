@@ -1,15 +1,16 @@
+import type { BodyOf } from "../bodies.ts";
 import type { Bases } from "./bases.ts";
 import { CountedOperations } from "./counted_operations.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type History } from "./history.ts";
 import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
-import type { BeginEra, Found, Invitation, Key, Member, Membership, OperationId } from "../types.ts";
+import type { Invitation, Key, Member, Membership, OperationId } from "../types.ts";
 
 /** Computes the membership from all operations of a mesh. */
 export function membershipOf(history: History, bases: Bases, decisions: Decisions): Membership {
   const [{ operation: { id, author, body } }] = history.entries;
-  const { name, recovery } = body as Found;
+  const { name, recovery } = body as BodyOf<"found">;
   const counting = new CountedOperations(history, decisions);
   const { members, counts } = membersOf(history, bases, decisions, counting);
   return {
@@ -30,7 +31,7 @@ function erasOf(history: History, decisions: Decisions): Pick<Membership, "era" 
   for (
     const entry of history.entries.filter(({ operation }) => operation.body.kind === "era").sort(compareAge)
   ) {
-    const body = entry.operation.body as BeginEra;
+    const body = entry.operation.body as BodyOf<"era">;
     if (body.number > nextEra) continue;
     if (body.number === nextEra) nextEra++;
     if (decisions.counts(entry) && body.number >= (era?.number ?? 0)) {

@@ -1,3 +1,4 @@
+import { mapConcurrently } from "../../../lib/slots.ts";
 import type { Contact } from "./contact.ts";
 import type { Key } from "../types.ts";
 
@@ -28,11 +29,8 @@ export class WayChecks {
       contact.isThere && isInDoubt(contact) &&
       performance.now() - (this.#triedAt.get(contact) ?? -Infinity) > AGAIN_MS;
     const due = [...this.contacts.values()].filter(isDue);
-    await Promise.all(Array.from({ length: AT_ONCE }, async () => {
-      for (let contact: Contact | undefined; (contact = due.pop());) {
-        const tried = contact;
-        await this.probe(tried.key).catch(() => this.#triedAt.set(tried, performance.now()));
-      }
-    }));
+    await mapConcurrently(due.reverse(), AT_ONCE, async (contact) => {
+      await this.probe(contact.key).catch(() => this.#triedAt.set(contact, performance.now()));
+    });
   }
 }

@@ -1,6 +1,6 @@
 import { MUTE_MS } from "../messages.ts";
 
-/** What one neighbour may send on one topic: so much a second, and a burst. Duplicates count. */
+/** The limits for one neighbour on one topic: a rate per second, and a burst. Duplicates count. */
 export const MESSAGES = { rate: 200, burst: 2000 };
 export const BYTES = { rate: 2 * 1024 * 1024, burst: 16 * 1024 * 1024 };
 /**
@@ -8,7 +8,7 @@ export const BYTES = { rate: 2 * 1024 * 1024, burst: 16 * 1024 * 1024 };
  * neighbours flood it, but then by no more than their limits together.
  */
 export const INVALID = { rate: 0.1, burst: 10 };
-export const EXCESS = { rate: 10 * MESSAGES.rate, burst: 5 * MESSAGES.burst };
+const EXCESS = { rate: 10 * MESSAGES.rate, burst: 5 * MESSAGES.burst };
 
 /** The score of one neighbour's gossip, in token buckets. It outlasts connections. Times are in milliseconds. */
 export class Conduct {
