@@ -3,7 +3,7 @@ import { type Change, type Config, parseConfig } from "../node/config/mod.ts";
 import { prepareHome, socketOf } from "../node/home/mod.ts";
 import { buildTree, type Tree } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
-import { SERVICE_KEYS } from "./list.ts";
+import { SERVICE_KEYS } from "./declared.ts";
 
 export interface LiveNode extends AsyncDisposable {
   readonly home: string;

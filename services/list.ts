@@ -1,73 +1,35 @@
-import type { ConfigKeys } from "../node/config/mod.ts";
-import { advice } from "./advice/service.ts";
-import { agreed } from "./agreed/service.ts";
-import { borrows } from "./borrows/service.ts";
-import { configuration } from "./configuration/service.ts";
-import { cpu } from "./cpu/service.ts";
-import { exported } from "./exported/service.ts";
-import { folders } from "./folders/service.ts";
-import { machine } from "./machine/service.ts";
-import { http } from "./http/service.ts";
-import { links } from "./links/service.ts";
-import { listeners } from "./listeners/service.ts";
-import { log } from "./log/service.ts";
-import { mesh } from "./mesh/service.ts";
-import { mounts } from "./mounts/service.ts";
-import { namespaceControl } from "./namespace/service.ts";
-import { packages } from "./packages/service.ts";
-import { policyFiles } from "./policies/service.ts";
-import { proc } from "./proc/service.ts";
-import { quota } from "./quotas/service.ts";
-import { remoteChanges } from "./remote_changes/service.ts";
-import { scheduler } from "./scheduler/service.ts";
-import { search } from "./search/service.ts";
-import { servers } from "./hosting/service.ts";
-import { status } from "./status/service.ts";
-import { sync } from "./sync/service.ts";
-import { translators } from "./translators/service.ts";
-import { update } from "./update/service.ts";
-import { users } from "./users/service.ts";
-import { vaults } from "./vaults/service.ts";
-import { volumes } from "./volumes/service.ts";
-import { declaredBy } from "../node/service/declared.ts";
-import type { Declared } from "../node/service/declaration.ts";
-
-/** The services of a node. Each starts after those that it needs, and otherwise in this order. */
-export const SERVICES = [
-  users,
-  namespaceControl,
-  log,
-  status,
-  volumes,
-  sync,
-  scheduler,
-  translators,
-  packages,
-  exported,
-  agreed,
-  servers,
-  mounts,
-  policyFiles,
-  quota,
-  borrows,
-  proc,
-  search,
-  machine,
-  configuration,
-  mesh,
-  remoteChanges,
-  cpu,
-  links,
-  folders,
-  update,
-  vaults,
-  advice,
-  // These stay last: clients must find the whole tree.
-  listeners,
-  http,
-];
-
-export const DECLARED: Declared = declaredBy(SERVICES);
-
-/** The schema of `lux9.yaml`, for `parseConfig`. */
-export const SERVICE_KEYS: ConfigKeys = DECLARED.keys;
+/**
+ * The services of a node, one line each. A service starts after those that it needs, and otherwise in the order of the
+ * numbers, since JavaScript sorts a module's exports by name. An array of `await import(…)` would slow every start.
+ */
+export { users as "100" } from "./users/service.ts";
+export { namespaceControl as "110" } from "./namespace/service.ts";
+export { log as "120" } from "./log/service.ts";
+export { status as "130" } from "./status/service.ts";
+export { volumes as "140" } from "./volumes/service.ts";
+export { sync as "150" } from "./sync/service.ts";
+export { scheduler as "160" } from "./scheduler/service.ts";
+export { translators as "170" } from "./translators/service.ts";
+export { packages as "180" } from "./packages/service.ts";
+export { exported as "190" } from "./exported/service.ts";
+export { agreed as "200" } from "./agreed/service.ts";
+export { servers as "210" } from "./hosting/service.ts";
+export { mounts as "220" } from "./mounts/service.ts";
+export { policyFiles as "230" } from "./policies/service.ts";
+export { quota as "240" } from "./quotas/service.ts";
+export { borrows as "250" } from "./borrows/service.ts";
+export { proc as "260" } from "./proc/service.ts";
+export { search as "270" } from "./search/service.ts";
+export { machine as "280" } from "./machine/service.ts";
+export { configuration as "290" } from "./configuration/service.ts";
+export { mesh as "300" } from "./mesh/service.ts";
+export { remoteChanges as "310" } from "./remote_changes/service.ts";
+export { cpu as "320" } from "./cpu/service.ts";
+export { links as "330" } from "./links/service.ts";
+export { folders as "340" } from "./folders/service.ts";
+export { update as "350" } from "./update/service.ts";
+export { vaults as "360" } from "./vaults/service.ts";
+export { advice as "370" } from "./advice/service.ts";
+// These stay last: clients must find the whole tree.
+export { listeners as "980" } from "./listeners/service.ts";
+export { http as "990" } from "./http/service.ts";

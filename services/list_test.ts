@@ -6,10 +6,10 @@ import { Policy, Zone } from "../policies/mod.ts";
 import { freePort } from "../tools/test/free_port.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { liveNode } from "./_live_node.ts";
-import { DECLARED, SERVICE_KEYS, SERVICES } from "./list.ts";
 import { RunningServices } from "../node/service/running_services.ts";
 import { declareService, type Server, type ServiceContext } from "../node/service/declaration.ts";
 import { declaredBy } from "../node/service/declared.ts";
+import { DECLARED, SERVICE_KEYS, SERVICES } from "./declared.ts";
 
 Deno.test("services start after their needs, and all apply and stop although one fails", async () => {
   const calls: string[] = [];
@@ -68,6 +68,11 @@ Deno.test("every top-level name is declared, and policies, translators, exports 
   assert.equal((await search(node.client, "/", "only-a", 10)).entries[0].path, "/configuration/only-a");
   await node.apply("");
   assert.deepEqual([zone("configuration"), await isComputable("configuration")], [Zone.CONTROL, false]);
+});
+
+Deno.test("the listeners start last, so that clients find the whole tree", () => {
+  const { declarations } = new RunningServices(SERVICES, parseConfig(""), {} as Server);
+  assert.deepEqual(declarations.slice(-2).map(({ name }) => name), ["listeners", "http"]);
 });
 
 Deno.test("two services cannot declare one name", () => {

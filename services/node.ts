@@ -4,12 +4,12 @@ import { startingConfig } from "../node/config/mod.ts";
 import { prepareHome, takeHome } from "../node/home/mod.ts";
 import type { DataPlace } from "../node/mounts/mod.ts";
 import { http } from "./http/service.ts";
-import { SERVICE_KEYS } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
 import { mounts } from "./mounts/service.ts";
 import type { Launch } from "../node/service/declaration.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
+import { SERVICE_KEYS } from "./declared.ts";
 
 export type NodeOptions = Launch & Pick<TreeOptions, "home" | "onRested" | "restMs">;
 

@@ -7,11 +7,11 @@ import { auditFolder } from "../node/home/mod.ts";
 import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
-import { DECLARED, SERVICES } from "./list.ts";
 import { listeners } from "./listeners/service.ts";
 import { RunningServices } from "../node/service/running_services.ts";
 import type { Server, ServiceContext } from "../node/service/declaration.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";
+import { DECLARED, SERVICES } from "./declared.ts";
 
 export interface Tree {
   /** What clients see. */

@@ -4,7 +4,7 @@ import { VolumeStore } from "../state/volume/mod.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { buildTree } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
-import { SERVICE_KEYS } from "./list.ts";
+import { SERVICE_KEYS } from "./declared.ts";
 
 Deno.test("a volume that does not open is told of, and all else is served", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-tree-" });

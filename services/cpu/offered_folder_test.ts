@@ -4,9 +4,9 @@ import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { FileServers } from "../../node/mounts/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { SERVICE_KEYS } from "../list.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { offeredFolder } from "./offered_folder.ts";
+import { SERVICE_KEYS } from "../declared.ts";
 
 Deno.test("offeredFolder: a client that is no honest kernel gains no rights on the caller's machine, and locks hold there", async () => {
   await using stack = new AsyncDisposableStack();

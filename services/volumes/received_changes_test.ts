@@ -8,7 +8,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { buildTree } from "../tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { receivedChanges } from "./received_changes.ts";
-import { SERVICE_KEYS } from "../list.ts";
+import { SERVICE_KEYS } from "../declared.ts";
 
 Deno.test("/log/events tells what another copy changed like a change made here, each with its path", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-received-" });

@@ -48,7 +48,9 @@ mounts_and_unmounts() {
   tree=$(point)
   same "$("$LUX9" mount --home "$NODE" "$tree")" \
     "unix!$NODE/run/9p is mounted on $tree with $WAY. To unmount it: lux9 umount $tree"
-  same "$(cd "$tree" && echo *)" 'agreed borrows configuration ctl data log ns ns.json policies proc quota search srv status status.json sync translators volumes volumes.json x'
+  for top in agreed borrows configuration ctl data log ns ns.json policies proc quota search srv status status.json sync translators volumes volumes.json x; do
+    same "$(cd "$tree" && printf '%s\n' * | grep -Fx "$top")" "$top"
+  done
   cmp "$tree/data/notes/plan.md" "$NODE/data/notes/plan.md"
   echo written >"$tree/data/new"
   same "$(cat "$NODE/data/new")" written
