@@ -18,7 +18,7 @@ export interface RunningNode {
   readonly addresses: readonly string[];
   /** Where it serves HTTP. */
   readonly urls: readonly string[];
-  /** What `/data` is, unless lux9.yaml says so. */
+  /** The source of `/data`, unless lux9.yaml says so. */
   readonly data: DataPlace | undefined;
   /** How many example files `demo` added. */
   readonly demoFiles: number;

@@ -14,7 +14,7 @@ import { ChangingUsers, type Users } from "../node/users/mod.ts";
 import { DECLARED, SERVICES } from "./declared.ts";
 
 export interface Tree {
-  /** What clients see. */
+  /** The tree that clients see. */
   readonly server: FileServer<object, unknown>;
   /** The rules that are in force in it. */
   readonly policies: NodePolicies;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { Child, type ChildOptions, children, type Instance, type Run } from "./child.ts";
+export { Child, children, type Instance, type Run } from "./child.ts";
 export { fileClosed, fileOpened, killPoint, supervised } from "./in_worker.ts";
 export { type Command, COMMANDS, type State, STOP_MS } from "./step.ts";
 export { WorkerThread } from "./worker_thread.ts";

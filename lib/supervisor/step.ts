@@ -104,7 +104,7 @@ export function step(state: State, event: Event, nowMs: number, backOff = BACK_O
   }
 }
 
-/** What a person should know about the child, if anything. */
+/** The child's trouble, for the status. */
 export function troubleOf({ phase, failures, death }: State): string | undefined {
   if (phase.name === "stopped") return "is stopped";
   if (phase.name === "stopping" && phase.signal === "ignored") return "was killed and does not end";

@@ -38,6 +38,11 @@ export class AuditLog implements Auditor {
     return this.options.owner ?? true;
   }
 
+  /** Records a command that a control file has carried out. */
+  recordCommand(user: string, action: string, path: string): void {
+    this.record({ user, action, path, effect: "allow", rule: "owner" });
+  }
+
   record({ user, action, path, from, effect, rule }: AuditEntry): void {
     // Asking about the policies changes nothing. Neither does opening `.rpc`, whose requests have records of their own.
     const isQuestion = path === "/policies/query" || path === "/agreed/.rpc" && action === "write";

@@ -8,7 +8,7 @@ export interface Seal {
   readonly hash: string;
 }
 
-/** What comes before the first batch. */
+/** The start of the chain, before the first batch. */
 export const NO_SEAL: Seal = { batch: 0, previous: "", hash: "0".repeat(64) };
 export const SEAL_START = '{"batch":';
 /** No batch is longer. */

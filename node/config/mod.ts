@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { ADDRESS_RANGE_PROBLEM, type AddressRange, parseAddressRange } from "./schema/address_range.ts";
+export { ADDRESS_RANGE_PROBLEM, parseAddressRange } from "./schema/address_range.ts";
 export { type Allow, type Allowance, grantedPaths, principalOf, rightsOf } from "./schema/allow.ts";
 export {
   type Config,
@@ -12,7 +12,6 @@ export {
   type ExportConfig,
   exportsOutside,
   KEYS,
-  type MeshConfig,
   type MountConfig,
   parseConfig,
   readConfig,
@@ -25,6 +24,7 @@ export { unshare } from "./edits/aliases.ts";
 export { grantedIn, withdrawnIn } from "./edits/allow.ts";
 export { httpAddedIn } from "./edits/http.ts";
 export { EditedList, withSection } from "./edits/list.ts";
+export { editedMap } from "./edits/map.ts";
 export { mountedIn, unmountedIn, withMount } from "./edits/mounts.ts";
 export { retentionIn, retentionOf, undeclaredIn } from "./edits/retention.ts";
 export { serverIn, serverRemovedIn } from "./edits/servers.ts";

@@ -10,7 +10,7 @@ export interface Change {
   readonly text: string;
   /** It takes effect at the next start, and `verify` reports it until then. */
   readonly needsRestart?: boolean;
-  /** What is lost for good, even if the earlier configuration comes back. */
+  /** The data that is lost for good, even if the earlier configuration comes back. */
   readonly irreversible?: string;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What is mounted in a node's tree: the mounts of `lux9.yaml`, their file servers, and the top-level paths of services.
+ * The layout of a node's tree: the mounts of `lux9.yaml`, their file servers, and the top-level paths of services.
  *
  * @module
  */

@@ -19,7 +19,7 @@ import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
 
-/** What `/data` is unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
+/** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
 export type DataPlace = { readonly volume: string } | { readonly folder: string };
 
 /** Mounts volumes in the node's namespace, or `into` a draft of it. */

@@ -9,7 +9,7 @@ import { volumeStore } from "./origins.ts";
 /** Policy files by name. */
 export type PolicyFiles = ReadonlyMap<string, PolicyFile>;
 
-/** What rules need to know of the mesh. */
+/** The facts about the mesh that rules need. */
 export interface MeshFacts {
   readonly roles: Roles;
   /** The shared volumes, by their names on this node. */

@@ -13,7 +13,7 @@ export {
   requireUnscopedOwner,
   unscopedOwnerFile,
 } from "./owner_only.ts";
-export { processClaim, type ProcessUser, processUser } from "./process_user.ts";
+export { processClaim, processUser } from "./process_user.ts";
 export { userFolder, withUserFolder } from "./user_folder.ts";
 export {
   type Believes,

@@ -16,7 +16,7 @@ export interface Users {
 
 const NONE: User = { name: "none", groups: new Set(), standing: "none" };
 
-/** What `lux9.yaml` says of users and groups. */
+/** The users and groups of `lux9.yaml`. */
 export interface UsersConfig {
   readonly users: Readonly<Record<string, { readonly uid: number; readonly groups: readonly string[] }>>;
   readonly groups: Readonly<Record<string, number>>;

@@ -1,5 +1,5 @@
-import { Client, type Duplex, type Listener, Tree, type User } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { type Duplex, type Listener, Tree, type User } from "../../9p/mod.ts";
+import { ownClient } from "../../node/service/own_client.ts";
 
 /** The two files that the observer may read. The guard refuses it every other file, and every change. */
 const SCOPES = ["/health.json", "/log/errors"].map((path) => ({ path, write: false }));
@@ -10,8 +10,6 @@ export async function asObserver<T>(
   act: (tree: Tree) => Promise<T>,
 ): Promise<T> {
   const user: User = { ...node.owner, scopes: SCOPES, isDelegated: true, isObserver: true };
-  const [near, far] = duplexPair();
-  node.serve(far, { address: "observer", strict: false, identify: () => user });
-  await using client = await Client.start(near);
+  await using client = await ownClient(node, "observer", user);
   return await act(await Tree.attach(client, { uname: user.name }));
 }

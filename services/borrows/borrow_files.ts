@@ -2,28 +2,18 @@ import { z } from "zod";
 import { BORROW_KEYS_MAX, type BorrowStatus, isBorrowKey } from "../../9p/client_only.ts";
 import { type Call, type FileServer, NineError, serverSide } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { type Auditor, type Borrows, loadBorrows, type Loan, type Namespace } from "../../namespace/mod.ts";
+import { type Borrows, loadBorrows, type Loan } from "../../namespace/mod.ts";
 import { Errno, errnoName, errnoOf } from "../../os/mod.ts";
-import { ctl, type CtlOptions, quoteWord, splitWords, type Stream } from "../../servers/ctl/mod.ts";
+import { ctl, quoteWord, splitWords, type Stream } from "../../servers/ctl/mod.ts";
 import { resolveLinks } from "../policies/links.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
-import type { TopPaths } from "../../node/mounts/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { BORROW_USAGE, parseBorrow } from "./borrow_line.ts";
 import { Lines } from "./lines.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 type Server = FileServer<object>;
-
-/** The parts of the node that borrows need. */
-export interface BorrowHost {
-  readonly namespace: Namespace;
-  readonly paths: TopPaths;
-  readonly audit: Auditor;
-  readonly owned: CtlOptions;
-  /** A request of the node's owner. */
-  readonly call: Call;
-}
 
 const USAGE = `${BORROW_USAGE}, renew, release, join KEY… or end ID`;
 
@@ -34,7 +24,7 @@ const mountAnswer = z.object({
 });
 
 /** `/borrows`, as docs/borrow.md describes it. */
-export async function borrowFiles(node: BorrowHost, volumes: Volumes): Promise<Server> {
+export async function borrowFiles(node: ServiceContext, volumes: Volumes): Promise<Server> {
   const { Borrows } = await loadBorrows();
   const borrows = new Borrows(node.namespace, {
     call: node.call,
@@ -59,7 +49,7 @@ function statusLine({ id, state, kind, path, user, since, waiters, note }: Borro
 }
 
 /** One open of `ctl`: at most one borrow, which ends when the file is closed. Writes never wait; reads tell what happens. */
-function borrowDialogue(borrows: Borrows, { namespace, audit }: BorrowHost): Stream {
+function borrowDialogue(borrows: Borrows, { namespace, audit }: ServiceContext): Stream {
   const lines = new Lines();
   let loan: Loan | undefined;
   let isUsed = false;

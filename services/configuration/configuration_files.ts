@@ -90,13 +90,7 @@ export function configurationFiles(
     }
     const answer = await answerRequest(configuration, request, contents);
     if (request.verb !== "plan") {
-      audit.record({
-        user: user.name,
-        action: line,
-        path: "/configuration/ctl",
-        effect: "allow",
-        rule: "owner",
-      });
+      audit.recordCommand(user.name, line, "/configuration/ctl");
     }
     return jsonText(answer);
   }

@@ -28,7 +28,7 @@ export const configuration = declareService({
       report(reason: string) {
         console.error(`lux9: ${reason}`);
         log.error({ user, request: "apply", path: "/configuration", code: "warning", reason });
-        node.audit.record({ user, action: reason, path: "/configuration", effect: "allow", rule: "owner" });
+        node.audit.recordCommand(user, reason, "/configuration");
       },
       status() {
         try {

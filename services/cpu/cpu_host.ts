@@ -1,13 +1,8 @@
-import type { Call, Duplex, Export, Listener, User } from "../../9p/mod.ts";
+import type { Duplex, Export, User } from "../../9p/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { Namespace } from "../../namespace/mod.ts";
 import type { Limits } from "../../lib/supervisor/confine/mod.ts";
-import type { AuditLog } from "../../node/audit/mod.ts";
-import type { Config } from "../../node/config/mod.ts";
-import type { FileServers } from "../../node/mounts/mod.ts";
-import type { NodePolicies } from "../../node/policies/node_policies.ts";
-import type { Users } from "../../node/users/mod.ts";
 import type { MeshAccess } from "../mesh/mesh_access.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** The key `cpu` of lux9.yaml. */
 export interface CpuSettings {
@@ -17,20 +12,7 @@ export interface CpuSettings {
 
 /** The parts of a node that jobs need. */
 export interface CpuHost extends Pick<MeshAccess, "dial"> {
-  /** `ServiceContext` describes these. */
-  readonly node: {
-    readonly home: string;
-    readonly config: Config & { readonly cpu?: CpuSettings };
-    readonly users: Users;
-    readonly owned: { readonly uid: string; readonly gid: string };
-    readonly call: Call;
-    readonly namespace: Namespace;
-    readonly servers: FileServers;
-    readonly policies: NodePolicies;
-    readonly audit: AuditLog;
-    readonly services: { readonly started: Promise<void> };
-    serve(duplex: Duplex, who: Listener): void;
-  };
+  readonly node: ServiceContext & { readonly config: { readonly cpu?: CpuSettings } };
   /** Where the offers to detached jobs are kept. */
   readonly offersFile: string;
   mesh(): RunningMesh | undefined;

@@ -1,9 +1,9 @@
-import { Client, Errno, errnoOf, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";
+import { ownClient } from "../../node/service/own_client.ts";
 
 const RETRY = { firstMs: 200, lastMs: 10_000 };
 const WAIT_BYTES_MAX = 16 * 1024;
@@ -13,9 +13,7 @@ const WAIT_BYTES_MAX = 16 * 1024;
  * through any time in which the node is away.
  */
 export async function jobEnd(host: CpuHost, key: Key, job: number, signal: AbortSignal): Promise<void> {
-  const [ours, theirs] = duplexPair();
-  host.node.serve(theirs, { address: "cpu", strict: false, identify: () => host.node.users.owner });
-  await using client = await Client.start(ours);
+  await using client = await ownClient(host.node, "cpu", host.node.users.owner);
   const tree = await Tree.attach(client);
   for (let attempts = 1; !signal.aborted; attempts++) {
     const kept = host.mesh()?.kept;

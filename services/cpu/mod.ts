@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { type CpuHost, type CpuSettings } from "./cpu_host.ts";
+export type { CpuHost } from "./cpu_host.ts";
 export { JobDesk } from "./job_desk.ts";
 export { offerControl, type OfferLine } from "./offer_control.ts";
 export { Offers } from "./offers.ts";

@@ -9,11 +9,11 @@ import { translators } from "../translators/service.ts";
 const VERBS: [string, string] = ["allow", "no longer allow"];
 
 export interface ExportService extends Service {
-  /** What other nodes may do, and who their connections are to this one's engine. */
+  /** The rights of other nodes, and the users that their connections act as. */
   readonly exports: Exports;
 }
 
-/** What other nodes see of the tree: `export:` and `allow:` in lux9.yaml. */
+/** The part of the tree that other nodes see: `export:` and `allow:` in lux9.yaml. */
 export const exported = declareService({
   name: "exports",
   needs: { translators },

@@ -23,13 +23,7 @@ export async function answerControl(servers: HostedServers, line: string, { user
   if (verb !== "ls" && verb !== "dev-ls") {
     // The rest of the line may be a secret.
     const action = `server ${verb} ${name}`;
-    servers.node.audit.record({
-      user: user.name,
-      action,
-      path: "/servers.ctl",
-      effect: "allow",
-      rule: "owner",
-    });
+    servers.node.audit.recordCommand(user.name, action, "/servers.ctl");
   }
   return jsonText(answer);
 }
@@ -90,7 +84,7 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
   throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);
 }
 
-export function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<string, unknown> {
+function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<string, unknown> {
   return {
     name,
     at: entry.at ?? entry.part ?? null,
@@ -155,7 +149,7 @@ async function remove(servers: HostedServers, name: string, purges: boolean) {
   return await Deno.stat(state).then(() => ({ keptState: state }), () => ({}));
 }
 
-export function parseJson(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -164,7 +158,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-export function checked<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+function checked<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const { data, error } = schema.safeParse(value);
   if (error === undefined) return data;
   const problems = error.issues.map(({ path, message }) =>

@@ -13,8 +13,8 @@ import {
 } from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { type Allow, grantedPaths, principalOf } from "../../node/config/mod.ts";
-import type { Hosting, Server } from "./hosting.ts";
 import { isDirectOwner } from "../../node/users/mod.ts";
+import type { Server, ServiceContext } from "../../node/service/declaration.ts";
 
 /** A request that may wait, or an open file, of a user whose grant can be withdrawn. */
 interface Use {
@@ -32,7 +32,7 @@ const NEVER = new AbortController().signal;
 export class GrantGate {
   readonly server: Server;
   readonly #path: string;
-  readonly #node: Pick<Hosting, "config" | "owned">;
+  readonly #node: Pick<ServiceContext, "config" | "owned">;
   readonly #waiting = new Set<Use>();
   readonly #open = new Map<unknown, Use>();
   /** Open files that a withdrawal has closed. They stay closed if the grant comes back. */
@@ -40,7 +40,7 @@ export class GrantGate {
   #rights: { readonly of: Allow | undefined; readonly writes: Map<string, boolean> } | undefined;
 
   /** The handles of `inner` must be objects. */
-  constructor(inner: Server, path: string, node: Pick<Hosting, "config" | "owned">) {
+  constructor(inner: Server, path: string, node: Pick<ServiceContext, "config" | "owned">) {
     this.#path = path;
     this.#node = node;
     this.server = this.#guarded(inner as Required<Server>);

@@ -9,19 +9,19 @@ import {
   type WantedServer,
   wantedServers,
 } from "../../node/config/mod.ts";
-import type { Hosting } from "./hosting.ts";
 import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";
 import { HostedServer } from "./server.ts";
 import { codeOf } from "./swap/mod.ts";
 import { checkCode, hasSource, unnamedCopy, unpin } from "./versions.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** The servers of a node, as the configuration in force has them. */
 export class HostedServers {
   readonly all = new Map<string, HostedServer>();
 
   /** `onReady` is called whenever a server has begun to serve. */
-  constructor(readonly node: Hosting, readonly onReady: () => void) {}
+  constructor(readonly node: ServiceContext, readonly onReady: () => void) {}
 
   /** Throws ENOENT. */
   required(name: string): HostedServer {
@@ -207,7 +207,7 @@ export function sourceOf({ module, exec, builtin }: WantedServer): string {
   return module ?? exec?.join(" ") ?? `built-in ${builtin}`;
 }
 
-export function changedKeys(running: WantedServer, next: WantedServer): (keyof WantedServer)[] {
+function changedKeys(running: WantedServer, next: WantedServer): (keyof WantedServer)[] {
   const keys = Object.keys({ ...running, ...next }) as (keyof WantedServer)[];
   return keys.filter((key) => !isDeepStrictEqual(running[key], next[key]));
 }

@@ -44,7 +44,7 @@ export class ServerInstance {
   readonly exited: Promise<string>;
   /** Every report of the control channel. */
   readonly reports = new Subscribers<[Received<Report>]>();
-  /** What keeps the server from working, as it has reported. */
+  /** The reason why the server does not work, as it has reported. */
   trouble: string | undefined;
   readonly #options: InstanceOptions;
   readonly #exited = Promise.withResolvers<string>();

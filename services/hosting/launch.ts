@@ -6,13 +6,13 @@ import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../lib/supervisor/confine/mod.ts";
 import { codeIndex, type WantedServer } from "../../node/config/mod.ts";
 import { type DeviceWatch, driverLaunch } from "./devices/driver_launch.ts";
-import type { Hosting } from "./hosting.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
 import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
 import { versionOf } from "./versions.ts";
 import type { DeviceEntry } from "./devices/settings.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** All that an instance needs to start. */
 export interface Launch {
@@ -32,7 +32,7 @@ export interface Launch {
 export async function launchOf(
   name: string,
   entry: WantedServer,
-  { home, users: { owner, principals }, owned, declared }: Hosting,
+  { home, users: { owner, principals }, owned, declared }: ServiceContext,
   log: ServerLog,
 ): Promise<Launch> {
   const { state, cache, packages } = foldersOf(home, name);

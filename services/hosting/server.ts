@@ -6,7 +6,6 @@ import { Child, type Instance, type Run } from "../../lib/supervisor/mod.ts";
 import { PagePools } from "../../lib/supervisor/pages/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/async/pause.ts";
-import type { Hosting, Server } from "./hosting.ts";
 import { claimOf } from "./claims.ts";
 import { GrantGate } from "./grant_gate.ts";
 import { ServerInstance } from "./instance.ts";
@@ -14,9 +13,10 @@ import { launchOf } from "./launch.ts";
 import { ServerLog } from "./server_log.ts";
 import { ServerTree } from "./server_tree.ts";
 import { Swapper } from "./swap/mod.ts";
+import type { Server, ServiceContext } from "../../node/service/declaration.ts";
 
 export interface Surroundings {
-  readonly node: Hosting;
+  readonly node: ServiceContext;
   find(name: string): HostedServer | undefined;
   serveTree(name: string, duplex: Duplex): void;
   onReady(): void;
@@ -132,7 +132,7 @@ export class HostedServer {
       name === "starting" && failures === 0 && this.#awaited === undefined;
   }
 
-  /** What a person should know about it, if anything. */
+  /** The server's trouble, for the status. */
   get trouble(): string | undefined {
     const reported = this.#instance?.trouble;
     return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.trouble ??

@@ -7,7 +7,7 @@ const BYTES_MAX = 256 * 1024;
 const LINE_LENGTH_MAX = 4096;
 /** The node reads a server's output no faster, so a flood slows only that server. */
 const BYTES_A_SECOND = 1024 * 1024;
-/** What a line costs beyond its bytes, when the rate is measured. */
+/** The cost of a line beyond its bytes, when the rate is measured. */
 const LINE_COST_BYTES = 100;
 
 type Stream = ReturnType<NonNullable<CtlFile["stream"]>>;

@@ -1,12 +1,12 @@
 import { type Attr, type Call, type Later, pathOfText, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/async/pause.ts";
-import type { Hosting, Server } from "./hosting.ts";
 import { untrusted } from "./untrusted.ts";
+import type { Server, ServiceContext } from "../../node/service/declaration.ts";
 
 export interface ServerTreeOptions {
   readonly name: string;
-  readonly owned: Hosting["owned"];
+  readonly owned: ServiceContext["owned"];
   entry(): WantedServer;
   hangMs(): number;
   isServing(): boolean;

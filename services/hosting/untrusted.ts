@@ -13,8 +13,8 @@ import {
   S,
 } from "../../9p/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
-import type { Server } from "./hosting.ts";
 import { isPlainStore } from "./claims.ts";
+import type { Server } from "../../node/service/declaration.ts";
 
 /** A listing with more entries is taken to be endless. */
 export const LISTED_MAX = 1_000_000;

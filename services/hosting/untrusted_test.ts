@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Call, Errno, S } from "../../9p/mod.ts";
-import type { Server } from "./hosting.ts";
 import { LISTED_MAX, untrusted } from "./untrusted.ts";
+import type { Server } from "../../node/service/declaration.ts";
 
 Deno.test("an endless listing ends with an error, and large qids are folded", async () => {
   const entry = { name: "x", qid: { type: 0, version: 0, path: 2n ** 60n }, cookie: 1, mode: S.IFREG };

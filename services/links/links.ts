@@ -1,5 +1,4 @@
-import { Client, type Duplex, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { type Client, Tree } from "../../9p/mod.ts";
 import type { Events } from "../../namespace/mod.ts";
 import { isWithin, NineError, unless } from "../../os/mod.ts";
 import { type Change, type Config, refusal } from "../../node/config/mod.ts";
@@ -22,7 +21,7 @@ export interface LinksHost {
   readonly events: Events;
   readonly folders: LinkHost["folders"];
   readonly report: LinkHost["report"];
-  serveOwner(duplex: Duplex): void;
+  connect(): Promise<Client>;
   /** Where volumes are mounted. */
   volumePlaces(): string[];
   createVolume(name: string): Promise<void>;
@@ -59,11 +58,7 @@ export class Links {
 
   /** A client of the node's owner. Call it only once the node has started. */
   tree(): Promise<Tree> {
-    return this.#tree ??= (async () => {
-      const [near, far] = duplexPair();
-      this.#host.serveOwner(far);
-      return await Tree.attach(await Client.start(near));
-    })();
+    return this.#tree ??= this.#host.connect().then((client) => Tree.attach(client));
   }
 
   /** Whether the link's volume is here. A recipe may be anywhere. */

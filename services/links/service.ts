@@ -9,6 +9,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { folders } from "../folders/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
+import { ownClient } from "../../node/service/own_client.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -26,8 +27,7 @@ export const links = declareService({
       return running ??= new Links({
         ...{ home: node.home, started: node.services.started, events: node.namespace.events, folders },
         report: (path, thrown) => log.failure("link", path, thrown),
-        serveOwner: (duplex) =>
-          node.serve(duplex, { address: "links", strict: false, identify: () => node.users.owner }),
+        connect: () => ownClient(node, "links", node.users.owner),
         volumePlaces: () => volumes.volumes.served().flatMap((name) => volumes.placesOf(name)),
         createVolume: async (name) => await volumes.commands!.volume(`volume create ${name}`, node.call),
       });
@@ -60,13 +60,7 @@ export const links = declareService({
             checkAccess(call);
             const answer = await (await load()).answerLinks(await loaded(), node.configuration, line);
             if (!line.startsWith("review")) {
-              node.audit.record({
-                user: call.user.name,
-                action: line,
-                path: "/links.ctl",
-                effect: "allow",
-                rule: "owner",
-              });
+              node.audit.recordCommand(call.user.name, line, "/links.ctl");
             }
             return jsonText(answer);
           },

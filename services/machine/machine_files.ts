@@ -30,7 +30,7 @@ export function machineFiles(
         if (!Object.hasOwn(POWER_SIGNALS, action)) {
           throw new NineError("EINVAL", `${JSON.stringify(line)}: write reboot or poweroff`);
         }
-        audit.record({ user: call.user.name, action, path: "/machine/ctl", effect: "allow", rule: "owner" });
+        audit.recordCommand(call.user.name, action, "/machine/ctl");
         setTimeout(() => Deno.kill(1, POWER_SIGNALS[action as PowerAction]), POWER_DELAY_MS);
       },
     },

@@ -19,33 +19,22 @@ import {
   RunningMesh,
   StoredMembership,
 } from "../../mesh/membership/mod.ts";
-import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
+import { MountedPeers } from "../../mesh/peers/mod.ts";
 import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
 import type { ComputedFiles } from "../translators/computed_files.ts";
-import type { Config, Configuration } from "../../node/config/mod.ts";
+import type { Config } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
-import { type AdminHost, RemoteAdmin } from "./remote_admin.ts";
+import { RemoteAdmin } from "./remote_admin.ts";
 import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
-import type { Declared } from "../../node/service/declaration.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 import { inNoMesh } from "./mesh_access.ts";
 import { allowedIn, deniedIn } from "./export_edits.ts";
-
-/** The parts of the node that the mesh needs. */
-export interface MeshHost extends AdminHost, PeerHost {
-  readonly home: string;
-  readonly config: Config;
-  readonly configuration: Configuration;
-  readonly declared: Declared;
-  readonly policies: NodePolicies;
-  status(): Record<string, unknown>;
-}
 
 /** The services that the mesh needs. */
 export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
@@ -66,7 +55,7 @@ export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "folde
 
 /** The node in its mesh, if it is in one: `/mesh`, `/n`, and the volumes that it shares. */
 export class NodeMesh {
-  readonly #node: MeshHost;
+  readonly #node: ServiceContext;
   readonly #parts: NodeMeshParts;
   readonly #events = new Feed();
   readonly #recent = new RecentMessages();
@@ -76,7 +65,7 @@ export class NodeMesh {
   #admin: RemoteAdmin | undefined;
   #upnp: OptionalPortMapping | undefined;
 
-  constructor(node: MeshHost, parts: NodeMeshParts) {
+  constructor(node: ServiceContext, parts: NodeMeshParts) {
     this.#node = node;
     this.#parts = parts;
   }

@@ -2,39 +2,31 @@
  * Administration through the mesh. A stream of the kind `admin` starts with one byte from the administered node, its verdict.
  * 9P follows, as that node's owner.
  */
-import { type Duplex, type Listener, NineError, type User } from "../../9p/mod.ts";
+import { type Duplex, NineError } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Key, Member } from "../../mesh/member/mod.ts";
 import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
 import type { PeerStream } from "../../mesh/net/mod.ts";
 import { splice } from "../../mesh/tls/mod.ts";
-import type { Auditor } from "../../namespace/mod.ts";
 import { Errno, errnoOf, reasonOf, removeQuietly } from "../../os/mod.ts";
 import { adminSocketOf } from "../../node/home/mod.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 const VERDICT = { allowed: 1, off: 2, noAdmin: 3 } as const;
 const CONNECT_MS = 9000;
 const ACCEPT_RETRY_MS = 100;
 
-export interface AdminHost {
-  readonly home: string;
-  readonly launch?: { readonly remoteAdmin?: boolean };
-  readonly users: { readonly owner: User };
-  readonly audit: Pick<Auditor, "record">;
-  serve?(duplex: Duplex, who: Listener): void;
-}
-
 /** Serves the mesh's admins if the node runs with `--remote-admin`, and connects this node's owner to nodes that do. */
 export class RemoteAdmin implements MeshPart {
-  readonly #node: AdminHost;
+  readonly #node: ServiceContext;
   readonly #mesh: RunningMesh;
   /** Incoming streams, with the key of their admin. */
   readonly #served = new Map<Duplex, Key>();
   /** Unix sockets that lead to other nodes, by name. */
   readonly #sockets = new Map<string, Deno.Listener>();
 
-  constructor(node: AdminHost, mesh: RunningMesh) {
+  constructor(node: ServiceContext, mesh: RunningMesh) {
     this.#node = node;
     this.#mesh = mesh;
   }
@@ -54,7 +46,7 @@ export class RemoteAdmin implements MeshPart {
 
   take({ kind, duplex }: PeerStream, { key, name }: Member): boolean {
     const { launch, audit, users, serve } = this.#node;
-    if (kind !== "admin" || serve === undefined) return false;
+    if (kind !== "admin") return false;
     const verdict = !launch?.remoteAdmin ? "off" : this.#isAdmin(key) ? "allowed" : "noAdmin";
     const effect = verdict === "allowed" ? "allow" : "deny";
     audit.record({ user: `node:${name}`, action: "administer", path: "/", effect, rule: "--remote-admin" });

@@ -1,9 +1,8 @@
 /** The line `registry` of `/ctl`, by which `lux9 registry` changes lux9.yaml. */
-import { isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../os/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../../node/config/mod.ts";
+import { type Configuration, editedMap, SERVER_ENTRY, serverIn } from "../../node/config/mod.ts";
 import { keepVersion } from "../hosting/versions.ts";
 
 const USAGE =
@@ -29,10 +28,8 @@ export async function obeyRegistry(configuration: Configuration, line: string): 
 
 /** The text with an entry of a top-level map set, or removed if `value` is undefined. */
 function entryIn(text: string, key: string, name: string, value: unknown): string {
-  const document = parseDocument(text, { stringKeys: true });
-  const found = document.get(key);
-  const map = isMap(found) ? found : new YAMLMap();
+  const { document, map, result } = editedMap(text, key);
   if (value === undefined) map.delete(name);
   else map.set(document.createNode(name), document.createNode(value));
-  return withSection(text, document, key, map.items.length > 0 ? map : undefined);
+  return result();
 }

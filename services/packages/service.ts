@@ -26,13 +26,7 @@ export const packages = declareService({
         async registry(line, call) {
           requireUnscopedOwner(call, "install packages");
           await (await load()).obeyRegistry(node.configuration, line);
-          node.audit.record({
-            user: call.user.name,
-            action: line,
-            path: "/ctl",
-            effect: "allow",
-            rule: "owner",
-          });
+          node.audit.recordCommand(call.user.name, line, "/ctl");
           // A package that was fetched again changes nothing in lux9.yaml.
           if (troubles.length > 0) await apply(node.config);
         },

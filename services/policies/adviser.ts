@@ -1,5 +1,4 @@
 import {
-  type Call,
   type CopySide,
   Errno,
   errnoOf,
@@ -34,15 +33,14 @@ import {
 } from "../../policies/text/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../../mesh/exports/mod.ts";
-import type { Namespace } from "../../namespace/mod.ts";
-import type { Users, UsersConfig } from "../../node/users/mod.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
-import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
+import type { PolicyFiles } from "../../node/policies/node_policies.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** A text that would replace the policy file of its name. */
 export interface Draft {
   readonly name: string;
-  /** What messages call it. */
+  /** Its name in messages. */
   readonly label: string;
   readonly text: string;
   readonly isAgreed: boolean;
@@ -62,14 +60,6 @@ export interface Report {
   readonly warnings: readonly string[];
 }
 
-interface JudgedNode {
-  readonly config: UsersConfig;
-  readonly users: Users;
-  readonly namespace: Namespace;
-  readonly policies: NodePolicies;
-  readonly call: Call;
-}
-
 /** How long a server is given to say whether the paths of rules exist, ms. */
 const LOOK_MS = 1000;
 const CLOSED: Decision = {
@@ -84,7 +74,7 @@ export class Adviser {
     aliases: (names) => this.node.namespace.aliases.ofPath(names),
   };
 
-  constructor(readonly node: JudgedNode, readonly exports: Exports) {}
+  constructor(readonly node: ServiceContext, readonly exports: Exports) {}
 
   async explain(typed: { who: string; may: string; path: string }): Promise<Explanation> {
     const { policy } = this.node.policies;

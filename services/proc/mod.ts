@@ -3,6 +3,6 @@
  *
  * @module
  */
-export { procDetails, procJobs } from "../../node/proc/proc_details.ts";
+export { procJobs } from "../../node/proc/proc_details.ts";
 export { procFiles, procJson } from "./proc_files.ts";
 export type { ProcStatus } from "../../node/proc/proc_status.ts";

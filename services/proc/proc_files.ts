@@ -58,7 +58,7 @@ export function procFiles(
             );
           }
           const path = `/proc/${name}/ctl`;
-          audit.record({ user: call.user.name, action: command, path, effect: "allow", rule: "owner" });
+          audit.recordCommand(call.user.name, command, path);
           child.send(command);
           return child.stopped();
         },

@@ -27,7 +27,7 @@ export function schedulerFiles(
           throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${running.schedulers.join(" or ")}`);
         }
         const path = "/proc/scheduler/ctl";
-        audit.record({ user: call.user.name, action: name, path, effect: "allow", rule: "owner" });
+        audit.recordCommand(call.user.name, name, path);
         running.use(name);
       },
     },

@@ -1,21 +1,12 @@
 import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
-import type { Auditor } from "../../namespace/mod.ts";
-import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
-import type { Config, Configuration } from "../../node/config/mod.ts";
+import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
-import { isOwnerByName, type Users } from "../../node/users/mod.ts";
+import { isOwnerByName } from "../../node/users/mod.ts";
 import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";
 import { quotaIn } from "./edits.ts";
-
-interface QuotaNode {
-  readonly config: Config;
-  readonly configuration: Configuration;
-  readonly users: Users;
-  readonly owned: CtlOptions;
-  readonly audit: Auditor;
-}
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** For each rate: its period, and the account that it limits. */
 const RATE_FILES = {
@@ -28,7 +19,7 @@ const RATE_FILES = {
 const PEER_OR_SERVER = /^(node|srv):[^\s/]+$/;
 
 /** `/quota/{volumes,users}/NAME/SETTING`: reading tells use and limit, the owner writes the limit. */
-export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> {
+export function quotaFiles(quotas: Quotas, node: ServiceContext): FileServer<object> {
   const { users, owned, audit } = node;
   const { dispatcher } = quotas;
   const { accounts } = dispatcher;
@@ -84,7 +75,7 @@ export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> 
           (text) => quotaIn(text, [kind, name, setting], written),
         );
       } else await quotas.set(kind, name, setting, value);
-      audit.record({ user: user.name, action: `${verb} ${written}`, path, effect: "allow", rule: "owner" });
+      audit.recordCommand(user.name, `${verb} ${written}`, path);
     }
 
     const limitText = (state: { limit: number | null }) =>

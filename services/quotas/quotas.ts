@@ -9,7 +9,7 @@ import { type Kind, type Setting, type Unit, UNITS, type Value } from "./setting
 /** How long a volume without limits is still counted after a query. */
 const LINGER_MS = 30_000;
 
-/** What quotas need of the node's volumes. */
+/** The node's volumes, as quotas use them. */
 interface Volumes {
   readonly opening: Subscribers<[name: string, usage: Usage]>;
   readonly options: { onTrouble(name: string, reason: string): void };

@@ -1,7 +1,7 @@
 import type { Priority } from "../../lib/async/precedence.ts";
 
 /** How long requests may follow each other before the node looks at its sockets. */
-export const SLICE_MS = 2;
+const SLICE_MS = 2;
 /** A user or a class counts as active for this long after a request. */
 export const ACTIVE_MS = 2000;
 /** A request that takes longer waits for an event rather than for its server, and leaves the window. */

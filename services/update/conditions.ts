@@ -7,7 +7,7 @@ import { answers, presentPeers } from "./reached.ts";
 
 const OUTPUT_LENGTH_MAX = 200;
 
-/** What a version on trial must do. `hadPeers`: the version before it reached another member. */
+/** The conditions that a version on trial must meet. `hadPeers`: the version before it reached another member. */
 export function conditionsOf(host: UpdateHost, hadPeers: boolean): Condition[] {
   return [
     { name: "open its volumes", check: () => host.openVolumes() },

@@ -1,5 +1,4 @@
-import { type Call, Client, Tree } from "../../9p/mod.ts";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { type Call, Tree } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
 import { jsonText } from "../../node/service/status_text.ts";
@@ -12,6 +11,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { ownClient } from "../../node/service/own_client.ts";
 
 const loadUpdate = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -38,9 +38,7 @@ export const update = declareService({
         settings: () => node.config.update,
         keeper: () => launch?.keeper?.(),
         async connect() {
-          const [near, far] = duplexPair();
-          node.serve(far, { address: "update", identify: () => users.owner, strict: false });
-          const client = await Client.start(near);
+          const client = await ownClient(node, "update", users.owner);
           return {
             tree: await Tree.attach(client),
             [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),

@@ -32,7 +32,7 @@ const LOOK_MS = 2000;
 const IDLE_MS = 60_000;
 const POSTPONED_MS = 300_000;
 const RETRY = { firstMs: 2000, lastMs: 60_000 };
-/** What a turn may take beside loading and the health gate: stopping, going back, and reporting. */
+/** The time that a turn may take beside loading and the health gate: stopping, going back, and reporting. */
 const TURN_SLACK_MS = 300_000;
 
 /** Carries out the steps that `nextStep` decides, and an admin's commands. */

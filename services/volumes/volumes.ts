@@ -229,7 +229,7 @@ export class Volumes {
     return [...this.#open.keys()].sort();
   }
 
-  /** What is known of each volume that is served. */
+  /** The status of each volume that is served. */
   async status(): Promise<Record<string, unknown>[]> {
     // A volume that does not open is left out.
     await Promise.allSettled([...this.#deferred.keys()].map((name) => this.#opened(name)));

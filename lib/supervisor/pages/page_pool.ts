@@ -13,7 +13,7 @@ import { bufferOf, mappingOf, POOL_BYTES, POOL_PAGES, SEALS, STRIDE_BYTES } from
 
 const FILE_NAME = new TextEncoder().encode("lux9-pages\0");
 
-/** What a pool reports to its `PagePools`. */
+/** The events that a pool reports to its `PagePools`. */
 export interface PoolEvents {
   /** A page was asked for. */
   asked(isTaken: boolean): void;

@@ -1,8 +1,6 @@
-import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../../os/mod.ts";
 import type { Allowance } from "../schema/allow.ts";
-import { unshare } from "./aliases.ts";
-import { withSection } from "./list.ts";
+import { editedMap } from "./map.ts";
 
 /** Rights to take away. An empty list stands for all of its kind. */
 export interface Withdrawal {
@@ -50,17 +48,11 @@ export function withdrawnIn(text: string, node: string, less: Withdrawal, mustHa
 }
 
 function edited(text: string, node: string, change: (old: Allowance) => Allowance): string {
-  const document = parseDocument(text, { stringKeys: true });
-  const found = document.get("allow");
-  if (isAlias(found)) {
-    throw new NineError("EINVAL", "allow in lux9.yaml is a YAML alias: edit it by hand, then lux9 apply");
-  }
-  const all = isMap(found) ? found : new YAMLMap();
+  const { document, map: all, result } = editedMap(text, "allow");
   const before = all.toJS(document);
   const rights = Object.entries(change(Object.hasOwn(before, node) ? before[node] : {}))
     .filter(([, value]) => value === true || value && Object.keys(value).length > 0);
-  unshare(document, all, [all]);
   if (rights.length === 0) all.delete(node);
   else all.set(document.createNode(node), document.createNode(Object.fromEntries(rights), { flow: true }));
-  return withSection(text, document, "allow", all.items.length > 0 ? all : undefined);
+  return result();
 }

@@ -157,10 +157,9 @@ export type ConfigWith<Keys> =
   };
 /** `place` is its `FILE:LINE:COLUMN`, for errors that are found later. */
 export type MountConfig = z.infer<typeof mount> & { readonly place: string };
-/** What members of the mesh may do below a path of this node's tree. */
+/** The rights of members of the mesh below a path of this node's tree. */
 export type ExportConfig = Readonly<z.infer<typeof exported>>;
 export type RetentionConfig = Readonly<z.infer<typeof retention>>;
-export type MeshConfig = Readonly<z.infer<typeof mesh>>;
 
 /** Checks the text of a `lux9.yaml`; EINVAL with file, line and column of each thing that is wrong. */
 export function parseConfig(text: string | Uint8Array, file = "lux9.yaml", keys: ConfigKeys = KEYS): Config {

@@ -1,10 +1,10 @@
 /**
- * What a release is: its files with their hashes, its version, and the channels that offer it. Nothing here checks a
+ * The description of a release: its files with their hashes, its version, and the channels that offer it. Nothing here checks a
  * signature, so loading it is cheap.
  *
  * @module
  */
-export { type Channel, type ChannelQuery, channelRelease, type Offer, STABLE_LAG_HOURS } from "./channel.ts";
+export { type Channel, channelRelease, STABLE_LAG_HOURS } from "./channel.ts";
 export { describeRelease, releaseFacts } from "./describe.ts";
 export {
   BYTES_MAX,
@@ -20,8 +20,6 @@ export {
 } from "./files.ts";
 export { parseJson } from "./parse_json.ts";
 export {
-  type Arch,
-  ARCHES,
   MANIFEST_BYTES_MAX,
   MANIFEST_FILE,
   parseManifest,

@@ -1,5 +1,5 @@
 /**
- * What a keeper and its node say to each other. The keeper is the installed program, which no update replaces: add fields, and
+ * The messages between a keeper and its node. The keeper is the installed program, which no update replaces: add fields, and
  * never a message that an older keeper must understand.
  */
 import { z } from "zod";

@@ -9,7 +9,7 @@ import { VERSION_TEXT } from "../manifest/mod.ts";
 
 /** So many trials of one version may be cut short before the version counts as their cause. */
 const INTERRUPTIONS_MAX = 3;
-export const REASON_LENGTH_MAX = 300;
+const REASON_LENGTH_MAX = 300;
 
 const VERSION = z.looseObject({ version: VERSION_TEXT, storageFormat: z.int().min(0) });
 

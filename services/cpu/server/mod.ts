@@ -6,14 +6,12 @@
  */
 export { JsonLines } from "./json_lines.ts";
 export {
-  type CpuStatus,
   type Ending,
   type FilesAnswer,
   type JobAnswer,
   type JobBind,
   type JobReport,
   type JobRequest,
-  type JobStatus,
   NODE_SOCKET,
   type NodeRequest,
   type Refusal,

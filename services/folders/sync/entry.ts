@@ -6,7 +6,7 @@ import type { Entry } from "./types.ts";
 /** Large files are compared and moved in blocks of this size. */
 export const BLOCK_BYTES = 1 << 20;
 /** 132 bits of SHA-256, in base64. */
-export const HASH_LENGTH = 22;
+const HASH_LENGTH = 22;
 
 export function hashOf(bytes: Uint8Array | string): string {
   return hash("sha256", bytes, "base64url").slice(0, HASH_LENGTH);

@@ -1,4 +1,4 @@
-/** What a driver of `/dev` may open. A grant names an inode, so a device that is plugged in again needs a new process. */
+/** The files that a driver of `/dev` may open. A grant names an inode, so a device that is plugged in again needs a new process. */
 import { NineError, unless } from "../../../os/mod.ts";
 import { sensorFolders } from "../../../servers/dev/mod.ts";
 import type { Grants } from "../../../lib/supervisor/confine/mod.ts";

@@ -1,17 +1,10 @@
-import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
-import { NineError } from "../../../os/mod.ts";
+import type { YAMLMap } from "yaml";
 import type { DeviceEntry } from "./settings.ts";
-import { unshare, withSection } from "../../../node/config/mod.ts";
+import { editedMap } from "../../../node/config/mod.ts";
 
 /** The text of a `lux9.yaml` with this device, or without it if there is no `entry`. */
 export function deviceIn(text: string, name: string, entry?: DeviceEntry): string {
-  const document = parseDocument(text, { stringKeys: true });
-  const found = document.get("devices");
-  if (isAlias(found)) {
-    throw new NineError("EINVAL", "devices in lux9.yaml is a YAML alias: edit it by hand, then lux9 apply");
-  }
-  const devices = isMap(found) ? found : new YAMLMap();
-  unshare(document, devices, [devices]);
+  const { document, map: devices, result } = editedMap(text, "devices");
   devices.delete(name);
   if (entry?.driver === "modbus") {
     const { driver, registers, ...rest } = entry;
@@ -20,5 +13,5 @@ export function deviceIn(text: string, name: string, entry?: DeviceEntry): strin
     for (const { value } of (node.get("registers") as YAMLMap<unknown, YAMLMap>).items) value!.flow = true;
     devices.set(document.createNode(name), node);
   } else if (entry) devices.set(document.createNode(name), document.createNode(entry, { flow: true }));
-  return withSection(text, document, "devices", devices.items.length > 0 ? devices : undefined);
+  return result();
 }

@@ -10,7 +10,7 @@ const VERSIONS = z.object({ current: CODE, previous: CODE.optional() });
 const STORED = VERSIONS.extend({
   /** During a probation: the versions that a death brings back. */
   before: VERSIONS.optional(),
-  /** What was left of that probation. */
+  /** The remaining time of that probation. */
   probationSeconds: z.number().optional(),
   abandoned: CODE.optional(),
   steps: z.array(z.object({ time: z.string(), step: z.string(), text: z.string() })),

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { duration } from "../../../lib/amount_schemas.ts";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import type { Hosting } from "../hosting.ts";
 import { keepVersion } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
 
 const probation = duration("s", z.number().min(0).max(100_000, "at most 100000 seconds, about 27 hours"))
   .optional();
@@ -21,7 +21,7 @@ export const SWAP_ORDER = z.strictObject({
 /** Swaps on the owner's word, and resolves when lux9.yaml says so too. Without a source, the present one is read again. */
 export async function obeySwap(
   { name, swaps }: { readonly name: string; readonly swaps: Swapper },
-  { home, config }: Hosting,
+  { home, config }: ServiceContext,
   source: Code | "previous" | undefined,
   probationSeconds: number | undefined,
 ): Promise<Swapped> {

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { type ServerEntry, serverIn } from "../../../node/config/mod.ts";
-import type { Hosting } from "../hosting.ts";
 import { type Code, codeOf } from "./version.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
 
 const RETRY_MS = 10_000;
 
@@ -18,7 +18,7 @@ export class Recorder {
   #retry: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  constructor(readonly name: string, readonly node: Hosting, readonly code: () => Code) {}
+  constructor(readonly name: string, readonly node: ServiceContext, readonly code: () => Code) {}
 
   /** Whether a configuration's code is no order to swap, because it is about to be overwritten. */
   isOutdated(code: Code): boolean {

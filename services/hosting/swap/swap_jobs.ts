@@ -10,7 +10,7 @@ import { adopt, prepare, restore, save, type Saved } from "./transfer.ts";
 import type { Code, Version } from "./version.ts";
 import type { WayBack } from "./way_back.ts";
 
-/** What a swap needs of a hosted server. */
+/** The parts of a hosted server that a swap needs. */
 export interface Swappable {
   readonly name: string;
   readonly child: Child;

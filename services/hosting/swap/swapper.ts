@@ -11,7 +11,6 @@ import {
   swapStep,
 } from "../../../lib/supervisor/swap_step.ts";
 import type { WantedServer } from "../../../node/config/mod.ts";
-import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";
 import { foldersOf } from "../server_home.ts";
 import { unpin } from "../versions.ts";
@@ -22,6 +21,7 @@ import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
 import type { Saved } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
 import { WayBack } from "./way_back.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
 
 const PROBATION_SECONDS = 10;
 /** The held requests get the processor before the old instance gets it for its exit. */
@@ -59,7 +59,7 @@ export class Swapper {
   readonly recorder: Recorder;
   readonly spare = new Spare();
   readonly #server: Swappable;
-  readonly #node: Hosting;
+  readonly #node: ServiceContext;
   readonly #log: (text: string) => void;
   readonly #wayBack: WayBack;
   #state: SwapState<Version>;
@@ -75,7 +75,7 @@ export class Swapper {
   /** The note of a failed probation, until the next swap or restart. */
   #fallback: string | undefined;
 
-  constructor(server: Swappable, node: Hosting, log: (text: string) => void) {
+  constructor(server: Swappable, node: ServiceContext, log: (text: string) => void) {
     [this.#server, this.#node, this.#log] = [server, node, log];
     const { history, state } = foldersOf(node.home, server.name);
     this.#wayBack = new WayBack(server.name, state, () => server.handover.requests);
@@ -90,7 +90,7 @@ export class Swapper {
     return this.#state.current.code;
   }
 
-  /** What a person should know, if anything. */
+  /** The trouble with a swap, for the status. */
   get trouble(): string | undefined {
     return [this.#fallback, this.recorder.trouble].filter(Boolean).join("; it ") || undefined;
   }
@@ -121,7 +121,7 @@ export class Swapper {
     };
   }
 
-  /** What is left of the probation. */
+  /** The remaining time of the probation. */
   get #probationSeconds(): number {
     return Math.max(0, Math.ceil(((this.#state.probation?.endMs ?? 0) - performance.now()) / 1000));
   }

@@ -4,6 +4,6 @@
  * @module
  */
 export { describeCertificate } from "./describe_certificate.ts";
-export { authorityIn, ensureAuthority } from "./kept.ts";
+export { authorityIn } from "./kept.ts";
 export { type CertificateSource, certificateSource } from "./source.ts";
 export { trustPage } from "./trust_page.ts";

@@ -3,17 +3,11 @@ import type { Measurements } from "../../../mesh/attest/mod.ts";
 import type { RunningMesh } from "../../../mesh/membership/mod.ts";
 import { PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
 import { hashFile, sha256 } from "../../../node/releases/manifest/mod.ts";
-import type { Config, Configuration } from "../../../node/config/mod.ts";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { Attester } from "./attester.ts";
 import { ProgramFiles } from "./program_files.ts";
-import { type ReleasesHost, SignedReleases } from "./signed_releases.ts";
-
-export interface MeasuredNode extends ReleasesHost {
-  readonly config: Config;
-  readonly configuration: Configuration;
-  status(): Record<string, unknown>;
-}
+import { SignedReleases } from "./signed_releases.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
 
 export interface MeasuredParts {
   servers(): Measurements["servers"];
@@ -22,7 +16,7 @@ export interface MeasuredParts {
 }
 
 /** The attester of a running node. */
-export function attesterOf(node: MeasuredNode, mesh: RunningMesh, parts: MeasuredParts): Attester {
+export function attesterOf(node: ServiceContext, mesh: RunningMesh, parts: MeasuredParts): Attester {
   const program = new ProgramFiles(PROGRAM_ROOT);
   const releases = new SignedReleases(node);
   let runtime: string | undefined;

@@ -7,14 +7,15 @@ import type { Exports } from "../../../mesh/exports/mod.ts";
 import type { RunningMesh } from "../../../mesh/membership/mod.ts";
 import { AttestedMembers } from "./attested_members.ts";
 import type { Attester } from "./attester.ts";
-import type { MeasuredNode, MeasuredParts } from "./attester_of.ts";
+import type { MeasuredParts } from "./attester_of.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
 
 export { answerAttestLine } from "./attest_line.ts";
 export type { AttestedMembers, MeasuredParts };
 
 /** The mesh part of a node, which also keeps `exports` informed. The code that measures and judges is loaded at its first use. */
 export function attestedMembers(
-  node: MeasuredNode,
+  node: ServiceContext,
   mesh: RunningMesh,
   { exports, onTrouble, ...parts }: MeasuredParts & {
     exports: Exports;

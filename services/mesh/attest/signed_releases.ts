@@ -1,24 +1,18 @@
-import { type Call, Client, type Duplex, type Listener, Tree } from "../../../9p/mod.ts";
-import { duplexPair } from "../../../lib/io/duplex_pair.ts";
+import { Tree } from "../../../9p/mod.ts";
 import type { SignedRelease } from "../../../mesh/attest/mod.ts";
 import { exists, reasonOf } from "../../../os/mod.ts";
 import { programOf } from "./program_files.ts";
+import type { ServiceContext } from "../../../node/service/declaration.ts";
+import { ownClient } from "../../../node/service/own_client.ts";
 
 /** Attestations for requirements come in bursts, and share one reading of the repository. */
 const KEPT_MS = 5000;
-
-export interface ReleasesHost {
-  readonly home: string;
-  /** A request of the node's owner. */
-  readonly call: Call;
-  serve?(duplex: Duplex, who: Listener): void;
-}
 
 /** Looks releases up in this node's copy of the mesh's repository. */
 export class SignedReleases {
   readonly #recent = new Map<string, Promise<SignedRelease>>();
 
-  constructor(readonly node: ReleasesHost) {}
+  constructor(readonly node: ServiceContext) {}
 
   /** With `isFresh` it reads the repository anew. */
   find(version: string, arch: string, isFresh: boolean): Promise<SignedRelease> {
@@ -30,14 +24,12 @@ export class SignedReleases {
   }
 
   async #read(version: string, arch: string): Promise<SignedRelease> {
-    const { home, call, serve } = this.node;
+    const { home, call } = this.node;
     const { meshReleases, trustFolder }: typeof import("../../../node/releases/client/mod.ts") = await import(
       import.meta.resolve("../../../node/releases/client/mod.ts")
     );
     try {
-      const [near, far] = duplexPair();
-      serve!(far, { address: "attest", strict: false, identify: () => call.user });
-      await using client = await Client.start(near);
+      await using client = await ownClient(this.node, "attest", call.user);
       const tree = await Tree.attach(client, { uname: call.user.name });
       // Expiry is ignored: the hashes stay signed, and a wrong clock must not close every export.
       const releases = await meshReleases(tree, home, { subscribe: false, nowMs: 0 });

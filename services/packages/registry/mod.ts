@@ -5,5 +5,5 @@
  * @module
  */
 export { fetchPackage, findPackage, packagesIn, publishPackage, withdrawPackage } from "./registry.ts";
-export { type Listed, type Package, PACKAGE_FILE, readPackage, SERVER_PACKAGE } from "./package.ts";
+export { type Listed, type Package, readPackage, SERVER_PACKAGE } from "./package.ts";
 export { addedRights, rightLines, type Rights, updatedRights } from "./rights.ts";

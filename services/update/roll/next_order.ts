@@ -8,7 +8,7 @@ export type Command =
   | { readonly kind: "roll"; readonly version: string; readonly canary?: string }
   | { readonly kind: "rollback" | "pause" | "resume" | "abort" };
 
-/** What the admin's node knows. */
+/** The facts that the admin's node knows. */
 export interface OrderView extends Shared, Voters {
   readonly releases: readonly Release[];
   /** The members that are there now. */

@@ -17,7 +17,7 @@ import {
   type Turn,
 } from "./shared.ts";
 
-/** What a node knows of itself. */
+/** A node's own state. */
 export interface Self {
   readonly name: string;
   readonly version: string;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { type Port, type Replica, replicaOf } from "./conversation.ts";
+export type { Port, Replica } from "./conversation.ts";
 export type { LockedStore } from "./objects.ts";
 export { describe, type Described, type Opener, restore, type Restored, type RestoreJob } from "./restore.ts";
 export { update, type UpdateHost, type UpdateJob } from "./update.ts";

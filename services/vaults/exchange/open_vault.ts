@@ -33,7 +33,7 @@ export async function findHead(store: LockedStore, identities: readonly string[]
   return { isDamaged, ...found && { name: found.name, opened: await openHead(found.sealed, identities) } };
 }
 
-export function headName(file: string): string {
+function headName(file: string): string {
   return file.replace(/\.\w+$/, "");
 }
 

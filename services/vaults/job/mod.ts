@@ -5,5 +5,5 @@
  * @module
  */
 export type { Described, Opener, Restored, UpdateJob } from "../exchange/mod.ts";
-export { type JobHost, runJob } from "./run_job.ts";
+export { runJob } from "./run_job.ts";
 export { snapshotsDigest, volumeFacts } from "./volume_facts.ts";

@@ -6,13 +6,4 @@
 export { FolderStore } from "./folder_store.ts";
 export { RemoteStore } from "./remote_store.ts";
 export { serveStore } from "./serve_store.ts";
-export {
-  FOLDER,
-  folderName,
-  GROUPS,
-  HEAD,
-  HEADS,
-  type LockMode,
-  OBJECT,
-  type VaultStore,
-} from "./vault_store.ts";
+export { FOLDER, folderName, GROUPS, HEAD, HEADS, type LockMode, type VaultStore } from "./vault_store.ts";

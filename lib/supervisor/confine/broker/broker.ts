@@ -2,7 +2,7 @@ import { c, POLLIN } from "../../../../os/libc/mod.ts";
 import { startWorker } from "../../../../os/mod.ts";
 import { readable } from "../descriptors.ts";
 
-/** What the broker may do for one server. */
+/** The calls that the broker may make for one server. */
 export interface Mandate {
   /** The descriptor on which seccomp hands over the server's calls. */
   readonly listener: number;

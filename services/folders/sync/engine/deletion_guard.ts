@@ -2,7 +2,7 @@
 const WINDOW_MS = 10 * 60_000;
 
 /** A large deletion takes more than a quarter of the files and at least ten, or all of at least three. */
-export function isLarge(deleted: number, total: number): boolean {
+function isLarge(deleted: number, total: number): boolean {
   return deleted >= 10 && deleted > total / 4 || deleted >= 3 && deleted >= total;
 }
 
