@@ -1,13 +1,12 @@
 import { type Call, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Auditor } from "../../namespace/mod.ts";
-import { ctl, type CtlFile, type CtlOptions, splitWords } from "../../servers/ctl/mod.ts";
+import { ctl, type CtlFile, splitWords } from "../../servers/ctl/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
-import type { Configuration } from "../../node/config/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { isOwnerByName } from "../../node/users/mod.ts";
 import { answerRequest, parseRequest, type Request } from "./requests.ts";
 import { changeLines, generationLines, listGenerations } from "./descriptions.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();
@@ -25,7 +24,7 @@ interface Pending {
  * writes. The last write does the work. Reading the same open file gives the answer as JSON, or the reason of a failure.
  */
 export function configurationFiles(
-  { configuration, owned, audit }: { configuration: Configuration; owned: CtlOptions; audit: Auditor },
+  { configuration, owned, audit }: ServiceContext,
 ): FileServer<object> {
   const file = (text: () => string | Promise<string>): CtlFile => ({ mode: 0o400, text });
   function twins<T>(name: string, value: () => T | Promise<T>, text: (value: T) => string) {

@@ -2,10 +2,10 @@ import { Buffer } from "node:buffer";
 import { type FileServer, NineError } from "../../9p/mod.ts";
 import { POWER_SIGNALS, type PowerAction } from "../../machine/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
-import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
-import type { AuditLog } from "../../node/audit/mod.ts";
+import { ctl } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 const SYSLOG_ACTION_READ_ALL = 3;
 const LOG_BYTES_MAX = 256 * 1024;
@@ -13,7 +13,7 @@ const LOG_BYTES_MAX = 256 * 1024;
 const POWER_DELAY_MS = 1000;
 
 export function machineFiles(
-  { owned, audit }: { readonly owned: CtlOptions; readonly audit: AuditLog },
+  { owned, audit }: ServiceContext,
   statusFile: string,
 ): FileServer<object> {
   const status = () => ({ ...JSON.parse(Deno.readTextFileSync(statusFile)), uptimeSec: Deno.osUptime() });

@@ -1,26 +1,20 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
-import { ctl, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
+import { ctl, type CtlTree } from "../../servers/ctl/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../lib/supervisor/mod.ts";
-import type { AuditLog } from "../../node/audit/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import type { Dispatcher } from "../scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { procDetails } from "../../node/proc/proc_details.ts";
-import { procNames, procStatus, type Services } from "../../node/proc/proc_status.ts";
+import { procNames, procStatus } from "../../node/proc/proc_status.ts";
 import { schedulerFiles } from "./scheduler_files.ts";
 import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";
-
-interface ProcOptions {
-  readonly services: Services;
-  readonly owned: CtlOptions;
-  readonly audit: AuditLog;
-}
+import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** `/proc/NAME/{status,status.json}`, and for a supervised child also `ctl` and `log`. */
 export function procFiles(
-  { services, owned, audit }: ProcOptions,
+  { services, owned, audit }: ServiceContext,
   dispatcher: () => Promise<Dispatcher>,
 ): FileServer<object> {
   function folder(name: string): CtlTree {
@@ -79,7 +73,7 @@ export function procFiles(
 }
 
 /** The statuses of all, as a JSON array. */
-export async function procJson({ services }: ProcOptions, call: Call): Promise<string> {
+export async function procJson({ services }: ServiceContext, call: Call): Promise<string> {
   requireUnscopedOwner(call);
   return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
 }
