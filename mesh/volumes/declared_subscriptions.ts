@@ -1,4 +1,4 @@
-import { Serial } from "../../lib/serial.ts";
+import { Serial } from "../../lib/async/serial.ts";
 import type { OperationId } from "../member/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";

@@ -1,4 +1,4 @@
-import { mapConcurrently } from "../../../lib/slots.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 import type { Contact } from "./contact.ts";
 import type { Key } from "../types.ts";
 
