@@ -1,25 +1,16 @@
-import { Errno, NineError, type Principal, reasonOf } from "../../9p/mod.ts";
+import { Errno, NineError, type Principal } from "../../9p/mod.ts";
 import { ChunkReader, type Content, decodeDescriptor, Packs } from "../chunks/mod.ts";
 import { diskFull, realDisk } from "../disk/mod.ts";
-import { DATABASE, PACKS } from "../guard/mod.ts";
+import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { LeftFile, Logged, Operation } from "../operation/mod.ts";
-import { IndexReader, isPartName } from "../store/mod.ts";
+import { type IndexReader, isPartName } from "../store/mod.ts";
 import { CollectionScheduler } from "./space/collection_scheduler.ts";
 import type { ExchangePort } from "./copies/exchange_port.ts";
-import { frozenIndex, lacksRoomToRead } from "./index/frozen_index.ts";
 import { IndexProgress } from "./index/index_progress.ts";
 import { ChangeGate } from "./change_gate.ts";
 import { GroupCommit } from "./group_commit.ts";
-import {
-  COPY_DAYS,
-  type FromWorker,
-  type News,
-  RETENTION,
-  type Retention,
-  type Rights,
-  type Waiting,
-} from "./messages.ts";
+import { COPY_DAYS, type News, RETENTION, type Retention, type Rights } from "./messages.ts";
 import { now } from "./now.ts";
 import { OnDemand } from "./copies/on_demand.ts";
 import { ExchangePorts } from "./copies/exchange_ports.ts";
@@ -38,6 +29,8 @@ import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./supervision/state_worker.ts";
 import { statusOf } from "./status.ts";
 import { VolumeEvents } from "./volume_events.ts";
+import { IndexView } from "./index/index_view.ts";
+import { WorkerListener } from "./worker_listener.ts";
 
 /** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
 const CHANGES_NO_FILE = new Set<Operation["kind"]>(["receive", "settle", "forget", "snapshot", "unsnapshot"]);
@@ -83,18 +76,12 @@ export class VolumeStore {
   readonly #incoming: IncomingChanges;
   readonly #exchanges: ExchangePorts;
   readonly #onDemand: OnDemand;
-  #index: IndexReader | undefined;
-  /** Whether the index is open as immutable, which allows no writer. */
-  #isFrozen = false;
-  /** Caches `hasAbsent` until the next renewal. */
-  #hasAbsent: boolean | undefined;
+  readonly #view: IndexView;
+  readonly #listener: WorkerListener;
   #isReceiveOnly: boolean | undefined;
   #retention: Retention;
   #nextIno: number;
   #nextEid: number;
-  #onClosed: (() => void) | undefined;
-  /** A Worker has died, and the next one has not opened the database yet. */
-  #isSuccessorDue = false;
 
   private constructor(
     readonly folder: string,
@@ -116,6 +103,7 @@ export class VolumeStore {
     this.lock = lock;
     this.state = state;
     this.#space = space;
+    this.#view = new IndexView(folder, () => state.worker !== undefined);
     this.#retention = retentionOf(options.retention);
     this.#questions = new Questions(state);
     this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
@@ -189,45 +177,6 @@ export class VolumeStore {
       key: index.meta("key") as Uint8Array,
       onDamaged: () => this.events.damaged.emit(),
     });
-    state.listen({
-      took: (message) => {
-        const isTaken = this.#readingIndex(() => this.#take(message));
-        if (!isTaken && message.kind === "applied" && message.waits) state.say({ kind: "renewed" });
-      },
-      applied: () => this.#index?.applied ?? 0,
-      starting: () => {
-        space.makeRoom("applying");
-        if (this.#isFrozen && !lacksRoomToRead(folder)) this.#reopen();
-        // If a killed Worker had the last connection, SQLite would checkpoint behind the page guard's back.
-        this.#readingIndex(() => this.index);
-        if (this.#isFrozen) throw diskFull(folder);
-      },
-      woke: (damage) => {
-        this.#progress.started();
-        for (const reason of damage) options.onTrouble?.(reason);
-        if (this.#isSuccessorDue) this.#succeeded();
-        this.#idleWatch.worked();
-        this.#idleWatch.watch();
-      },
-      stayed: () => {
-        // Another process, such as verify, may be reading an older state. Try again later.
-        this.#idleWatch.worked();
-        this.#idleWatch.watch();
-      },
-      rested: () => {
-        this.#reopen();
-        void this.#shrinker.dropAll();
-        options.onRested?.();
-      },
-      failed: (error) => {
-        if (error.errno === Errno.ENOSPC) space.release("applying");
-        this.#progress.unstarted(error);
-        this.#failAll(error);
-        this.#progress.trouble(error);
-        this.#onClosed?.();
-      },
-      died: (error) => this.#died(error),
-    });
     this.#collections = new CollectionScheduler({
       ...{ ...parts, space },
       endSegment: () => log.endSegment(),
@@ -235,6 +184,20 @@ export class VolumeStore {
       begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
       isBoundedBySize: () => this.#retention.bytesMax !== undefined,
     });
+    this.#listener = new WorkerListener({
+      ...{ state, space, options, events: this.events, contents: this.contents },
+      view: this.#view,
+      progress: this.#progress,
+      idleWatch: this.#idleWatch,
+      gate: this.#gate,
+      shrinker: this.#shrinker,
+      collections: this.#collections,
+      questions: this.#questions,
+      incoming: this.#incoming,
+      exchanges: this.#exchanges,
+      onDemand: this.#onDemand,
+    });
+    state.listen(this.#listener);
     this.#idleWatch.watch();
   }
 
@@ -248,10 +211,7 @@ export class VolumeStore {
 
   /** The index as of its last renewal. */
   get index(): IndexReader {
-    if (this.#index !== undefined) return this.#index;
-    const frozen = this.state.worker === undefined ? frozenIndex(this.folder) : undefined;
-    this.#isFrozen = frozen !== undefined;
-    return this.#index = new IndexReader(frozen ?? `${this.folder}/${DATABASE}`);
+    return this.#view.index;
   }
 
   nextIno(): number {
@@ -290,7 +250,7 @@ export class VolumeStore {
 
   /** Whether any chunk is absent. */
   get hasAbsent(): boolean {
-    return this.#hasAbsent ??= this.index.chunks.hasAbsent;
+    return this.#view.hasAbsent;
   }
 
   /**
@@ -494,15 +454,15 @@ export class VolumeStore {
       this.state.say({ kind: "logged", last: this.log.last });
       await this.state.settled();
     }
-    const closed = new Promise<void>((wake) => this.#onClosed = wake);
+    const closed = this.#listener.expectClose();
     // The index's view would keep the database from being closed whole.
-    this.#reopen();
+    this.#view.reopen();
     if (this.state.isRunning) {
       this.state.say({ kind: "close", last: this.log.last });
       await closed;
     }
     await this.#shrinker.dropAll();
-    this.#failAll(new NineError("EBADF", `The volume in ${this.folder} was closed`));
+    this.#listener.failAll(new NineError("EBADF", `The volume in ${this.folder} was closed`));
     this.contents.close();
     this.log.close();
     await this.state.terminate();
@@ -519,16 +479,6 @@ export class VolumeStore {
     this.#idleWatch.close();
   }
 
-  /** Fails all pending requests to the Worker. */
-  #failAll(error: NineError): void {
-    this.#collections.fail(error);
-    this.#shrinker.fail(error);
-    this.#questions.fail(error);
-    this.#incoming.fail(error);
-    this.#exchanges.fail(error);
-    this.#onDemand.fail(error);
-  }
-
   /** Whether the Worker has work to do, or soon will. */
   #isBusy(): boolean {
     return this.log.last > this.index.applied || this.#gate.closing !== undefined ||
@@ -540,162 +490,6 @@ export class VolumeStore {
   /** Whether the index may contain merged changes that `events.restored` has not reported yet. */
   get isAhead(): boolean {
     return this.#incoming.isAhead;
-  }
-
-  /** For listeners, where an exception from an unreadable index would end the node. False if there was one. */
-  #readingIndex(act: () => void): boolean {
-    try {
-      act();
-      return true;
-    } catch (thrown) {
-      this.options.onTrouble?.(`Read ${DATABASE}: ${reasonOf(thrown)}`);
-      // Waiters open the index again, and get the error if it lasts.
-      this.#reopen();
-      this.#progress.wake();
-      return false;
-    }
-  }
-
-  #take(message: FromWorker): void {
-    if (message.kind === "applied" || message.kind === "found") {
-      for (const reason of message.damage) this.options.onTrouble?.(reason);
-    }
-    if (this.#onClosed !== undefined) {
-      if (message.kind === "failed") this.options.onTrouble?.(message.message);
-      if (message.kind === "closed") {
-        this.#shrinker.applied(message.needless);
-        this.#onClosed();
-      }
-      return;
-    }
-    if (message.kind === "moved") {
-      this.#collections.moved(message.isMore);
-      for (const problem of message.problems) this.options.onTrouble?.(problem);
-      this.#renew();
-      for (const pack of message.packs) this.contents.forgetPack(pack);
-      this.state.say({ kind: "forgotten", packs: message.packs });
-    } else if (message.kind === "collected") {
-      this.#collections.done(message.isFreed);
-      this.#idleWatch.worked();
-      this.#idleWatch.watch();
-    } else if (message.kind === "answer") {
-      this.#questions.took(message);
-      this.#idleWatch.worked();
-    } else if (message.kind === "shrunk") {
-      this.#shrinker.done();
-    } else if (message.kind === "failed") {
-      // Only the collection failed. Applying continues.
-      this.options.onTrouble?.(message.message);
-      this.#collections.fail(new NineError(message.errno, message.message));
-      this.#shrinker.fail(new NineError(message.errno, message.message));
-    } else if (message.kind === "stuck") {
-      const error = new NineError(message.errno, message.message);
-      if (error.errno === Errno.ENOSPC) this.#space.release("applying");
-      this.#progress.trouble(error);
-      this.#shrinker.fail(error);
-    } else if (message.kind === "holds") {
-      this.#incoming.hold();
-    } else if (message.kind === "received") {
-      // An earlier message may have renewed the index after the merge, so the Worker says where that began.
-      const { missedFrom } = this.#incoming;
-      const from = missedFrom ?? Math.min(message.mergedFrom ?? Infinity, this.index.seq);
-      this.#renew();
-      const missed = missedFrom === undefined
-        ? []
-        : [...this.index.changes.files({ from, to: this.index.seq })].flat();
-      const changed = new Set([...message.changed, ...missed]);
-      this.events.restored.emit(changed);
-      this.#incoming.reported();
-      this.#gate.open();
-      if (changed.size > 0) {
-        this.#idleWatch.changed();
-        if (message.from !== undefined && message.from < from) {
-          this.options.onReceived?.({ from: message.from, to: from, isLocal: true });
-        }
-        this.options.onReceived?.({ from, to: this.index.seq });
-      }
-    } else if (message.kind === "taken") {
-      this.#incoming.took(message.refused);
-    } else if (message.kind === "untaken") {
-      this.#incoming.fail(new NineError(message.errno, message.message));
-    } else if (message.kind === "conflicts") {
-      for (const { path, of } of message.came) this.options.onConflict?.("conflict", path, of);
-      for (const { path, of } of message.went) this.options.onConflict?.("resolved", path, of);
-    } else if (message.kind === "exchange") {
-      this.#exchanges.get(message.id)?.push(message.frame);
-    } else if (message.kind === "demanded") {
-      this.#renew();
-      this.#onDemand.took(message);
-    } else if (message.kind === "exchangeTook") {
-      this.#exchanges.get(message.id)?.took(message.bytes);
-    } else if (message.kind === "exchangeEnded") {
-      this.#exchanges.get(message.id)?.end();
-      // Damaged chunks may have been fetched again, to a new place.
-      this.#renew();
-      this.contents.forgetPlaces();
-      this.#exchanges.remove(message.id);
-    } else if (message.kind === "applied") {
-      this.#progress.unstuck();
-      for (const { ino, number, reason } of message.lost) this.events.lost.emit(ino, number, reason);
-      this.#renew();
-      this.#idleWatch.worked();
-      this.#noteWaiting(message.waiting);
-      this.#shrinker.applied(message.needless, message.pinned);
-      if (message.waits) this.state.say({ kind: "renewed" });
-      this.#progress.wake();
-    }
-  }
-
-  /** A restarted Worker does not know which files were already waiting for room. */
-  #noteWaiting(now: Waiting): void {
-    const { waiting } = this.#space;
-    for (const [ino, bytes] of now) waiting.set(ino, bytes);
-    for (const ino of waiting.keys()) if (this.index.unsettledFrom(ino) === undefined) waiting.delete(ino);
-  }
-
-  #renew(): void {
-    this.index.renew();
-    this.#hasAbsent = undefined;
-    this.events.renewed.emit();
-    this.events.records.emit();
-    if (this.#isSuccessorDue || (this.#gate.closing?.number ?? Infinity) > this.index.applied) return;
-    this.events.restored.emit();
-    this.#gate.open();
-  }
-
-  /** Operations stay in the log and their waiters keep waiting, for the successor. Other requests to the Worker fail. */
-  #died(error: NineError): void {
-    this.options.onTrouble?.(error.message);
-    this.#failAll(error);
-    if (this.#onClosed !== undefined) return this.#onClosed();
-    this.#readingIndex(() => {
-      // Only other copies make the Worker change files by itself.
-      if (this.index.authors().length > 1 || this.isAhead) this.#incoming.missed();
-      this.#reopen();
-      this.#isSuccessorDue = true;
-      this.#renew();
-      this.contents.forgetPlaces();
-    });
-    this.#progress.wake();
-  }
-
-  /** The successor has made durable what the dead Worker committed, so clients may build on it. */
-  #succeeded(): void {
-    this.#isSuccessorDue = false;
-    this.#readingIndex(() => this.#renew());
-    this.#incoming.resume();
-    this.#progress.wake();
-  }
-
-  /**
-   * Closes the index, so that its next use reopens it. When the Worker closes its descriptor of the database,
-   * this process loses all of SQLite's POSIX locks, and must take them again. This also frees the index's
-   * cache.
-   */
-  #reopen(): void {
-    this.#index?.[Symbol.dispose]();
-    this.#index = undefined;
-    this.#isFrozen = false;
   }
 }
 
