@@ -2,10 +2,9 @@ import { pause } from "../../../lib/async/pause.ts";
 import { type Later, then } from "../../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf, removeQuietly } from "../../../os/mod.ts";
-import { Precedence } from "../../../lib/async/precedence.ts";
 import type { Clockwork } from "../protocol/clockwork.ts";
 import { ANSWER_BYTES_MAX } from "../protocol/control.ts";
-import { FairQueue, type QueueBounds } from "../fair_queue.ts";
+import type { QueueBounds } from "../fair_queue.ts";
 import { FilesDesk, type Reply } from "./files_desk.ts";
 import type { Engines, FromWorker, HostAsk, Outcome, RunOrder } from "../protocol/messages.ts";
 import type { Pin } from "../modules/module_store.ts";
@@ -14,6 +13,7 @@ import type { Processes } from "../process/processes.ts";
 import { workerPort } from "./worker_port.ts";
 import type { CallerTerms, FailureReason, RunRequest } from "../run.ts";
 import { CANCELLED, EngineError } from "../failure.ts";
+import { type Job, RunQueue } from "./run_queue.ts";
 
 /** Input up to that size goes along with the order. */
 const STDIN_INLINE_BYTES_MAX = 1024 * 1024;
@@ -25,7 +25,7 @@ const LOOK_MS = 250;
 const START_MS_MAX = 60_000;
 /** A caller with no running job waits at most this long for other callers' runs. */
 const PATIENCE_MS = 500;
-/** Workers beyond the usual ones, for those who waited that long. */
+/** Workers beyond the usual ones, for callers who waited that long. */
 const EXTRA_MAX = 2;
 /** Idle time before an extra Worker exits. */
 const EXTRA_IDLE_MS = 2000;
@@ -46,23 +46,6 @@ export interface PoolOptions {
   /** The isolate's program. */
   readonly program: URL;
   readonly processes: Processes;
-}
-
-interface Job {
-  readonly request: RunRequest;
-  readonly pin: Pin;
-  /** It may run in a Worker. */
-  readonly isTrusted: boolean;
-  readonly askedAt: number;
-  readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (failure: EngineError) => void;
-  attempts: number;
-  /** Part of the output was shown: another attempt would show it twice. */
-  isShown: boolean;
-  /** Why the input could not be read. */
-  inputError?: unknown;
-  /** Stops following `request.sharers`. */
-  unsubscribe?: () => void;
 }
 
 /** A Worker, or a confined process. */
@@ -93,8 +76,7 @@ interface Member {
  */
 export class Pool {
   readonly #options: PoolOptions;
-  readonly #queue: FairQueue<Job>;
-  readonly #precedence = new Precedence();
+  readonly #queue: RunQueue;
   readonly #members = new Set<Member>();
   readonly #idle: Member[] = [];
   readonly #lingering = new Set<ReturnType<typeof setTimeout>>();
@@ -108,7 +90,7 @@ export class Pool {
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    this.#queue = new FairQueue(options.queue);
+    this.#queue = new RunQueue(options.queue, options.terms, () => this.#dispatch());
   }
 
   get size(): number {
@@ -123,7 +105,7 @@ export class Pool {
     return this.#queue.size;
   }
 
-  /** Runs the module once there is a Worker for it. Rejects with a EngineError. */
+  /** Runs the module once there is a Worker for it. Rejects with an EngineError. */
   run(request: RunRequest, pin: Pin, isTrusted: boolean): Promise<Outcome & { inputError?: unknown }> {
     const { promise, resolve, reject } = Promise.withResolvers<Outcome & { inputError?: unknown }>();
     const finish = () => {
@@ -149,8 +131,8 @@ export class Pool {
     const abort = () => this.#abort(job);
     try {
       if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
-      this.#payerOf(job);
-      this.#enqueue(job);
+      this.#queue.payerOf(job);
+      this.#queue.enqueue(job);
     } catch (error) {
       reject(error instanceof NineError ? new EngineError("queue", reasonOf(error)) : error);
       return promise;
@@ -188,28 +170,6 @@ export class Pool {
     await this.#options.processes.close();
   }
 
-  /** In the queues of all who wait for it; throws where there is no room in any. */
-  #enqueue(job: Job): void {
-    const { sharers } = job.request;
-    let refusal: unknown;
-    for (const name of callersOf(job.request)) {
-      try {
-        this.#queue.push(name, job);
-      } catch (thrown) {
-        refusal ??= thrown;
-      }
-    }
-    if (!this.#queue.has(job)) throw refusal;
-    if (!sharers) return;
-    const reshare = () => {
-      if (!this.#queue.has(job)) return;
-      this.#queue.share(sharers.names, job);
-      this.#dispatch();
-    };
-    if (!sharers.changed) sharers.onChange = reshare;
-    job.unsubscribe ??= sharers.changed?.subscribe(reshare) ?? (() => sharers.onChange = undefined);
-  }
-
   #abort(job: Job): void {
     if (this.#queue.remove(job)) return job.reject(new EngineError("aborted", CANCELLED));
     for (const { current, port } of this.#members) if (current?.job === job) port.stop(current.run);
@@ -221,20 +181,12 @@ export class Pool {
       if (job === undefined) return;
       try {
         // Asked again, as the caller's other runs may have used up the time meanwhile.
-        const payer = this.#payerOf(job);
+        const payer = this.#queue.payerOf(job);
         this.#assign(this.#memberFor(job.isTrusted ? undefined : payer), job, payer);
       } catch (refusal) {
         job.reject(refusal as EngineError);
       }
     }
-  }
-
-  /** The first of the job's callers who has time left. Throws a EngineError if none has. */
-  #payerOf({ request }: Job): string {
-    const callers = callersOf(request);
-    const refusals = callers.map((caller) => this.#options.terms?.refusal(caller));
-    if (refusals.includes(undefined)) return callers[refusals.indexOf(undefined)];
-    throw new EngineError("quota", refusals[0]!);
   }
 
   #charge({ isReady, current }: Member): void {
@@ -244,19 +196,10 @@ export class Pool {
   /** The next job that may run now. */
   #next(): Job | undefined {
     const { workersMax } = this.#options;
-    if (this.busy < workersMax) return this.#shift(() => true);
+    if (this.busy < workersMax) return this.#queue.next(() => true);
     if (this.busy >= workersMax + EXTRA_MAX) return undefined;
     const latest = performance.now() - PATIENCE_MS;
-    return this.#shift(({ askedAt }, caller) => askedAt <= latest && !this.#isServed(caller));
-  }
-
-  #shift(isWanted: (job: Job, caller: string) => boolean): Job | undefined {
-    const { terms } = this.#options;
-    return this.#precedence.next((priority) =>
-      this.#queue.shift((job, caller) =>
-        (terms?.priority(caller) ?? "normal") === priority && isWanted(job, caller)
-      )
-    );
+    return this.#queue.next(({ askedAt }, caller) => askedAt <= latest && !this.#isServed(caller));
   }
 
   #isServed(caller: string): boolean {
