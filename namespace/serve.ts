@@ -5,30 +5,28 @@ import {
   type Entry,
   type FileServer,
   IDENTITY_XATTR,
-  type Invalidation,
   type Later,
   MESSAGES_XATTR,
   NineError,
   O,
   plainStatfs,
-  type Qid,
-  Qt,
   then,
   type U64,
   WATCHED_XATTR,
 } from "../9p/mod.ts";
 import { mayTakeMessages } from "../9p/client_only.ts";
 import type { BorrowGate, Use } from "./borrow_gate.ts";
-import { afterwards, type ChangeEvent, type Events } from "./events.ts";
+import { afterwards, type Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
 import { closeDraft, storeDraft } from "./held_drafts.ts";
-import { type Part, pointQid, UnionListing } from "./union_listing.ts";
+import { type Part, UnionListing } from "./union_listing.ts";
 import { attempt, passing } from "./members.ts";
 import type { Backing, Node } from "./node.ts";
 import { Want } from "./permission.ts";
 import type { Point } from "./point.ts";
 import type { Sight } from "./sight.ts";
 import { namesOf, type Tree } from "./tree.ts";
+import { ChangeReports } from "./change_reports.ts";
 
 /** An open file or directory, with the handles of its backing servers. */
 export interface Handle {
@@ -39,9 +37,6 @@ export interface Handle {
   dirtySince: number | undefined;
 }
 
-/** Interval between the events of a long write. */
-const WRITE_EVENT_MS = 1000;
-
 /** The tree as a file server: each operation passes the guard, goes to the server behind it, and is reported as an event. */
 export function serve(
   tree: Tree,
@@ -50,6 +45,8 @@ export function serve(
   sight: Sight,
   events: Events,
 ): FileServer<Node, Handle> {
+  const reports = new ChangeReports(tree, sight, events);
+
   /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
   async function attach(aname: string, call: Call): Promise<Node> {
     if (!aname.startsWith("/")) {
@@ -83,61 +80,6 @@ export function serve(
       );
     }
     return tree.file(member, undefined);
-  }
-
-  function qid(node: Node): Qid {
-    const backing = tree.backing(node, undefined);
-    return backing
-      ? backing.mount.source.qid(backing.mount.server.qid(backing.inner))
-      : pointQid(node.point!);
-  }
-
-  /** Tells caches of a change of a file or, where a name is given, of that name in a member. */
-  function invalidate(node: Node, name: string | undefined, call: Call, how?: Invalidation): void {
-    if (!events.isCached) return;
-    const { path, type } = qid(node);
-    // A client also caches a bound directory at its source path, so it needs this invalidation too.
-    const origin = type & Qt.DIR && tree.backing(node, undefined)?.mount.bound ? undefined : call.session;
-    if (name !== undefined) return events.invalidate({ dir: path, name, ...how }, origin);
-    events.invalidate({ file: path, dir: qid(tree.holder(node)).path, name: tree.name(node) }, origin);
-  }
-
-  function watched(node: Node, { user }: Call): Later<Uint8Array> {
-    const [first, second] = tree.backings(node);
-    const source = first && !first.mount.bound && !second ? first.mount.source : undefined;
-    if (source?.isExclusive) return new Uint8Array();
-    // Watches are few, and only the owner reads what they report.
-    const watcher = user.standing === "owner" ? events.watcher : undefined;
-    return then(watcher && source?.watch?.(first.inner, watcher), (seconds) => {
-      if (seconds !== undefined) return new TextEncoder().encode(String(seconds));
-      throw new NineError("ENODATA", "Files may change here without an invalidation");
-    });
-  }
-
-  /** `node` is the file or, where a name is given, the member that the name is in. */
-  function tell(event: ChangeEvent["event"], node: Node, name: string | undefined, call: Call): void {
-    if (!events.isWatched) return;
-    if (event !== "write") invalidate(node, name, call, event === "create" ? { isNew: true } : undefined);
-    const change = { event, path: tree.path(node, name), user: call.user.name };
-    const dir = name === undefined ? tree.holder(node) : node;
-    if (event === "setattr") sight.forget();
-    events.tell(change, (user) => sight.lists(dir, user) ? change : undefined);
-  }
-
-  /** A user who sees only one of the two directories gets a create or a remove. */
-  function tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: Call): void {
-    const { user } = call;
-    invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call, { isMoved: true });
-    invalidate(dir, name, call, { isNew: true });
-    const path = tree.path(dir, name);
-    const change: ChangeEvent = { event: "rename", path, user: user.name, from: from.path };
-    sight.forget();
-    events.tell(change, (reader) => {
-      const sees = { from: sight.lists(from.dir, reader), to: sight.lists(dir, reader) };
-      if (sees.from && sees.to) return change;
-      if (sees.to) return { event: "create", path, user: user.name };
-      return sees.from ? { event: "remove", path: from.path, user: user.name } : undefined;
-    });
   }
 
   /** Throws where the node is a place that something is mounted on or below. */
@@ -220,8 +162,8 @@ export function serve(
   ): Later<number> {
     const written = file.mount.server.write!(file.inner, part(handle), offset, data, call);
     if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
-    if (events.isWatched) wrote(node, handle, call);
-    return events.isCached ? afterwards(written, () => invalidate(node, undefined, call)) : written;
+    if (events.isWatched) reports.wrote(node, handle, call);
+    return events.isCached ? afterwards(written, () => reports.invalidate(node, undefined, call)) : written;
   }
 
   function list(
@@ -269,7 +211,7 @@ export function serve(
       const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
       return afterwards(
         mount.server.rename!(inner, target.inner!, name, noReplace, call),
-        () => from && tellRename(from, target, name, call),
+        () => from && reports.tellRename(from, target, name, call),
       );
     });
   }
@@ -281,14 +223,6 @@ export function serve(
     }
   }
 
-  function wrote(node: Node, handle: Handle, call: Call): void {
-    const now = performance.now();
-    if (handle.dirtySince === undefined) handle.dirtySince = now;
-    else if (now - handle.dirtySince > WRITE_EVENT_MS) {
-      handle.dirtySince = now;
-      tell("write", node, undefined, call);
-    }
-  }
   /** The node whose permissions apply to operations on this handle. */
   function openedNode(node: Node, handle: Handle | undefined): Node {
     const opened = handle && tree.backing(node, handle);
@@ -298,7 +232,7 @@ export function serve(
   const part = (handle: Handle | undefined) => handle?.parts[0]?.handle;
   return {
     attach: (aname, call) => attach(aname === "" ? "/" : aname, call),
-    qid,
+    qid: (node) => tree.qid(node),
     name: (node) => tree.name(node),
     parent: (node) => tree.parent(node),
     walk,
@@ -313,7 +247,7 @@ export function serve(
         if (!mount.server.setattr) throw new NineError("EROFS", "The file server cannot change attributes");
         return afterwards(
           changeFile(file, handle, call, () => mount.server.setattr!(inner, change, part(handle), call)),
-          () => tell("setattr", node, undefined, call),
+          () => reports.tell("setattr", node, undefined, call),
         );
       }),
 
@@ -336,7 +270,7 @@ export function serve(
       if ((flags & O.TRUNC) === 0 || !events.isWatched) return opened;
       return then(opened, (handle) => {
         handle.dirtySince = performance.now();
-        invalidate(node, undefined, call);
+        reports.invalidate(node, undefined, call);
         return handle;
       });
     },
@@ -363,7 +297,7 @@ export function serve(
               handle: handleOf([{ backing: made as Backing, handle }], flags, call),
             };
           }),
-          () => tell("create", member, name, call),
+          () => reports.tell("create", member, name, call),
         );
       });
     },
@@ -384,13 +318,13 @@ export function serve(
         );
         return afterwards(
           then(making, (made) => mount.node(made)),
-          () => tell("create", member, name, call),
+          () => reports.tell("create", member, name, call),
         );
       });
     },
 
     close: (node, handle, call) => {
-      if (handle.dirtySince !== undefined) tell("write", node, undefined, call);
+      if (handle.dirtySince !== undefined) reports.tell("write", node, undefined, call);
       const close = (call: Call) => closeAll(handle.parts, handle.union !== undefined, call);
       const file = handle.writes && handle.parts[0]?.backing;
       return file ? closeDraft(gate, file, handle, call, close) : close(call);
@@ -456,7 +390,8 @@ export function serve(
         return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {
           const dir = events.isWatched ? tree.holder(node) : undefined;
           const name = mount.server.name(inner);
-          return afterwards(mount.server.remove!(inner, call), () => dir && tell("remove", dir, name, call));
+          return afterwards(mount.server.remove!(inner, call), () =>
+            dir && reports.tell("remove", dir, name, call));
         });
       }),
 
@@ -492,8 +427,8 @@ export function serve(
             () => mount.server.link!(inner, target.inner!, name, call),
           ),
           () => {
-            invalidate(node, undefined, call);
-            tell("create", target, name, call);
+            reports.invalidate(node, undefined, call);
+            reports.tell("create", target, name, call);
           },
         );
       });
@@ -516,9 +451,9 @@ export function serve(
       name === IDENTITY_XATTR
         ? tree.identity(node, call)
         : name === WATCHED_XATTR
-        ? watched(node, call)
+        ? reports.watched(node, call)
         : then(
-          name === MESSAGES_XATTR && mayTakeMessages(qid(node))
+          name === MESSAGES_XATTR && mayTakeMessages(tree.qid(node))
             ? undefined
             : guard.xattr(node, name, Want.READ, call),
           () => {
@@ -547,7 +482,7 @@ export function serve(
           changeFile({ mount, inner }, undefined, call, () =>
             mount.server.setxattr!(inner, name, value, flags, call)),
           () =>
-            tell("setattr", node, undefined, call),
+            reports.tell("setattr", node, undefined, call),
         );
       }),
   };

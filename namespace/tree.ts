@@ -9,6 +9,7 @@ import {
   NineError,
   plainAttr,
   type Principal,
+  type Qid,
   S,
   then,
 } from "../9p/mod.ts";
@@ -62,6 +63,13 @@ export class Tree {
   /** The node's last name. */
   name(node: Node): string {
     return node.point ? node.point.name : node.mount!.server.name(node.inner!);
+  }
+
+  qid(node: Node): Qid {
+    const backing = this.backing(node, undefined);
+    return backing
+      ? backing.mount.source.qid(backing.mount.server.qid(backing.inner))
+      : pointQid(node.point!);
   }
 
   /** The point at a path, where there is one. */
@@ -231,9 +239,7 @@ export class Tree {
   /** Which file a node is, as `formatIdentity` writes it. A server that does not know that its files are shown elsewhere has its own. */
   identity(node: Node, call: Call): Later<Uint8Array> {
     const backing = this.backing(node, undefined);
-    const path = backing
-      ? backing.mount.source.path(backing.mount.server.qid(backing.inner).path)
-      : pointQid(node.point!).path;
+    const { path } = this.qid(node);
     const own = () => utf8.encode(formatIdentity({ store: this.#store, file: `${path}`, isRelayed: false }));
     if (!backing?.mount.server.getxattr) return own();
     return attempt<Uint8Array, Uint8Array>(
