@@ -1,5 +1,5 @@
-import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Inode, Inodes } from "./inodes/inode.ts";
+import { PlaceTable } from "../../lib/place_table.ts";
 
 /**
  * One name of one file in one directory: the node that fids bind to. A rename through us moves the place, and with it
@@ -58,18 +58,18 @@ export class Place {
  * The places that can be found again: all that are held, their directories, and the latest others up to a bound. One
  * (directory, name) is one place here.
  */
-export class Places {
-  /** Neither held nor with places below, the longest unused first. */
-  readonly #idle = new Set<Place>();
+export class Places extends PlaceTable<Place> {
   readonly #directories = new Map<Inode, Place>();
 
   /** `release` frees a place's descriptor when it leaves the table for good. */
-  constructor(readonly inodes: Inodes, readonly idleMax: number, readonly release: (place: Place) => void) {}
+  constructor(readonly inodes: Inodes, idleMax: number, readonly release: (place: Place) => void) {
+    super(idleMax);
+  }
 
   /** The place of a folder that is served. It is in no directory and stays. */
   addRoot(inode: Inode): Place {
     const root = new Place(null, "/", inode);
-    this.#count(root);
+    this.count(root);
     return root;
   }
 
@@ -82,11 +82,7 @@ export class Places {
 
   /** A new place; the name is free in the table. */
   add(parent: Place, name: string, inode: Inode): Place {
-    const place = new Place(parent, name, inode);
-    this.#count(place);
-    this.#enter(place);
-    this.#trim();
-    return place;
+    return this.insert(new Place(parent, name, inode));
   }
 
   /** The place at which a directory was found last. */
@@ -94,92 +90,35 @@ export class Places {
     return this.#directories.get(inode);
   }
 
-  /** The place was walked to again. */
-  refresh(place: Place): void {
-    if (this.#idle.delete(place)) this.#idle.add(place);
-  }
-
   hold(place: Place): void {
     place.holds++;
-    if (place.holds > 1) return;
-    this.#idle.delete(place);
-    if (place.counted || place.removed) return;
-    // It fell out of the table between the walk and now: back, unless its name has been taken.
-    this.#count(place);
-    if (!place.parent.children?.has(place.name)) this.#enter(place);
+    if (place.holds === 1) this.busy(place);
   }
 
   drop(place: Place): void {
     if (place.holds === 0) return;
     place.holds--;
-    if (place.holds > 0) return;
-    this.#settle(place);
-    this.#trim();
+    if (place.holds === 0) this.settleAndTrim(place);
   }
 
-  /** The name is gone or has another file: holders keep the place, but no walk leads to it. */
-  detach(place: Place): void {
-    if (place.inTable) this.#leave(place);
-    this.#settle(place);
-  }
-
-  /** The place now has this name in this directory. What was there has been detached. */
+  /** The place now has this name in this directory. Any place that was there has been detached. */
   move(place: Place, parent: Place, name: string): void {
-    if (place.inTable) this.#leave(place);
-    place.parent = parent;
-    place.name = name;
-    this.#count(place);
-    this.#enter(place);
+    this.relocate(place, parent, name);
   }
 
   /** Forgets all places that are not held. */
   forgetIdle(): void {
-    this.#trim(0);
+    this.trim(0);
   }
 
-  #count(place: Place): void {
-    if (place.counted) return;
-    place.counted = true;
+  protected override onCounted(place: Place): void {
     if (place.inode.isDir && !place.isRoot) this.#directories.set(place.inode, place);
     this.inodes.use(place.inode);
   }
 
-  #enter(place: Place): void {
-    const parent = place.parent;
-    if (parent.children === undefined) parent.children = new Map();
-    parent.children.set(place.name, place);
-    place.inTable = true;
-    this.#idle.delete(parent);
-    this.#settle(place);
-  }
-
-  #leave(place: Place): void {
-    place.inTable = false;
-    this.#idle.delete(place);
-    place.parent.children!.delete(place.name);
-    this.#settle(place.parent);
-  }
-
-  /** A place that is not held and has none below waits its turn to be forgotten, or is forgotten now. */
-  #settle(place: Place): void {
-    if (place.holds > 0 || place.isRoot || (place.children !== undefined && place.children.size > 0)) return;
-    if (place.inTable) this.#idle.add(place);
-    else this.#forget(place);
-  }
-
-  #trim(idleMax = this.idleMax): void {
-    evictOldest(this.#idle, idleMax, this.#evict);
-  }
-
-  readonly #evict = (place: Place): void => {
-    this.#leave(place);
-    this.#forget(place);
-  };
-
-  #forget(place: Place): void {
+  protected override onForgotten(place: Place): void {
     this.release(place);
     if (!place.counted) return;
-    place.counted = false;
     if (this.#directories.get(place.inode) === place) this.#directories.delete(place.inode);
     this.inodes.unuse(place.inode);
   }

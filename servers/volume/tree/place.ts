@@ -1,5 +1,5 @@
-import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { Inode } from "./inode.ts";
+import { PlaceTable } from "../../../lib/place_table.ts";
 
 /**
  * One name of one file in one directory: the node that fids bind to. A rename moves the place, and with it all that is
@@ -58,15 +58,8 @@ export function isWithin(place: Place, top: Place): boolean {
  * The table of places that can be found without the index: all held or pinned places, their ancestors, and a
  * bounded LRU cache of others. It has one place per (directory, name), and one inode per file.
  */
-export class Places {
+export class Places extends PlaceTable<Place> {
   readonly #inodes = new Map<number, Inode>();
-  readonly #idleMax: number;
-  /** The places that are not held, not pinned and have no children, least recently used first. */
-  readonly #idle = new Set<Place>();
-
-  constructor(idleMax: number) {
-    this.#idleMax = idleMax;
-  }
 
   /** The inode of that number, if a place of it is in the table. */
   inode(ino: number): Inode | undefined {
@@ -79,122 +72,53 @@ export class Places {
 
   addRoot(inode: Inode): Place {
     const root = new Place(null, "/", 0, inode);
-    this.#count(root);
+    this.count(root);
     return root;
   }
 
   /** Adds a place. Its name must be free in the table. */
   add(parent: Place, name: string, eid: number, inode: Inode): Place {
-    const place = new Place(parent, name, eid, inode);
-    this.#count(place);
-    this.#enter(place);
-    this.#trim();
-    return place;
-  }
-
-  /** Marks the place as recently used. */
-  refresh(place: Place): void {
-    if (this.#idle.delete(place)) this.#idle.add(place);
+    return this.insert(new Place(parent, name, eid, inode));
   }
 
   hold(place: Place): void {
     place.inode.holds++;
     place.holds++;
-    if (place.holds === 1) this.#busy(place);
+    if (place.holds === 1) this.busy(place);
   }
 
   drop(place: Place): void {
     place.inode.holds--;
     place.holds--;
-    if (place.holds === 0) this.#settleAndTrim(place);
+    if (place.holds === 0) this.settleAndTrim(place);
   }
 
   pin(place: Place): void {
     place.pins++;
-    if (place.pins === 1) this.#busy(place);
+    if (place.pins === 1) this.busy(place);
   }
 
   unpin(place: Place): void {
     place.pins--;
-    if (place.pins === 0) this.#settleAndTrim(place);
-  }
-
-  /** Takes a removed name out of the table. Its holders keep the place, but no walk leads to it. */
-  detach(place: Place): void {
-    if (place.inTable) this.#leave(place);
-    this.#settle(place);
+    if (place.pins === 0) this.settleAndTrim(place);
   }
 
   /** Moves a place to a new directory and name. Any place that was there must have been detached. */
   move(place: Place, parent: Place, name: string, eid: number): void {
-    if (place.inTable) this.#leave(place);
-    place.parent = parent;
-    place.name = name;
     place.eid = eid;
-    this.#count(place);
-    this.#enter(place);
+    this.relocate(place, parent, name);
   }
 
   /** Takes a place out of the table until it is moved, because its name now belongs to another file. */
   displace(place: Place): void {
-    if (place.inTable) this.#leave(place);
+    if (place.inTable) this.leave(place);
   }
 
-  #busy(place: Place): void {
-    this.#idle.delete(place);
-    if (place.counted || place.removed) return;
-    // The place was evicted since the walk. Put it back, unless its name has been taken.
-    this.#count(place);
-    if (!place.parent.children?.has(place.name)) this.#enter(place);
+  protected override onCounted({ inode }: Place): void {
+    if (inode.places++ === 0) this.#inodes.set(inode.ino, inode);
   }
 
-  #count(place: Place): void {
-    if (place.counted) return;
-    place.counted = true;
-    if (place.inode.places++ === 0) this.#inodes.set(place.inode.ino, place.inode);
-  }
-
-  #enter(place: Place): void {
-    const { parent } = place;
-    parent.children ??= new Map();
-    parent.children.set(place.name, place);
-    place.inTable = true;
-    this.#idle.delete(parent);
-    this.#settle(place);
-  }
-
-  #leave(place: Place): void {
-    place.inTable = false;
-    this.#idle.delete(place);
-    place.parent.children!.delete(place.name);
-    this.#settle(place.parent);
-  }
-
-  #settleAndTrim(place: Place): void {
-    this.#settle(place);
-    this.#trim();
-  }
-
-  /** If a place is no longer needed, queues it for eviction, or forgets it if it is not in the table. */
-  #settle(place: Place): void {
-    if (place.holds > 0 || place.pins > 0 || place.isRoot) return;
-    if (place.children !== undefined && place.children.size > 0) return;
-    if (place.inTable) this.#idle.add(place);
-    else this.#forget(place);
-  }
-
-  #trim(): void {
-    evictOldest(this.#idle, this.#idleMax, this.#evict);
-  }
-
-  readonly #evict = (place: Place): void => {
-    this.#leave(place);
-    this.#forget(place);
-  };
-
-  #forget(place: Place): void {
-    if (!place.counted) return;
-    place.counted = false;
-    if (--place.inode.places === 0) this.#inodes.delete(place.inode.ino);
+  protected override onForgotten({ inode, counted }: Place): void {
+    if (counted && --inode.places === 0) this.#inodes.delete(inode.ino);
   }
 }
