@@ -1,4 +1,4 @@
-# A node that runs without root, capabilities or a network: see docs/deployment.md.
+# A node that runs without root, capabilities or a network: see docs/how-to/deployment.md.
 ARG BASE=debian:bookworm-slim
 
 FROM ${BASE} AS build

@@ -127,7 +127,7 @@ export const COMMANDS: readonly CommandRow[] = Object.entries(GROUPS).flatMap(([
     group,
     name,
     summary,
-    // At its start Deno reads every module that an `import("…")` spells out, needed or not (docs/architecture.md).
+    // At its start Deno reads every module that an `import("…")` spells out, needed or not (docs/design/architecture.md).
     load: () => import(import.meta.resolve(module)),
   }))
 );

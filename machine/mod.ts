@@ -1,5 +1,5 @@
 /**
- * The first process of a machine that is only Lux9 (docs/image.md). Its entry point is main.ts; this module has what the
+ * The first process of a machine that is only Lux9 (docs/how-to/image.md). Its entry point is main.ts; this module has what the
  * builder of an image and the node share with it.
  *
  * @module

@@ -1,5 +1,5 @@
 /**
- * The module `"lux9"`: all that a server needs. docs/servers.md shows how to write one.
+ * The module `"lux9"`: all that a server needs. docs/how-to/servers.md shows how to write one.
  *
  * @module
  */

@@ -87,7 +87,7 @@ Deno.test("every name in a used home, or in the manual's list, is declared and c
   await node.write("/policies/none.yaml", "rules: []");
   await node.read("/x/wc/data/file");
   const used = readdirSync(node.home).filter((name) => !/^[abc]$/.test(name));
-  const manual = Deno.readTextFileSync(new URL("../docs/deployment.md", import.meta.url));
+  const manual = Deno.readTextFileSync(new URL("../docs/how-to/deployment.md", import.meta.url));
   const cells = /(^\|.*\n)+/m.exec(manual)![0].split("\n").map((row) => row.split("|")[1] ?? "").join();
   const listed = Array.from(cells.matchAll(/`([^`/]+)[^`]*`/g), ([, name]) => name);
   assert.ok(used.length > 8 && listed.length > 10);

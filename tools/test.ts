@@ -1,6 +1,6 @@
 /**
  * Runs tests: `./lux9 test [PATH…] [--checks | --all [--part K/N] [--again] [--summary]] [--filter TEXT] [--record] [--list] [--verbose]`.
- * docs/testing.md describes the tiers.
+ * docs/design/testing.md describes the tiers.
  *
  * Each file of tests/ runs in a process of its own, and unit tests, which stand beside the code, some files together. The last line is
  * `N passed, N failed, N skipped`, and the code is 1 where anything failed.

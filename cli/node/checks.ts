@@ -199,7 +199,7 @@ function confinement(): Check {
     return ok(name, "Landlock and seccomp hold servers, js and installed translators");
   }
   const advice =
-    "Servers do not start, and only wasmtime holds js and installed translators: see docs/isolation.md";
+    "Servers do not start, and only wasmtime holds js and installed translators: see docs/design/isolation.md";
   return warning(name, reason, advice);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Prints the blocks of /agreed as they are gossiped. It uses js-libp2p alone, and nothing of Lux9 (docs/protocols.md).
+ * Prints the blocks of /agreed as they are gossiped. It uses js-libp2p alone, and nothing of Lux9 (docs/design/protocols.md).
  *
  *     lux9 --home ~/watcher join "$(lux9 invite --role reader)" --name watcher
  *     deno run -A docs/examples/watch_blocks.ts ~/watcher/mesh/key [/ip4/HOST/tcp/5641 …]

@@ -1,6 +1,6 @@
 /**
  * Runs any Linux program under bubblewrap, without root. It sees the system's programs or an image, and its binds: folders of the
- * machine, or parts of a tree, which the caller's isolate serves by FUSE. docs/exec.md says what holds it.
+ * machine, or parts of a tree, which the caller's isolate serves by FUSE. docs/how-to/exec.md says what holds it.
  *
  * @module
  */

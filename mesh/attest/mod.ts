@@ -1,6 +1,6 @@
 /**
  * Attestation: a member answers a nonce with the hashes of its software, and with a quote if it has a TPM. Commands and
- * requirements judge that answer (docs/attestation.md).
+ * requirements judge that answer (docs/reference/attestation.md).
  *
  * @module
  */

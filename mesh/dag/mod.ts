@@ -1,5 +1,5 @@
 /**
- * Signed blocks and their GHOSTDAG order (docs/finality.md). Pure: hashing and signing are arguments.
+ * Signed blocks and their GHOSTDAG order (docs/design/finality.md). Pure: hashing and signing are arguments.
  *
  * @module
  */

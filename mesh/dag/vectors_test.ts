@@ -1,6 +1,6 @@
 /**
  * Compares with the test data of github.com/kaspanet/rusty-kaspa (testing/integration/testdata), which is not part of
- * this repository. docs/conformance.md says where to put it.
+ * this repository. docs/design/conformance.md says where to put it.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

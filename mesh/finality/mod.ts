@@ -1,5 +1,5 @@
 /**
- * How voters choose one checkpoint for each height: Simplex consensus (docs/finality.md). Pure.
+ * How voters choose one checkpoint for each height: Simplex consensus (docs/design/finality.md). Pure.
  *
  * @module
  */

@@ -4,7 +4,7 @@ import type { Key, Operation } from "../member/mod.ts";
 import type { Gossip, Verdict } from "../net/mod.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 
-/** A message is the bytes of one operation (docs/protocols.md). */
+/** A message is the bytes of one operation (docs/design/protocols.md). */
 const TOPIC = "operations";
 /** How many of the latest operations are still forwarded. A replay of an older one is not. */
 const RECENT_MAX = 64;

@@ -2,7 +2,7 @@ import { NONUNAME, Principals } from "../../9p/client_only.ts";
 import type { Principal, User } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 
-/** Which names of users a listener believes: "Who is asking" in docs/security.md. */
+/** Which names of users a listener believes: "Who is asking" in docs/design/security.md. */
 export type Believes = "owner" | "none" | "trust";
 
 /** The users and groups that a node knows. */

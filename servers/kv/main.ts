@@ -1,4 +1,4 @@
-/** The server `kv`: keys as files, with transactions, a log and rollback. docs/kv.md describes its files. */
+/** The server `kv`: keys as files, with transactions, a log and rollback. docs/reference/kv.md describes its files. */
 import { type Context, type FileServer, numberOptions } from "lux9";
 import { kvFiles } from "./files.ts";
 import { LIMITS } from "./limits.ts";

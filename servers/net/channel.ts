@@ -10,7 +10,7 @@ export interface Channel {
   readonly remote?: Endpoint;
   /** Why it broke, if it did. */
   readonly failure?: NineError;
-  /** With `position`, see `sequenced` in docs/net.md. */
+  /** With `position`, see `sequenced` in docs/how-to/net.md. */
   read?(max: number, call: Call, position?: number): Later<Uint8Array>;
   /** Keeps `data`. */
   write?(data: Uint8Array, call: Call, position?: number): Later<number>;

@@ -1,4 +1,4 @@
-/** The server `net`: this machine's network as Plan 9's `/net`. docs/net.md describes its files. */
+/** The server `net`: this machine's network as Plan 9's `/net`. docs/how-to/net.md describes its files. */
 import type { Context, FileServer } from "lux9";
 import { Conversations } from "./conversations.ts";
 import { netFiles } from "./files.ts";

@@ -1,4 +1,4 @@
-/** The server `queue`: named, durable message queues. docs/queue.md describes its files. */
+/** The server `queue`: named, durable message queues. docs/reference/queue.md describes its files. */
 import { type Context, type FileServer, numberOptions } from "lux9";
 import { queueFiles } from "./files.ts";
 import { Queues } from "./queues.ts";

@@ -23,7 +23,7 @@ const mountAnswer = z.object({
   waits: z.boolean(),
 });
 
-/** `/borrows`, as docs/borrow.md describes it. */
+/** `/borrows`, as docs/reference/borrow.md describes it. */
 export async function borrowFiles(node: ServiceContext, volumes: Volumes): Promise<Server> {
   const { Borrows } = await loadBorrows();
   const borrows = new Borrows(node.namespace, {

@@ -4,7 +4,7 @@ import { declareService } from "../../node/service/declaration.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
-/** `/machine`, where the node runs on an image (docs/image.md). Other nodes have no such folder. */
+/** `/machine`, where the node runs on an image (docs/how-to/image.md). Other nodes have no such folder. */
 export const machine = declareService({
   name: "machine",
   needs: { mounts },

@@ -1,6 +1,6 @@
 /**
  * What is compared with diod, and by how much Lux9 must be ahead. The cases marked "(limit)" have no target, because diod does
- * less work in them (docs/benchmarks.md).
+ * less work in them (docs/design/benchmarks.md).
  */
 export interface Case {
   readonly name: string;

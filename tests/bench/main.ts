@@ -5,7 +5,7 @@
  * else the machine does strikes them alike. A figure is the median of the rounds, and a ratio the median of the rounds'
  * ratios: with one request in flight, whether the scheduler lets client and server share a core changes all figures at
  * once, by factors, and so the cases `one-core` are measured besides. A whole run writes its table into
- * docs/benchmarks.md. `--engine` adds the engine without namespace and guard, and `--only` takes the beginning of a
+ * docs/design/benchmarks.md. `--engine` adds the engine without namespace and guard, and `--only` takes the beginning of a
  * case's name.
  */
 import { join } from "node:path";

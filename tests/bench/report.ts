@@ -24,7 +24,7 @@ export interface Report {
 export const FIRST_ANSWER_MS_MAX = 500;
 export const IDLE_MEGABYTES_MAX = 90;
 
-/** Prints the tables, keeps every figure as JSON, and after a whole run writes the figures into docs/benchmarks.md. */
+/** Prints the tables, keeps every figure as JSON, and after a whole run writes the figures into docs/design/benchmarks.md. */
 export async function writeReport(report: Report): Promise<void> {
   const figures = `${await machine(report)}\n\n${comparison(report)}`;
   console.log([figures, node(report), latency(report)].join("\n\n"));
@@ -130,9 +130,9 @@ async function machine({ rounds, seconds }: Report): Promise<string> {
 
 const END = "<!-- to here -->";
 
-/** Writes what a task has measured into docs/benchmarks.md, between its marks. The page shows figures, not targets. */
+/** Writes what a task has measured into docs/design/benchmarks.md, between its marks. The page shows figures, not targets. */
 export async function publish(task: string, text: string): Promise<void> {
-  const file = fileURLToPath(new URL("../../docs/benchmarks.md", import.meta.url));
+  const file = fileURLToPath(new URL("../../docs/design/benchmarks.md", import.meta.url));
   const mark = `<!-- deno task ${task} writes from here -->`;
   const old = await Deno.readTextFile(file);
   const begin = old.indexOf(mark);

@@ -1,6 +1,6 @@
 /**
  * `lux9 search` next to ripgrep on the same files. `--files N` (100,000), `--volume` to search a copy of them in a volume.
- * Without options, it writes its table into docs/benchmarks.md.
+ * Without options, it writes its table into docs/design/benchmarks.md.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";

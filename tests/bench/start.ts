@@ -1,4 +1,4 @@
-/** The time that a short command takes, next to rclone and to Deno with an empty script, in ms. Without options, it writes its table into docs/benchmarks.md. */
+/** The time that a short command takes, next to rclone and to Deno with an empty script, in ms. Without options, it writes its table into docs/design/benchmarks.md. */
 import { parseArgs } from "node:util";
 import { which } from "../interop/command.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";

@@ -1,6 +1,6 @@
 import { checkPage, ROOT } from "./page.ts";
 
-Deno.test("docs/copies.md: every command of its sessions prints what it shows", async (t) => {
+Deno.test("docs/reference/copies.md: every command of its sessions prints what it shows", async (t) => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
   try {
     const env = {
@@ -9,7 +9,7 @@ Deno.test("docs/copies.md: every command of its sessions prints what it shows", 
       PATH: `${ROOT}:${Deno.env.get("PATH")}`,
     };
     await Deno.mkdir(`${folder}/work`);
-    await checkPage(t, { page: "docs/copies.md", cwd: `${folder}/work`, env, needs: [] });
+    await checkPage(t, { page: "docs/reference/copies.md", cwd: `${folder}/work`, env, needs: [] });
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

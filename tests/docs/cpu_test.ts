@@ -4,7 +4,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { checkMeshPage } from "./mesh_page.ts";
 
 interopTest(
-  "docs/cpu.md: every command prints what it shows",
+  "docs/how-to/cpu.md: every command prints what it shows",
   which("make") ? sandboxMissing : "needs make",
-  (t) => checkMeshPage(t, "docs/cpu.md"),
+  (t) => checkMeshPage(t, "docs/how-to/cpu.md"),
 );

@@ -11,14 +11,18 @@ const PROGRAMS = {
   reason: "curl or jq is not installed",
 };
 
-Deno.test("docs/http.md, api.md, webdav.md and api-node.md: every command of their sessions prints what they show", ({ name }) =>
+Deno.test("docs/reference/http.md, api.md and webdav.md: every command of their sessions prints what they show", ({ name }) =>
   inFolder(async (cwd) => {
     if (!skipUnless(name, PROGRAMS)) return;
     await using rig = await HttpRig.start({ demo: true });
     await Deno.symlink(rig.node.home, `${cwd}/lux9`);
     const env = { XDG_DATA_HOME: cwd, PATH: `${ROOT}:${Deno.env.get("PATH")}`, no_proxy: "localhost" };
     for (
-      const page of ["http", "api", "webdav", ...skipUnless("docs/api-node.md", WASMTIME) ? ["api-node"] : []]
+      const page of [
+        "reference/http",
+        "how-to/webdav",
+        ...skipUnless("docs/reference/api.md", WASMTIME) ? ["reference/api"] : [],
+      ]
     ) {
       const steps = sessionsOf(Deno.readTextFileSync(`${ROOT}/docs/${page}.md`)).flat();
       // One shell runs them all, as they share variables.

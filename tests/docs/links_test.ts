@@ -5,8 +5,15 @@ import { dirname, join } from "node:path";
 const ROOT = new URL("../..", import.meta.url).pathname;
 
 const namesIn = (folder: string) => [...Deno.readDirSync(join(ROOT, folder))].map(({ name }) => name);
+const SECTIONS = ["tutorials", "how-to", "reference", "design"];
 /** The changelog also describes earlier releases, so its names may be gone. */
-const PAGES = ["", "docs", "docs/decisions", "translators/gallery"].flatMap((folder) =>
+const PAGES = [
+  "",
+  "docs",
+  ...SECTIONS.map((name) => `docs/${name}`),
+  "docs/design/decisions",
+  "translators/gallery",
+].flatMap((folder) =>
   namesIn(folder).filter((name) => name.endsWith(".md") && name !== "CHANGELOG.md").map((name) =>
     join(folder, name)
   )
@@ -27,7 +34,7 @@ function anchorsOf(page: string): string[] {
 }
 
 Deno.test("links in the docs lead to files and headings that exist", () => {
-  const broken = PAGES.flatMap((page) =>
+  const broken = [...PAGES, "CHANGELOG.md"].flatMap((page) =>
     [...proseOf(page).replace(/`.*?`/g, "").matchAll(/\]\((?!\w+:)([^)#]*)(?:#([^)]*))?\)/g)]
       .filter(([, file, anchor]) => {
         const target = file === "" ? page : join(dirname(page), file);
@@ -39,7 +46,7 @@ Deno.test("links in the docs lead to files and headings that exist", () => {
 });
 
 Deno.test("source paths and tasks that the docs name exist", () => {
-  const folders = new Set(namesIn("").filter((name) => !name.startsWith(".")));
+  const folders = new Set(namesIn("").filter((name) => !name.startsWith(".") && name !== "lux9"));
   const { tasks } = JSON.parse(Deno.readTextFileSync(join(ROOT, "deno.json")));
   const missing = PAGES.flatMap((page) => {
     const paths = [...proseOf(page).replaceAll(MCP_METHODS, "").matchAll(/`((\w+)\/[\w./-]+)`/g)]
@@ -52,9 +59,15 @@ Deno.test("source paths and tasks that the docs name exist", () => {
 });
 
 Deno.test("the index of decisions lists every decision", () => {
-  const index = proseOf("docs/decisions/README.md");
-  const unlisted = namesIn("docs/decisions").filter((name) =>
+  const index = proseOf("docs/design/decisions/README.md");
+  const unlisted = namesIn("docs/design/decisions").filter((name) =>
     /^\d/.test(name) && !index.includes(`(${name})`)
   );
   assert.deepEqual(unlisted, []);
+});
+
+Deno.test("the index of the manual lists every page", () => {
+  const index = proseOf("docs/README.md");
+  const pages = SECTIONS.flatMap((section) => namesIn(`docs/${section}`).map((name) => `${section}/${name}`));
+  assert.deepEqual(pages.filter((page) => page.endsWith(".md") && !index.includes(`(${page})`)), []);
 });

@@ -1,11 +1,11 @@
 import { checkPage, ROOT } from "./page.ts";
 
-Deno.test("docs/plain-folders.md: every command of its sessions prints what it shows", async (t) => {
+Deno.test("docs/how-to/plain-folders.md: every command of its sessions prints what it shows", async (t) => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
   try {
     const env = { XDG_DATA_HOME: `${folder}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
     await Deno.mkdir(`${folder}/work`);
-    await checkPage(t, { page: "docs/plain-folders.md", cwd: `${folder}/work`, env, needs: [] });
+    await checkPage(t, { page: "docs/how-to/plain-folders.md", cwd: `${folder}/work`, env, needs: [] });
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -3,11 +3,10 @@ import { checkPage, ROOT } from "./page.ts";
 
 for (
   const page of [
-    "docs/policies.md",
-    "docs/quotas.md",
-    "docs/priorities.md",
-    "docs/audit.md",
-    "docs/configuration.md",
+    "docs/reference/policies.md",
+    "docs/reference/quotas.md",
+    "docs/reference/audit.md",
+    "docs/reference/configuration.md",
   ]
 ) {
   Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {

@@ -1,17 +1,17 @@
 /** The README's sessions, run with whichever `lux9` is first on a PATH. */
 import { join } from "node:path";
 import { findFusermount, fuseMissing } from "../../cli/mount/fuse_missing.ts";
-import { missingTool } from "../../translators/sdk/mod.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
 
 const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
   {
-    pattern: /--lang rust/,
-    missing: () => env.RUSTUP_HOME ? missingTool("rust") : "this user has no Rust",
+    pattern: /--lang ts/,
+    missing: () =>
+      env.PIP_NO_INDEX ? "the first build fetches esbuild, and this user has no network" : undefined,
   },
   {
-    pattern: /lux9 mount/,
+    pattern: /~\/tree/,
     missing: () => fuseMissing() ?? (uid && !isFuseForAll() ? "only root may use /dev/fuse" : undefined),
   },
   { pattern: /\/x\//, missing: () => WASMTIME.isThere() ? undefined : WASMTIME.reason },
@@ -21,9 +21,13 @@ export interface ReadmeOptions extends Pick<PageOptions, "cwd" | "uid"> {
   readonly env: Readonly<Record<string, string>> & { readonly HOME: string };
 }
 
-export async function checkReadme(t: Deno.TestContext, options: ReadmeOptions): Promise<void> {
+export async function checkReadme(
+  t: Deno.TestContext,
+  options: ReadmeOptions,
+  page = "README.md",
+): Promise<void> {
   try {
-    await checkPage(t, { ...options, page: "README.md", needs: needsOf(options) });
+    await checkPage(t, { ...options, page, needs: needsOf(options) });
   } finally {
     // Where a step failed between mount and umount.
     await new Deno.Command("umount", { args: [join(options.env.HOME, "tree")], stderr: "null" }).output();

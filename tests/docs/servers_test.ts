@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { checkPage, ROOT } from "./page.ts";
 
-for (const [page, example] of [["servers.md", "board.ts"], ["file-server.md", "clock.ts"]]) {
+for (const [page, example] of [["how-to/servers.md", "board.ts"], ["reference/file-server.md", "clock.ts"]]) {
   Deno.test(`docs/${page} shows the whole of examples/${example}, and its sessions print what it shows`, async (t) => {
     const source = await Deno.readTextFile(`${ROOT}/docs/examples/${example}`);
     assert.ok(

@@ -10,13 +10,13 @@ const NEEDS: readonly Need[] = [
   { pattern: /numbered/, missing: () => missingTool("c") },
 ];
 
-Deno.test("docs/translators.md: every command of its sessions prints what it shows", async (t) => {
+Deno.test("docs/reference/translators.md: every command of its sessions prints what it shows", async (t) => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
   try {
     // Compilers keep what they have in HOME.
     const env = { XDG_DATA_HOME: `${folder}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
     await Deno.mkdir(`${folder}/work`);
-    await checkPage(t, { page: "docs/translators.md", cwd: `${folder}/work`, env, needs: NEEDS });
+    await checkPage(t, { page: "docs/reference/translators.md", cwd: `${folder}/work`, env, needs: NEEDS });
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -5,7 +5,7 @@ const NEEDS: readonly Need[] = [
   { pattern: /./, missing: () => WASMTIME.isThere() ? undefined : WASMTIME.reason },
 ];
 
-for (const page of ["docs/views.md", "docs/origins.md"]) {
+for (const page of ["docs/reference/views.md", "docs/reference/origins.md"]) {
   Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
     const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
     try {

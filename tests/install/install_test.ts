@@ -58,6 +58,18 @@ Deno.test("lux9 as npm installs it", async (t) => {
       (t) => checkReadme(t, { cwd: home, env: { ...env("packed"), XDG_DATA_HOME: "" }, uid: user.uid }),
     );
 
+    await t.step("from a package, a server runs and is swapped", async () => {
+      const script =
+        `trap 'lux9 down' EXIT; lux9 up --detach; lux9 server new hello; lux9 server add hello hello/main.ts
+        sed -i s/Hello/Welcome/ hello/main.ts; lux9 server swap hello; lux9 cat /srv/hello/greeting`;
+      const said = await run(["sh", "-ec", script], {
+        cwd: home,
+        env: { ...env("packed"), XDG_DATA_HOME: "" },
+        ...user,
+      });
+      assert.match(said, /Welcome, world!/);
+    });
+
     await t.step("from a package, without HOME and with one that may not be written", async () => {
       const { PATH } = env("packed");
       const places: Record<string, string>[] = [{}, { HOME: "/proc" }, {

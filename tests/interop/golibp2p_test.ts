@@ -35,12 +35,12 @@ interopTest(
     const { agent, security, muxer, addresses, protocols } = JSON.parse(stdout);
     assert.deepEqual([agent, security, muxer], ["lux9", "/noise", "/yamux/1.0.0"]);
     assert.ok(addresses.includes(address), stdout);
-    const page = await Deno.readTextFile(new URL("../../docs/protocols.md", import.meta.url));
+    const page = await Deno.readTextFile(new URL("../../docs/design/protocols.md", import.meta.url));
     assert.ok(protocols.includes("/lux9/stream/1"), stdout);
     assert.deepEqual(
       protocols.filter((id: string) => !page.includes(`\`${id}\``)),
       [],
-      "Not in docs/protocols.md",
+      "Not in docs/design/protocols.md",
     );
 
     await alpha.run("mesh", "revoke", "gopher");

@@ -1,4 +1,4 @@
-/** docs/policies.md, written down the slow and obvious way. It shares no code with `policies/`. */
+/** docs/reference/policies.md, written down the slow and obvious way. It shares no code with `policies/`. */
 import type { Random } from "../fuzz/random.ts";
 
 export interface PlainRule {

@@ -1,4 +1,4 @@
-/** docs/release-contract.md. The paths here are those that 16372cea has in its code: they never follow a move. */
+/** docs/design/release-contract.md. The paths here are those that 16372cea has in its code: they never follow a move. */
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
 import { packedBy } from "../../cli/machine/lux9_copy.ts";

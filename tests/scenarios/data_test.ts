@@ -131,7 +131,7 @@ Deno.test("a home that has a folder data goes on with it, and its files can be i
       assert.equal((await node.stop()).code, 0);
     }
     assert.equal(await Deno.readTextFile(join(folder, "file")), "kept");
-    // As docs/volumes.md says.
+    // As docs/reference/volumes.md says.
     const aside = join(home, "data.before");
     await Deno.rename(folder, aside);
     await using _node = await startOn(home);

@@ -1,4 +1,4 @@
-/** Who may do what on each kind of listener: "Who is asking" in docs/security.md. */
+/** Who may do what on each kind of listener: "Who is asking" in docs/design/security.md. */
 import assert from "node:assert/strict";
 import { Dm } from "../../9p/wire/stat.ts";
 import { type Client, Setattr } from "../conformance/client.ts";

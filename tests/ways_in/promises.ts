@@ -46,7 +46,11 @@ const INBOXES: Record<string, { path: string; take(tree: Tree): Promise<string[]
   "files()": { path: "/site/inbox", take: async (tree) => JSON.parse(await tree.readText("/site/received")) },
 };
 
-const NO_LENGTH = { clients: ["9pfuse", "v9fs"], page: "mounting", words: "`tar` packs it empty" } as const;
+const NO_LENGTH = {
+  clients: ["9pfuse", "v9fs"],
+  page: "how-to/mounting",
+  words: "`tar` packs it empty",
+} as const;
 
 function storePromises(server: string, make: typeof STORES[string]): ServerPromise[] {
   const change = (
@@ -112,7 +116,7 @@ function inboxPromises(server: string, { path, take }: typeof INBOXES[string]): 
       assert.deepEqual([isSent, messages.map(({ length }) => length)], [fits, fits ? [text.length] : []]);
       if (fits) assert.equal(messages[0], text);
     };
-  const except = { clients: ["v9fs"], page: "queue", words: "v9fs delivers such pieces" } as const;
+  const except = { clients: ["v9fs"], page: "reference/queue", words: "v9fs delivers such pieces" } as const;
   return [
     { name: `${server}: a write is a message`, check: sends("write", "two\nlines") },
     { name: `${server}: a long write is whole or refused`, check: sends("write", LINE) },
@@ -130,7 +134,7 @@ function inboxPromises(server: string, { path, take }: typeof INBOXES[string]): 
     {
       name: `${server}: blocks that a program chose stay apart`,
       needs: "shell",
-      except: { clients: ["9pfuse"], page: "queue", words: "fewer than 4,096 bytes" },
+      except: { clients: ["9pfuse"], page: "reference/queue", words: "fewer than 4,096 bytes" },
       async check(way, tree) {
         await way.shell(`printf %8200s "" >$T/text; dd if=$T/text of=.${path} bs=4096 status=none`);
         assert.deepEqual((await take(tree)).map(({ length }) => length), [4096, 4096, 8]);
@@ -214,7 +218,7 @@ export const PROMISES: readonly ServerPromise[] = [
     name: "view: a refused save is an error",
     except: {
       clients: ["9pfuse", "v9fs"],
-      page: "views",
+      page: "reference/views",
       words: "9pfuse and v9fs pass on no error of `close`",
     },
     async check(way, tree, id) {

@@ -1,5 +1,5 @@
 /**
- * The interface of tree translators (docs/trees.md): what a run is asked for, and the listing that it gives.
+ * The interface of tree translators (docs/reference/trees.md): what a run is asked for, and the listing that it gives.
  *
  * @module
  */

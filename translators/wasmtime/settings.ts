@@ -11,7 +11,7 @@ const STACK_BYTES_MAX = 256 * 1024;
 /** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
 const RESIDENT_BYTES = 2 * 1024 * 1024;
 
-/** How a module is compiled: `metered` counts fuel, which costs time (docs/decisions/09-fuel.md). */
+/** How a module is compiled: `metered` counts fuel, which costs time (docs/design/decisions/09-fuel.md). */
 export interface Settings {
   readonly metered: boolean;
 }

@@ -1,6 +1,6 @@
 /**
  * Starts a program in a process that has only the descriptors, files and addresses that it was given, and that ends with the
- * node. docs/isolation.md says what holds it.
+ * node. docs/design/isolation.md says what holds it.
  *
  * @module
  */

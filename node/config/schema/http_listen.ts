@@ -33,7 +33,7 @@ const WAYS =
   "cert=FILE,key=FILE or acme=letsencrypt,name=HOST or mesh-ca, or behind-proxy,name=HOST if a proxy encrypts";
 const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
 
-/** `[HOST:]PORT[,OPTION…]`, as in docs/http.md. EINVAL with what to write instead. */
+/** `[HOST:]PORT[,OPTION…]`, as in docs/reference/http.md. EINVAL with what to write instead. */
 export function parseHttpListen(text: string): HttpListen {
   const [address, ...words] = text.split(",");
   const endpoint = parseEndpoint(address, "127.0.0.1");

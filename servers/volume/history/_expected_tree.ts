@@ -1,4 +1,4 @@
-/** Captures a whole tree, and checks the result of a restore against the rules in docs/volumes.md. */
+/** Captures a whole tree, and checks the result of a restore against the rules in docs/reference/volumes.md. */
 import assert from "node:assert/strict";
 import { type FileServer, O, S } from "../../../9p/mod.ts";
 import { call, now } from "../_fixture.ts";

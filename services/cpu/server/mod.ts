@@ -1,6 +1,6 @@
 /**
  * The server of `/cpu`, which runs other nodes' commands in sandboxes. `main.ts` is the server; this door has only what the node
- * and the command share with it. docs/cpu.md describes its files.
+ * and the command share with it. docs/how-to/cpu.md describes its files.
  *
  * @module
  */

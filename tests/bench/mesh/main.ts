@@ -5,7 +5,7 @@
  *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
  *                          [--syncthing-fsync]
  *
- * All run at the same time and take turns in each round. A whole run writes its table into docs/benchmarks.md. It ends with 1
+ * All run at the same time and take turns in each round. A whole run writes its table into docs/design/benchmarks.md. It ends with 1
  * where a goal is missed, and with 2 where no hosts can be made.
  */
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Another node's network and processor, next to ssh. `--only NAME` runs one part. Without options, it writes its table into docs/benchmarks.md. */
+/** Another node's network and processor, next to ssh. `--only NAME` runs one part. Without options, it writes its table into docs/design/benchmarks.md. */
 import { parseArgs } from "node:util";
 import { cpuName, publish, table } from "../report.ts";
 import type { Row } from "../servers/row.ts";

@@ -1,4 +1,4 @@
-/** Isolated servers next to their peers. `--only NAME` runs one part. Without options, it writes its table into docs/benchmarks.md. */
+/** Isolated servers next to their peers. `--only NAME` runs one part. Without options, it writes its table into docs/design/benchmarks.md. */
 import { parseArgs } from "node:util";
 import { cpuName, publish, table } from "../report.ts";
 import type { Measure, Row } from "./row.ts";

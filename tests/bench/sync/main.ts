@@ -1,7 +1,7 @@
 /**
  * Copies of a volume that meet, next to `rsync -a` on two folders with the same files, and next to automerge-repo where that can do the same:
  * `deno task bench-sync [--only first|large|changed|nothing|one] [--rounds N] [--files N]`. The two take turns within a round. No node runs: `lux9 sync` is timed as
- * a person waits for it, with the start of the program and of both stores. A whole run writes its table into docs/benchmarks.md.
+ * a person waits for it, with the start of the program and of both stores. A whole run writes its table into docs/design/benchmarks.md.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

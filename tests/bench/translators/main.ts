@@ -3,7 +3,7 @@
  *
  * The same modules by our engine, by Python's wasmtime package with wasmtime's own WASI, by V8 with our WASI, and as
  * programs of this machine; computed files through a whole node next to stored ones; and what a node costs of which nobody
- * asks anything computed. All take turns within a round. A whole run writes its tables into docs/benchmarks.md. It needs
+ * asks anything computed. All take turns within a round. A whole run writes its tables into docs/design/benchmarks.md. It needs
  * rustc with the target wasm32-wasip1, and cc.
  */
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * A volume next to a folder of the machine, both served by one node from one disk and both as durable as `kill -9` asks:
- * `deno task bench-volume [--rounds N] [--seconds S] [--only CASE]`. A whole run writes its table into docs/benchmarks.md.
+ * `deno task bench-volume [--rounds N] [--seconds S] [--only CASE]`. A whole run writes its table into docs/design/benchmarks.md.
  *
  * The two take turns within a round. What a client waits for is measured, and of the long file also what comes after:
  * the time until all of it is cut, hashed and in the volume's packs.

@@ -1,4 +1,4 @@
-//! The input of an inverse, as docs/views.md describes it. Each module that has one includes this file.
+//! The input of an inverse, as docs/reference/views.md describes it. Each module that has one includes this file.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};

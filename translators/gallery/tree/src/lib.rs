@@ -1,4 +1,4 @@
-//! What the gallery's tree translators share: the interface of docs/trees.md.
+//! What the gallery's tree translators share: the interface of docs/reference/trees.md.
 
 use std::fs::File;
 use std::io::{self, Write};
