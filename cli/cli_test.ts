@@ -70,8 +70,8 @@ Deno.test("lux9 help lists every command and the exit codes, and each command ha
   assert.match(out, /\n\nStart here:\n {2}init .*\n {2}up .*\n( {2}\w.*\n){4}\n/);
   assert.doesNotMatch(out, /^Commands:/m, "every command is in a group");
   assert.match(out, /3 the node cannot be reached/);
-  const { buildProgram } = await import("./dispatch.ts");
-  const program = await buildProgram(() => true);
+  const { rootCommand } = await import("./dispatch.ts");
+  const program = await rootCommand(() => true);
   const all = program.commands.flatMap((command) => [command, ...command.commands]);
   assert.ok(all.some((command) => command.name() === "install"));
   for (const command of all) {

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "./command_line/command.ts";
 
 /** A command's line in `lux9 --help`. Its options and its action are loaded when it is called. */
 export interface CommandRow {

@@ -1,14 +1,14 @@
-import { type Command, CommanderError } from "commander";
+import { type Command as Commander, CommanderError } from "commander";
 import { commandNamed, usualArguments } from "./command_line/arguments.ts";
 import { type CommandRow, COMMANDS } from "./commands.ts";
 import { EXITS, exitsText } from "./exit.ts";
-import { HelpfulCommand } from "./terminal/help.ts";
+import { Command } from "./command_line/command.ts";
 import { progress } from "./terminal/mod.ts";
 import { VERSION } from "./version.ts";
 import { subcommand } from "./command_line/subcommands.ts";
 
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
-export async function runProgram(typed: readonly string[]): Promise<number> {
+export async function dispatch(typed: readonly string[]): Promise<number> {
   const named = commandNamed(typed);
   if (named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
     const { runExternal }: typeof import("./command_line/external.ts") = await import(
@@ -17,14 +17,14 @@ export async function runProgram(typed: readonly string[]): Promise<number> {
     const code = await runExternal(named, typed);
     if (code !== undefined) return code;
   }
-  const program = await buildProgram(({ name }) => name === named);
-  const args = usualArguments(typed, program);
+  const root = await rootCommand(({ name }) => name === named);
+  const args = usualArguments(typed, root);
   if (args.length === 0) {
-    program.outputHelp();
+    root.outputHelp();
     return EXITS.usage.code;
   }
   try {
-    await program.parseAsync(args, { from: "user" });
+    await root.parseAsync(args, { from: "user" });
     return EXITS.done.code;
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown;
@@ -33,9 +33,9 @@ export async function runProgram(typed: readonly string[]): Promise<number> {
   }
 }
 
-/** The program with all its commands; those named in `whole` have their options and actions, the others a line. */
-export async function buildProgram(whole: (row: CommandRow) => boolean): Promise<Command> {
-  const program = new HelpfulCommand("lux9")
+/** The command `lux9` with all commands below it; those named in `whole` have their options and actions, the others a line. */
+export async function rootCommand(whole: (row: CommandRow) => boolean): Promise<Command> {
+  const root = new Command("lux9")
     .description("Everything is a file, every file is a function: a node that serves one tree over 9P")
     .version(VERSION, "-V, --version", "print the version")
     .exitOverride()
@@ -44,23 +44,20 @@ export async function buildProgram(whole: (row: CommandRow) => boolean): Promise
       // JSON is read by programs, which need no progress line.
       if (!command.opts().json) progress.begin(nameOf(command));
     })
-    .addHelpText(
-      "after",
-      `\nlux9 help COMMAND shows a command's options and examples.\n${exitsText()}`,
-    );
+    .details(`\nlux9 help COMMAND shows a command's options and examples.\n${exitsText()}`);
   for (const row of COMMANDS) {
-    const command = subcommand(program, row.name, row.summary);
+    const command = subcommand(root, row.name, row.summary);
     command.helpGroup(`${row.group}:`);
     if (!whole(row)) continue;
     const { define } = await row.load();
     define(command);
   }
   // Joins the last group, where commander would give it a heading of its own.
-  return program.commandsGroup(`${COMMANDS.at(-1)!.group}:`).helpCommand(true);
+  return root.commandsGroup(`${COMMANDS.at(-1)!.group}:`).helpCommand(true);
 }
 
 /** `volume gc` */
-function nameOf(command: Command): string {
+function nameOf(command: Commander): string {
   const { parent } = command;
   return parent?.parent ? `${nameOf(parent)} ${command.name()}` : command.name();
 }

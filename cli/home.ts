@@ -38,7 +38,7 @@ export function homePath(option: string | undefined): string {
 }
 
 /** Where a home lists the folders that are shared in place. Most homes do not have it. */
-export function inPlaceFolder(home: string): string {
+export function placementsFolder(home: string): string {
   return joinPath(home, "in-place");
 }
 

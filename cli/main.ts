@@ -6,14 +6,14 @@ import { plainCall } from "./command_line/plain_call.ts";
 import { readArguments } from "./command_line/raw_arguments.ts";
 import { progress } from "./terminal/mod.ts";
 
-const loadProgram = (): Promise<typeof import("./dispatch.ts")> =>
+const loadDispatch = (): Promise<typeof import("./dispatch.ts")> =>
   import(import.meta.resolve("./dispatch.ts"));
 
 /** Runs one command and returns the exit code. Only the modules of that command are loaded. */
 async function main(typed: readonly string[]): Promise<number> {
   try {
     const call = await plainCall(typed);
-    if (!call) return await (await loadProgram()).runProgram(typed);
+    if (!call) return await (await loadDispatch()).dispatch(typed);
     if (!call.options.json) progress.begin(call.name);
     await call.action(...call.operands, call.options);
     return EXITS.done.code;

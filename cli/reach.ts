@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "./command_line/command.ts";
 import {
   BORROW_VARIABLE,
   borrowKeysIn,

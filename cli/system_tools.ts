@@ -5,17 +5,17 @@ import { temporaryFolder } from "./machine_paths.ts";
 /** Where shells look for programs if nothing else is said. */
 const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 
-/** Where a program is on PATH, undefined where it is not. */
-export function findProgram(name: string): string | undefined {
+/** Where a tool is on PATH, undefined where it is not. */
+export function findTool(name: string): string | undefined {
   for (const folder of [...(Deno.env.get("PATH") || PATH_DEFAULT).split(":"), "/sbin", "/usr/sbin"]) {
     if (folder === "") continue;
     const path = join(folder, name);
-    if (isProgram(path)) return path;
+    if (isExecutable(path)) return path;
   }
   return undefined;
 }
 
-export function isProgram(path: string): boolean {
+function isExecutable(path: string): boolean {
   const info = statIfThere(path);
   return info !== undefined && info.isFile && (info.mode! & 0o111) !== 0;
 }
@@ -26,48 +26,34 @@ export interface Outcome {
   readonly text: string;
 }
 
-/** Runs a program to its end. */
-export async function run(program: string, args: readonly string[]): Promise<Outcome> {
-  const { code, stdout, stderr } = await new Deno.Command(program, { args: [...args], stdin: "null" })
+/** Runs a tool to its end. */
+export async function run(tool: string, args: readonly string[]): Promise<Outcome> {
+  const { code, stdout, stderr } = await new Deno.Command(tool, { args: [...args], stdin: "null" })
     .output();
   const decoder = new TextDecoder();
   return { code, text: `${decoder.decode(stdout)}${decoder.decode(stderr)}`.trim() };
 }
 
 /**
- * Runs a program that goes on in the background after its exit. Its output goes through a file: a pipe would stay open
+ * Runs a tool that goes on in the background after its exit. Its output goes through a file: a pipe would stay open
  * as long as the background part lives. `input` is its standard input, and must fit a pipe.
  */
-export async function runDaemon(program: string, args: readonly string[], input?: string): Promise<Outcome> {
+export async function runDaemon(tool: string, args: readonly string[], input?: string): Promise<Outcome> {
   const output = await Deno.makeTempFile({ dir: temporaryFolder(), prefix: "lux9-" });
   try {
     const script = 'output=$1; shift; exec "$@" >"$output" 2>&1';
     const command = new Deno.Command("/bin/sh", {
-      args: ["-c", script, "sh", output, program, ...args],
+      args: ["-c", script, "sh", output, tool, ...args],
       stdin: input === undefined ? "null" : "piped",
       stdout: "null",
       stderr: "null",
     });
     const child = command.spawn();
-    // A program that fails early does not read it.
+    // A tool that fails early does not read it.
     if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
     const { code } = await child.status;
     return { code, text: (await Deno.readTextFile(output)).trim() };
   } finally {
     await Deno.remove(output);
   }
-}
-
-/** Whether the kernel has v9fs now or could load it, and why not. */
-export async function kernelHas9p(): Promise<{ readonly has: boolean; readonly why: string }> {
-  if (/\t9p$/m.test(Deno.readTextFileSync("/proc/filesystems"))) {
-    return { has: true, why: "the kernel has 9p" };
-  }
-  const modprobe = findProgram("modprobe");
-  if (!modprobe) return { has: false, why: "the kernel has no 9p, and modprobe is not installed" };
-  // -D lists the modules to load. Busybox has this option, but no dry run.
-  const { code } = await run(modprobe, ["-D", "9p"]);
-  return code === 0
-    ? { has: true, why: "the 9p module can be loaded" }
-    : { has: false, why: "the kernel has no 9p module (Debian's cloud kernels lack it)" };
 }

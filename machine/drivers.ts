@@ -46,7 +46,7 @@ export class Drivers {
 }
 
 /** The modules that drive a device with this `modalias`. */
-export function modulesFor(alias: string, { aliases }: DriverIndex): string[] {
+function modulesFor(alias: string, { aliases }: DriverIndex): string[] {
   const characters = [...alias];
   return aliases.filter(([pattern]) => {
     // There are thousands of patterns, and nearly all differ before their first wildcard.

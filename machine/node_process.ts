@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { within } from "../lib/async/pause.ts";
 import { exists, replaceFileSync } from "../os/mod.ts";
-import { programOf } from "../node/releases/versions/launch_command.ts";
+import { launchCommand } from "../node/releases/versions/launch_command.ts";
 import { Child, type Instance, type Run } from "../lib/supervisor/mod.ts";
 import { FIRST_CONFIG_FILE, HOME, INVITATION_FILE, PROGRAM, STATUS_FILE } from "./layout.ts";
 import { log, publish } from "./report.ts";
@@ -116,7 +116,7 @@ export class NodeProcess {
   }
 
   #lux9(words: readonly string[]): Deno.ChildProcess {
-    const { command, args, env } = programOf(PROGRAM);
+    const { command, args, env } = launchCommand(PROGRAM);
     const process = new Deno.Command(command, {
       args: [...args, ...words, "--home", HOME],
       env: { ...env, LUX9_MACHINE: STATUS_FILE, LUX9_CGROUPS: "1" },

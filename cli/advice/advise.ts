@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type Finding, muteFinding, readAdvice } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { findingLines, withTarget } from "./finding_lines.ts";
@@ -20,9 +20,7 @@ export function define(command: Command): void {
     .option("--mute <id>", "hide this finding, or all of this check, from now on")
     .option("--unmute <id>", "show it again")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Each finding has its evidence and one command. This command never runs it,
 prints nothing when all is well, and exits with 0 in both cases.
 
@@ -30,8 +28,7 @@ Examples:
   lux9 advise
   lux9 advise --level brief
   lux9 advise --mute only-copy:scratch
-  lux9 advise --json | jq -r '.findings[].remedy.command'`,
-    )
+  lux9 advise --json | jq -r '.findings[].remedy.command'`)
     .action(advise);
 }
 

@@ -1,5 +1,5 @@
-import type { Command } from "commander";
-import { waitSecondsOf } from "../command_line/duration.ts";
+import type { Command } from "../command_line/command.ts";
+import { waitSecondsOf } from "../command_line/option_values.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "./ask.ts";
 import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
@@ -40,9 +40,7 @@ export function define(command: Command): void {
     .option("--json", "with --list: as JSON")
     .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")
     .option("--force", "with --free: take the lock from its holder at once")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 All from the command's first word on belongs to the command. It gets LUX9_LOCK,
 the name, and LUX9_FENCE, a number that is higher for each holder. The lock is
 held until the command and all that it started have ended. If the lease cannot
@@ -54,8 +52,7 @@ Examples:
   lux9 lock --wait 5m deploy make -j4 deploy
   lux9 lock backup
   lux9 lock --list
-  lux9 lock --free backup`,
-    )
+  lux9 lock --free backup`)
     .action(lock);
 }
 

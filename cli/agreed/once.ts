@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
 import { ask } from "./ask.ts";
@@ -8,7 +8,7 @@ import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
 import { listLeases } from "./list_leases.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 
@@ -44,9 +44,7 @@ export function define(command: Command): void {
     .option("--json", "with --list: as JSON")
     .option("--forget", "forget the job, so that its name can be used again")
     .option("--force", "with --forget: also if the job is running")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Of all who ask with one name, at most one starts the command, and exits with
 its code. The others say who did. They exit with 0, or with 1 if the job has
 failed or was lost. All from the command's first word on belongs to the command.
@@ -55,8 +53,7 @@ Examples:
   lux9 once "nightly-$(date -u +%F)" ./job.sh
   lux9 once nightly-2026-12-18
   lux9 once --retry --rerun nightly-2026-12-18 ./job.sh
-  lux9 once --forget nightly-2026-12-18`,
-    )
+  lux9 once --forget nightly-2026-12-18`)
     .action(once);
 }
 

@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import {
   forgetChoices,
   type LocalPath,
@@ -61,9 +62,7 @@ export function define(command: Command): void {
     .addOption(modelOption("--install", "fetch a model from huggingface.co"))
     .addOption(modelOption("--uninstall", "remove a model"))
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows up to three plans, each with its exact command. A plan that changes
 something runs only when you confirm it, and lux9 undo takes it back where the
 plan says so. Nothing leaves this machine.
@@ -72,8 +71,7 @@ Examples:
   lux9 ask "bring back budget.ods as it was yesterday"
   lux9 ask what is taking up space
   lux9 ask --json "is beta up to date" | jq '.plans[0].argv'
-  lux9 ask --install embeddings`,
-    )
+  lux9 ask --install embeddings`)
     .action(ask);
 }
 

@@ -1,3 +1,4 @@
+import { saysYes } from "../terminal/confirmed.ts";
 import type { Answer, Plan } from "../../faces/ask/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
@@ -33,8 +34,6 @@ export function confirmPlan({ undoable }: Plan): void {
   if (!Deno.stdin.isTerminal()) {
     throw new Exit("usage", "Nothing was run: this plan changes something, so add --yes");
   }
-  progress.end();
-  const typed =
-    prompt(undoable ? "Run it? [y/N]" : "lux9 undo cannot take this back. Type yes to run it:")?.trim() ?? "";
-  if (!(undoable ? /^y(es)?$/i : /^yes$/i).test(typed)) throw new Exit("failed", "Nothing was run");
+  const question = undoable ? "Run it?" : "lux9 undo cannot take this back. Type yes to run it:";
+  if (!saysYes(question, { needsWholeWord: !undoable })) throw new Exit("failed", "Nothing was run");
 }

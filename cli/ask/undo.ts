@@ -1,4 +1,5 @@
-import type { Command } from "commander";
+import { confirmed } from "../terminal/confirmed.ts";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
@@ -10,7 +11,6 @@ import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { plural, print, printJson, printLines, printTable } from "../output.ts";
 import { reach } from "../reach.ts";
-import { progress } from "../terminal/mod.ts";
 import { momentText } from "../text/field_text.ts";
 
 interface Options {
@@ -29,9 +29,7 @@ export function define(command: Command): void {
     .option("--force", "also take back what was changed there since")
     .option("--forget", "undo nothing, and remove the list with its snapshots")
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Takes back the last plan that lux9 ask ran. Repeating it goes further back, up
 to ten plans. It refuses if the same files or the configuration have changed
 since. At a terminal it asks first, unless you give the number.
@@ -39,8 +37,7 @@ since. At a terminal it asks first, unless you give the number.
 Examples:
   lux9 undo
   lux9 undo --list
-  lux9 undo 3`,
-    )
+  lux9 undo 3`)
     .action(undo);
 }
 
@@ -100,10 +97,9 @@ async function mayMeanAnother(run: Run, tree: Tree | undefined): Promise<boolean
 
 function confirmUndo({ command, time }: Run): void {
   print(escapeText(`The last plan of lux9 ask ran at ${momentText(time)}: ${command}`));
-  progress.end();
-  if (/^y(es)?$/i.test(prompt("Take it back? [y/N]")?.trim() ?? "")) return;
-  throw new Exit(
-    "failed",
+  confirmed(
+    "Take it back?",
+    false,
     "Nothing was undone. For a command that you typed, lux9 history PATH lists the earlier versions",
   );
 }

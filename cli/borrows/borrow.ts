@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../9p/client_only.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
 import { checkUsage, parseTtl } from "../agreed/lease_options.ts";
 import { OpenBorrow } from "./open_borrow.ts";
-import { secondsOf, waitSecondsOf } from "../command_line/duration.ts";
+import { secondsOf, waitSecondsOf } from "../command_line/option_values.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -50,9 +50,7 @@ export function define(command: Command): void {
     .option("--list", "list the borrows")
     .option("--json", "with --list: as JSON")
     .option("--end <id>", "take a borrow from its holder")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Without --shared, nobody but the command opens or changes the path and what is
 below it. The command uses it by lux9 commands or through lux9 mount. A borrow
 holds on this node only: other nodes can change their copies, and programs can
@@ -62,8 +60,7 @@ code is the command's, or ${NOT_HELD} if the borrow was refused or lost.
 Examples:
   lux9 borrow --shared /data -- tar -cf backup.tar -C ~/tree data
   lux9 borrow --wait 5m /data/db -- ./migrate.sh
-  lux9 borrow --list`,
-    )
+  lux9 borrow --list`)
     .action(borrow);
 }
 

@@ -39,13 +39,13 @@ const RUNNERS = ["exec", "enter"];
 
 /** The command that has to be loaded for these arguments. */
 export function commandNamed(args: readonly string[]): string | undefined {
-  const [first, second] = args.slice(whereWords(args));
+  const [first, second] = args.slice(whereWordCount(args));
   return first === "help" ? second : first;
 }
 
 /** Rewrites the arguments for commander. `program` must have the definition of the `commandNamed`. */
 export function usualArguments(args: readonly string[], program: CommandShape): string[] {
-  const words = args.slice(whereWords(args));
+  const words = args.slice(whereWordCount(args));
   if (words.length === 0) return [...args];
   if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
   const [command, ...rest] = commandFirst(args, program);
@@ -62,7 +62,7 @@ function commandFirst(args: readonly string[], program: CommandShape): readonly 
   let command = program;
   let rest = args;
   for (;;) {
-    const at = whereWords(rest);
+    const at = whereWordCount(rest);
     const inner = command.commands.find((one) => [one.name(), ...one.aliases()].includes(rest[at]));
     if (!inner) break;
     // Before the command, `-a` has no other meaning.
@@ -70,7 +70,7 @@ function commandFirst(args: readonly string[], program: CommandShape): readonly 
     names.push(rest[at]);
     [command, rest] = [inner, rest.slice(at + 1)];
   }
-  if (names.length === 0) return args.slice(whereWords(args));
+  if (names.length === 0) return args.slice(whereWordCount(args));
   // With `alias lux9='lux9 --home DIR'`, commands that need no node work too.
   const needsNode = command.options.some(({ long }) => WHERE.includes(long!));
   return [...names, ...needsNode ? where : [], ...rest];
@@ -98,7 +98,7 @@ function programApart(
 }
 
 /** How many words at the beginning say which node is meant. */
-function whereWords(args: readonly string[]): number {
+function whereWordCount(args: readonly string[]): number {
   let at = 0;
   while (at < args.length) {
     const [name] = args[at].split("=", 1);
@@ -165,4 +165,9 @@ function hasAddressAfter(args: readonly string[], at: number, command: string): 
 function isValue(args: readonly string[], at: number, command: string): boolean {
   const before = args[at - 1];
   return ["--home", "--addr", "--aname", "--lines"].includes(before) || command === "tail" && before === "-n";
+}
+
+/** The parser of an option that may be repeated. */
+export function collect(value: string, before: string[] = []): string[] {
+  return [...before, value];
 }

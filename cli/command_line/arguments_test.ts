@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { relative } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "./command.ts";
 import { inFolder } from "../../tests/scenarios/lux9_command.ts";
 import { usualArguments } from "./arguments.ts";
-import { buildProgram } from "../dispatch.ts";
+import { rootCommand } from "../dispatch.ts";
 
-const program = await buildProgram(() => true);
+const program = await rootCommand(() => true);
 const usual = (line: string): string => usualArguments(line.split(" "), program).join(" ");
 
 Deno.test("usualArguments: letters mean what they mean in ls, cp, rm and tail", () => {

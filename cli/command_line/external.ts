@@ -1,4 +1,4 @@
-import { findProgram } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 import { commandNamed } from "./arguments.ts";
 import { runAttached } from "./attached.ts";
 import { LAUNCHER } from "../../os/mod.ts";
@@ -9,7 +9,7 @@ import { LAUNCHER } from "../../os/mod.ts";
  */
 export async function runExternal(name: string, typed: readonly string[]): Promise<number | undefined> {
   if (!/^\w[\w.-]*$/.test(name)) return undefined;
-  const program = findProgram(`lux9-${name}`);
+  const program = findTool(`lux9-${name}`);
   if (program === undefined) return undefined;
   // The name may also be the value of an option before it.
   const at = typed.findIndex((_, i) => commandNamed(typed.slice(0, i + 1)) === name);

@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "./command.ts";
 
 /** How much `why`, `explain` and `advise` say. */
 export type Level = "brief" | "normal" | "expert";

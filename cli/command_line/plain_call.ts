@@ -2,7 +2,7 @@
  * Parses the usual command lines of short commands without commander, which takes longer to load than they take to run
  * (docs/design/decisions/47-start-time.md). Every other line goes to commander: help, mistakes, `--flag=value`, repeatable options.
  */
-import type { Command } from "commander";
+import type { Command } from "./command.ts";
 import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts";
 import { COMMANDS } from "../commands.ts";
 
@@ -41,7 +41,7 @@ class Definition implements CommandShape {
 
   name = (): string => this.ownName;
   aliases = (): string[] => [];
-  addHelpText = (): this => this;
+  details = (): this => this;
   description = (): this => this;
   usage = (): this => this;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Command } from "commander";
 import fc from "fast-check";
+import { Command } from "./command.ts";
 import { usualArguments } from "./arguments.ts";
 import { COMMANDS } from "../commands.ts";
 import { PLAIN_COMMANDS, plainCall } from "./plain_call.ts";

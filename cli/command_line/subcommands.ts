@@ -1,4 +1,5 @@
-import type { Command, CommandOptions } from "commander";
+import type { CommandOptions } from "commander";
+import type { Command } from "./command.ts";
 
 export type SubcommandRow = readonly [name: string, summary: string, define: (command: Command) => void];
 

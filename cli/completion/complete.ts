@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Qt, type Tree } from "../../9p/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { buildProgram } from "../dispatch.ts";
+import { rootCommand } from "../dispatch.ts";
 import { reach } from "../reach.ts";
 import { askServers, type ServerRow, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { type Context, expectedAfter, type Kind } from "./expected.ts";
@@ -19,7 +19,7 @@ export async function complete(shell: Shell, line: string, replaced: string): Pr
   const flag = /^--[\w-]+=/.exec(whole)?.[0] ?? "";
   const word = whole.slice(flag.length);
   if (flag) typed.push(flag.slice(0, -1));
-  const program = await buildProgram(({ name }) => typed.includes(name));
+  const program = await rootCommand(({ name }) => typed.includes(name));
   const { words = [], kind, files, ...context } = expectedAfter(program, typed, word);
   const names = kind === undefined ? [] : await Promise.race([
     namesOf(kind, word, context).catch(() => []),

@@ -1,4 +1,5 @@
-import type { Command, Option } from "commander";
+import type { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { usualArguments } from "../command_line/arguments.ts";
 import type { Where } from "../reach.ts";
 

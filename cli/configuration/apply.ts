@@ -1,4 +1,5 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
@@ -21,9 +22,7 @@ export function define(command: Command): void {
     )
     .option("--confirm", "keep the configuration that is on trial")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Changes only what differs, all or nothing, while the node runs. Every volume
 gets a snapshot first. Volumes and subscriptions that the file does not name
 stay; other settings that it lacks are removed. lux9 plan shows the changes
@@ -33,8 +32,7 @@ Examples:
   lux9 apply
   lux9 apply ~/dotfiles/lux9.yaml
   lux9 apply --try 60s new.yaml
-  lux9 apply --confirm`,
-    )
+  lux9 apply --confirm`)
     .action(apply);
 }
 

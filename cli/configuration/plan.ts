@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { printAnswer } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { plural } from "../output.ts";
@@ -8,16 +8,13 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("[file]", "a configuration, or - for the standard input (default: the home's lux9.yaml)")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows what lux9 apply would change, what needs a restart and what cannot be
 undone. It changes nothing.
 
 Examples:
   lux9 plan
-  lux9 plan ~/dotfiles/lux9.yaml`,
-    )
+  lux9 plan ~/dotfiles/lux9.yaml`)
     .action(plan);
 }
 

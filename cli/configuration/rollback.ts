@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Generations } from "../../node/config/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
@@ -22,17 +22,14 @@ export function define(command: Command): void {
     .argument("[generation]", "its number in --list (default: the one before the current one)")
     .option("--list", "list the generations")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Applies an earlier lux9.yaml, as a new generation. Repeating it goes further
 back. It restores settings, not files: lux9 snapshot restore does that.
 
 Examples:
   lux9 rollback
   lux9 rollback --list
-  lux9 rollback 3`,
-    )
+  lux9 rollback 3`)
     .action(rollback);
 }
 

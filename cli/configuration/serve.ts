@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
@@ -11,16 +11,13 @@ export function define(command: Command): void {
     .argument("<folder>", "a folder of the node's machine")
     .argument("<path>", "where it appears in the tree")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Mounts the folder now, and adds it to "mounts" in lux9.yaml. lux9 rollback
 undoes that; later, remove its line from lux9.yaml and run lux9 apply.
 
 Examples:
   lux9 serve ~/photos /photos
-  lux9 serve . /project`,
-    )
+  lux9 serve . /project`)
     .action(serve);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineList } from "./list.ts";
 import { defineResolve } from "./resolve.ts";
@@ -11,9 +11,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 Two copies of a volume can write the same file, or make files of the same name. Text is merged where it can be.
 Otherwise one version wins, the same on all copies, and the other one stays beside it as NAME.conflict-…. Removing
 that file resolves the conflict on all copies.
@@ -21,7 +19,6 @@ that file resolves the conflict on all copies.
 Examples:
   lux9 conflicts ls
   lux9 conflicts show /data/plan.ods.conflict-Qm4-1c2d3e4f
-  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`,
-  );
+  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`);
   addSubcommands(command, COMMANDS);
 }

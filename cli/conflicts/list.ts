@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -13,7 +13,7 @@ export function defineList(command: Command): void {
   withWhere(command)
     .option("--volume <name>", "only conflicts in this volume")
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 conflicts ls\n  lux9 conflicts ls --json | jq -r '.[].path'")
+    .details("\nExamples:\n  lux9 conflicts ls\n  lux9 conflicts ls --json | jq -r '.[].path'")
     .action(list);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
@@ -13,16 +13,13 @@ export function defineResolve(command: Command): void {
   withWhere(command)
     .argument("<path...>", "conflict files")
     .option("--keep", "replace the version that won with the conflict file")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Without --keep, the conflict file is removed and the version that won stays. The version that is removed or replaced
 stays in the file's history. An SQLite database is removed or moved together with its -wal, -shm and -journal.
 
 Examples:
   lux9 conflicts resolve /data/plan.md.conflict-Qm4-1c2d3e4f
-  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`,
-    )
+  lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`)
     .action(resolve);
 }
 

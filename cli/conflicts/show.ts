@@ -1,10 +1,10 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
-import { findProgram } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
@@ -15,7 +15,7 @@ const COMPARED_BYTES_MAX = 1024 * 1024;
 export function defineShow(command: Command): void {
   withWhere(command)
     .argument("<path>", "the conflict file")
-    .addHelpText("after", "\nExamples:\n  lux9 conflicts show /data/plan.md.conflict-Qm4-1c2d3e4f")
+    .details("\nExamples:\n  lux9 conflicts show /data/plan.md.conflict-Qm4-1c2d3e4f")
     .action(show);
 }
 
@@ -45,7 +45,7 @@ async function textOf(tree: Tree, path: string): Promise<string | undefined> {
 
 /** By diff(1), where there is one. */
 async function compare(texts: readonly string[], names: readonly string[]): Promise<void> {
-  const diff = findProgram("diff");
+  const diff = findTool("diff");
   if (diff === undefined) return;
   const folder = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-conflict-" });
   try {

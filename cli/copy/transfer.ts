@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../../9p/mod.ts";
 import { type Ends, streamTree } from "./stream_tree.ts";
 import { Exit } from "../exit.ts";

@@ -1,9 +1,8 @@
-import type { Command } from "commander";
+import { collect } from "../command_line/arguments.ts";
+import type { Command } from "../command_line/command.ts";
 import { type CpuOptions, runOn } from "./run_on.ts";
 import { Exit } from "../exit.ts";
 import { withWhere } from "../reach.ts";
-
-const collect = (value: string, before: string[] = []) => [...before, value];
 
 export function define(command: Command): void {
   withWhere(command)
@@ -27,9 +26,7 @@ export function define(command: Command): void {
     .option("--kill <job>", "end a job, and forget it")
     .option("--jobs", "list your jobs on the node")
     .option("--json", "with --jobs: as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The command runs in a sandbox, with the other node's programs, your working
 directory and no network. That node can read and change what you offer until
 the command ends. Without a command you get a shell. In a terminal, type
@@ -43,8 +40,7 @@ Examples:
   lux9 cpu --near /vol/photos -- ./index.sh
   lux9 cpu beta --folder ../lib:ro -- sh -c 'make 2>&1 | tail'
   lux9 cpu beta --detach -- make world  prints a number, such as 7
-  lux9 cpu beta --attach 7`,
-    )
+  lux9 cpu beta --attach 7`)
     .action(cpu);
 }
 

@@ -41,12 +41,12 @@ export async function nodesNear(tree: Tree, given: string): Promise<Target[]> {
 }
 
 /** The load average lags by a minute, so the jobs count too: a burst of them is spread. */
-export function busyness({ cores, load, running }: Load): number {
+function busyness({ cores, load, running }: Load): number {
   return (load + running) / cores;
 }
 
 /** A path is held by the nodes with all contents of its shared volume, or by the node below whose `/n/NODE` it is. */
-export function holdersOf(
+function holdersOf(
   { node: self, volumes }: Pick<MeshStatus, "node" | "volumes">,
   path: string,
 ): Target[] {

@@ -1,4 +1,5 @@
-import { Argument, type Command, InvalidArgumentError } from "commander";
+import { Argument, InvalidArgumentError } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { parseDuration } from "../../lib/amounts.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { errnoOf, NineError, reasonOf, resolvePath } from "../../os/mod.ts";
@@ -43,9 +44,7 @@ export function defineAdd(command: Command): void {
     )
     .option("--write", "block: the disk or image may be changed")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The device and its map are written to lux9.yaml: change them there, and run lux9 apply. A device need not be plugged in.
 
 Examples:
@@ -54,8 +53,7 @@ Examples:
   lux9 dev add solar modbus 192.168.1.20:502 --map solar.yaml
   lux9 dev add sensors sensors
   lux9 dev add sys sys
-  lux9 dev add card block /dev/sdb`,
-    )
+  lux9 dev add card block /dev/sdb`)
     .action(add);
 }
 

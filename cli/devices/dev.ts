@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
@@ -7,17 +7,14 @@ import { defineAdd } from "./add.ts";
 import type { DeviceRow } from "../../services/hosting/mod.ts";
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A driver shows a device of the node's machine as files in /dev/NAME. It runs in a confined process, which can open only that
 device. Other nodes get it by lux9 mesh allow NODE --dev NAME.
 
 Examples:
   lux9 dev add gps serial /dev/ttyUSB0 --line b4800
   lux9 dev ls
-  lux9 help dev add`,
-  );
+  lux9 help dev add`);
   addSubcommands(command, [
     ["add", "run a driver for a device", defineAdd],
     ["ls", "list the devices and their states", defineList],
@@ -28,7 +25,7 @@ Examples:
 function defineList(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 dev ls")
+    .details("\nExamples:\n  lux9 dev ls")
     .action(async ({ json, ...where }: WhereAndJson) => {
       await using tree = await reach(where);
       const devices = await askServers<DeviceRow[]>(tree, ["dev-ls"]);
@@ -45,10 +42,7 @@ function defineList(command: Command): void {
 function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name>", "its name in /dev")
-    .addHelpText(
-      "after",
-      "\nIt also takes the device from all who were allowed it.\n\nExamples:\n  lux9 dev rm gps",
-    )
+    .details("\nIt also takes the device from all who were allowed it.\n\nExamples:\n  lux9 dev rm gps")
     .action(async (name: string, where: Where) => {
       await using tree = await reach(where);
       await askServers(tree, ["dev-rm", name]);

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { statusOf } from "../../faces/client/modules/mod.ts";
 import { exists, joinPath, unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -28,17 +28,14 @@ export function define(command: Command): void {
     .option("--allow <hash>", "approve the workspace's file, if it has this SHA-256")
     .option("--revoke", "withdraw the approval")
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Runs as lux9 exec does, with the binds, variables, translators and image of
 lux9.workspace.yaml in this folder or above it. The project is at ${PROJECT}.
 Each machine approves the file first, and again when it has changed.
 
 Examples:
   lux9 enter
-  lux9 enter -- make test`,
-    )
+  lux9 enter -- make test`)
     .action(enter);
 }
 

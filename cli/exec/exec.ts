@@ -1,4 +1,5 @@
-import type { Command } from "commander";
+import { collect } from "../command_line/arguments.ts";
+import type { Command } from "../command_line/command.ts";
 import { LIMITS } from "../../lib/supervisor/confine/schema.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
@@ -20,7 +21,6 @@ interface Options {
 }
 
 export function define(command: Command): void {
-  const collect = (one: string, all: string[] = []) => [...all, one];
   command
     .usage("[options] [--] <command...>")
     .argument("<command...>", "what to run")
@@ -34,16 +34,13 @@ export function define(command: Command): void {
     .option("--processes <count>", "the most processes and threads", Number)
     .option("--cpu <percent>", "the most processor time, in percent of a core", Number)
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The program sees its binds, the system's programs read-only, and an empty /tmp
 and home. It needs bubblewrap, and no root. The exit code is the command's.
 
 Examples:
   lux9 exec --bind /data/project:/src -- make
-  lux9 exec --bind /data/photos:/in:ro --memory 1G -- du -sh /in`,
-    )
+  lux9 exec --bind /data/photos:/in:ro --memory 1G -- du -sh /in`)
     .action(exec);
 }
 

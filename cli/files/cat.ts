@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { pieces, type Tree } from "../../9p/client_only.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { checkOutput } from "../copy/standard_streams.ts";
@@ -18,15 +18,12 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<path...>", "the files to print")
     .option("--final", "of /agreed: ask the voters, and print what is final now")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 cat /status
   lux9 cat /data/notes.md | less
   lux9 cat /data/notes.md@1042       a version that lux9 history lists
-  lux9 cat --final /agreed/release`,
-    )
+  lux9 cat --final /agreed/release`)
     .action(cat);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { remoteSide } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { sourcePath } from "../copy/source_path.ts";
@@ -15,9 +15,7 @@ export function define(command: Command): void {
       "<path...>",
       "files or directories of the tree, then the path of the copy; an existing directory receives them under their own names",
     )
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A new file has the permissions of its source, less the bits of the umask. With -r, files and directories keep permissions and
 times. A symbolic link is followed; with -r it is copied as a link. PATH@VERSION is a version that lux9 history lists.
 
@@ -25,8 +23,7 @@ Examples:
   lux9 cp /data/a.txt /data/b.txt
   lux9 cp /data/a.txt /data/b.txt /data/backup
   lux9 cp -r /data/project /data/backup
-  lux9 cp /data/a.txt@1042 /data/old.txt`,
-    )
+  lux9 cp /data/a.txt@1042 /data/old.txt`)
     .action(cp);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../state/volume/mod.ts";
 import { locate } from "../mount/mounted_paths.ts";
@@ -13,17 +13,14 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("[paths...]", "folders or files in volumes, also removed ones; all volumes if none is given")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It shows the bytes that contents take on this node's disk. Equal contents count once: as current if a file has them
 now, or else for snapshots, or else as history.
 
 Examples:
   lux9 du
   lux9 du /data/photos
-  lux9 volume purge /data/old.iso     frees the history of a file`,
-    )
+  lux9 volume purge /data/old.iso     frees the history of a file`)
     .action(du);
 }
 

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { remoteSide, S } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { machineSide } from "../copy/machine_side.ts";
@@ -18,9 +18,7 @@ export function define(command: Command): void {
       "<path...>",
       "files or directories of the tree, then the target: a file, a folder that exists, or `-` for the standard output (default for one path: this folder)",
     )
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A new file has the permissions of its source, less the bits of the umask. With -r, files and directories keep permissions and
 times. A symbolic link is followed; with -r it is copied as a link. PATH@VERSION is a version that lux9 history lists.
 
@@ -28,8 +26,7 @@ Examples:
   lux9 get /data/notes.md
   lux9 get /data/notes.md - | wc
   lux9 get /data/a.csv /data/b.csv .
-  lux9 get -r /data/photos ~/Pictures`,
-    )
+  lux9 get -r /data/photos ~/Pictures`)
     .action(get);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Qt, type Tree } from "../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../9p/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
@@ -41,15 +41,12 @@ export function define(command: Command): void {
     .option("-1", "one name a line (the default)")
     .option("-F, --classify", "a slash behind directories (the default)")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 ls /data
   lux9 ls -la /data
   lux9 ls -lhR /data/photos
-  lux9 ls -a 'tcp!host!5640' --json /`,
-    )
+  lux9 ls -a 'tcp!host!5640' --json /`)
     .action(ls);
 }
 

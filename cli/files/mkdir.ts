@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -16,13 +16,10 @@ export function define(command: Command): void {
     .argument("<path...>", "the directories to make")
     .option("-p, --parents", "make missing parents too; an existing directory is no error")
     .option("-m, --mode <octal>", "permissions (default: 777 less the bits of the umask)")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 mkdir /data/project
-  lux9 mkdir -p -m 700 /data/a/b/c`,
-    )
+  lux9 mkdir -p -m 700 /data/a/b/c`)
     .action(mkdir);
 }
 

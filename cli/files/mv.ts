@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { Exit } from "../exit.ts";
@@ -15,16 +15,13 @@ export function define(command: Command): void {
       "<path...>",
       "the files or directories to move, then the new path; an existing directory receives them under their own names",
     )
-    .addHelpText(
-      "after",
-      `
+    .details(`
 If the server cannot rename between the two places, files are copied with all their attributes. The source is removed when the
 whole copy is on disk. If an attribute cannot be copied, the source is kept.
 
 Examples:
   lux9 mv /data/draft.md /data/final.md
-  lux9 mv /data/final.md /data/notes.md /data/done`,
-    )
+  lux9 mv /data/final.md /data/notes.md /data/done`)
     .action(mv);
 }
 

@@ -1,5 +1,5 @@
 import { basename, resolve } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type Place, reasonOf, remoteSide, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { isAgreed } from "../agreed/ask.ts";
@@ -33,9 +33,7 @@ export function define(command: Command): void {
     .option("--final", "in /agreed: wait until the change is final")
     .option("--if-version <n>", "in /agreed: only if the file has this version, 0 for no file", parseVersion)
     .option("--fence <lock:fence>", "in /agreed: only if this fence still holds the lock", parseFence)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A new file has the permissions of its source, less the bits of the umask. With -r, files and directories keep permissions and
 times. A symbolic link is followed; with -r it is copied as a link.
 
@@ -44,8 +42,7 @@ Examples:
   lux9 put *.csv /data/
   date | lux9 put - /data/now
   lux9 put -r ~/Pictures /data
-  lux9 put --if-version 7 release /agreed/release`,
-    )
+  lux9 put --if-version 7 release /agreed/release`)
     .action(put);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Qt } from "../../9p/client_only.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -18,13 +18,10 @@ export function define(command: Command): void {
     .option("-r, --recursive", "remove directories with everything in them")
     .option("-f, --force", "ignore files that do not exist")
     .option("-v, --verbose", "name each path when it is removed")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 rm /data/old.txt
-  lux9 rm -r /data/project`,
-    )
+  lux9 rm -r /data/project`)
     .action(rm);
 }
 

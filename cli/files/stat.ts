@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { S } from "../../9p/client_only.ts";
 import type { RemoteAttr } from "../../9p/mod.ts";
 import { sourcePath } from "../copy/source_path.ts";
@@ -18,14 +18,11 @@ export function define(command: Command): void {
     .argument("<path...>", "the files to show")
     .option("-L, --follow", "follow a symbolic link to its target")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 stat /data/notes.md
   lux9 stat /data/notes.md@1042
-  lux9 stat --json / | jq .[0].qid`,
-    )
+  lux9 stat --json / | jq .[0].qid`)
     .action(stat);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { O, type RemoteFile } from "../../9p/client_only.ts";
 import { checkOutput } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
@@ -24,15 +24,12 @@ export function define(command: Command): void {
     .argument("<path>", "the file to follow")
     .option("-n, --lines <count>", "how many existing lines to print", "10")
     .option("--no-follow", "stop at the end of the file")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A stream, whose reads wait for new data, is printed from its start. Stop with ^C.
 
 Examples:
   lux9 tail /log/events
-  lux9 tail -n 100 --no-follow /data/server.log`,
-    )
+  lux9 tail -n 100 --no-follow /data/server.log`)
     .action(tail);
 }
 

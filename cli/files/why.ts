@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
@@ -14,9 +14,7 @@ export function define(command: Command): void {
   withLevel(withWhere(command), "only the last reason", "also who asked, and how often")
     .argument("[path]", "the path that failed, in the node's tree or inside a mount", "/")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Over 9P a program receives an error number at most. The node logs the full reason. This command shows the errors on
 the path and below it, newest last. If there are none, it shows whether a stored file hides a file that a recipe would
 compute.
@@ -25,8 +23,7 @@ Examples:
   lux9 why /data/report.html
   lux9 why ~/tree/data/report.html
   lux9 why /mesh      what other nodes were refused, or did wrong
-  lux9 why --level brief`,
-    )
+  lux9 why --level brief`)
     .action(why);
 }
 

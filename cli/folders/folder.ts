@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { resolvePath } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
@@ -59,17 +60,14 @@ sends its own again. Files that differ are kept as conflict files.`,
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A synced folder stays an ordinary folder, and gains history, merging and the
 mesh. A file .lux9ignore leaves out names, as .gitignore does.
 
 Examples:
   lux9 folder add ~/notes /data/notes
   lux9 folder ls
-  lux9 folder pause ~/notes`,
-  );
+  lux9 folder pause ~/notes`);
   addSubcommands(command, COMMANDS);
 }
 
@@ -80,17 +78,14 @@ function defineAdd(command: Command): void {
     .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
     .option("--send-only", "nothing is written to the folder")
     .option("--no-wait", "return before the folder is in sync")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Either side may be missing, or have files: each gets those of the other. Where
 they differ, the folder's file becomes NAME.conflict-…. For a folder that is
 synced already, this changes the direction.
 
 Examples:
   lux9 folder add ~/notes /data/notes
-  lux9 folder add /media/usb/photos /vol/photos --receive-only`,
-    )
+  lux9 folder add /media/usb/photos /vol/photos --receive-only`)
     .action(add);
 }
 
@@ -113,7 +108,7 @@ function defineList(command: Command): void {
   withWhere(command)
     .argument("[folder]", "only this one, with up to 100 names that are not in sync")
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 folder ls\n  lux9 folder ls --json | jq -r '.[].state'")
+    .details("\nExamples:\n  lux9 folder ls\n  lux9 folder ls --json | jq -r '.[].state'")
     .action(list);
 }
 
@@ -168,7 +163,7 @@ function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) 
   return (command: Command): void => {
     withWhere(command)
       .argument("<folder>", "a synced folder")
-      .addHelpText("after", `${help && `\n${help}\n`}\nExamples:\n  lux9 folder ${verb} ~/notes`)
+      .details(`${help && `\n${help}\n`}\nExamples:\n  lux9 folder ${verb} ~/notes`)
       .action(async (given: string, where: Where) => {
         await using tree = await reach(where);
         await act(tree, await folderOf(tree, given));

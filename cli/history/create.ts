@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
@@ -7,7 +7,7 @@ export function defineCreate(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume's name")
     .argument("<name>", "the snapshot's name")
-    .addHelpText("after", "\nExamples:\n  lux9 snapshot create data monday")
+    .details("\nExamples:\n  lux9 snapshot create data monday")
     .action(create);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { print, printJson, visible } from "../output.ts";
@@ -15,9 +15,7 @@ export function defineDiff(command: Command): void {
     .argument("<a>", "a snapshot, or a time")
     .argument("[b]", "a later one (default: the volume as it is now)")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It takes as long as the number of changes asks, however large the volume is. A file that is open for writing counts as
 it was when it was last closed.
 
@@ -28,8 +26,7 @@ ${TIMES_HELP}
 Examples:
   lux9 snapshot diff data yesterday
   lux9 snapshot diff data monday
-  lux9 snapshot diff data monday tuesday --json | jq -r '.[].path'`,
-    )
+  lux9 snapshot diff data monday tuesday --json | jq -r '.[].path'`)
     .action(diff);
 }
 

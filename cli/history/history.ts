@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { momentText } from "../text/field_text.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
@@ -11,17 +11,14 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<path>", "a file in a volume, or the path of a removed one; also inside a mount")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 history /data/notes.md
   lux9 history ~/tree/data/notes.md
   lux9 cat /data/notes.md@1042        prints the version with that number
 
 It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.
-Where the volume has other copies, each line ends with the node that wrote the version.`,
-    )
+Where the volume has other copies, each line ends with the node that wrote the version.`)
     .action(history);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { momentText } from "../text/field_text.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
@@ -8,10 +8,7 @@ export function defineList(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume's name")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  lux9 snapshot ls data\n  lux9 snapshot ls data --json | jq -r '.[].name'",
-    )
+    .details("\nExamples:\n  lux9 snapshot ls data\n  lux9 snapshot ls data --json | jq -r '.[].name'")
     .action(list);
 }
 

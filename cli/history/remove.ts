@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { type Where, withWhere } from "../reach.ts";
 
@@ -6,7 +6,7 @@ export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume's name")
     .argument("<name...>", "the snapshots to remove")
-    .addHelpText("after", "\nExamples:\n  lux9 snapshot rm data monday tuesday")
+    .details("\nExamples:\n  lux9 snapshot rm data monday tuesday")
     .action(remove);
 }
 

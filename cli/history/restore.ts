@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { restoreSnapshot, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
@@ -15,9 +15,7 @@ export function defineRestore(command: Command): void {
       "[path]",
       "a file or a folder: its path in the volume or in the node's tree (default: the whole volume)",
     )
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The restore is atomic, also in a crash. Removed files come back with contents, modes, owners, times and attributes.
 Files made since the snapshot are removed. Open files stay open. The state before the restore is saved as a snapshot,
 so that you can undo it. When a folder is restored, a file that was moved out of it stays at its new path, and a copy
@@ -28,8 +26,7 @@ ${TIMES_HELP}
 Examples:
   lux9 snapshot restore data monday docs/plan.md
   lux9 snapshot restore data "2h ago" /data/docs
-  lux9 snapshot restore data monday`,
-    )
+  lux9 snapshot restore data monday`)
     .action(restore);
 }
 

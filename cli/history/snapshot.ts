@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineCreate } from "./create.ts";
 import { defineDiff } from "./diff.ts";
@@ -15,9 +15,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A snapshot is made at once, and takes no space by itself. /snap/VOLUME/NAME is the whole tree as it was, read-only. A time works as a
 name too, as in /snap/data/2026-11-25T22:10.
 
@@ -25,7 +23,6 @@ Examples:
   lux9 snapshot create data before-the-move
   lux9 ls /snap/data/before-the-move
   lux9 snapshot diff data before-the-move
-  lux9 snapshot restore data before-the-move docs/plan.md`,
-  );
+  lux9 snapshot restore data before-the-move docs/plan.md`);
   addSubcommands(command, COMMANDS);
 }

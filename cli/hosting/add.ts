@@ -1,7 +1,8 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { resolvePath } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { secondsOf } from "../command_line/option_values.ts";
 import { withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";
@@ -67,9 +68,7 @@ export function defineAdd(command: Command): void {
     .option("--memory <size>", "memory, such as 256M")
     .option("--cpu <percent>", "processor time, in percent of one core", wholeNumber)
     .option("--processes <count>", "processes and threads", wholeNumber)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The server is written to lux9.yaml, and starts with the node from now on. If it cannot start, nothing is added. The node keeps a
 copy of a module and its imports: after editing them, run lux9 server swap.
 
@@ -79,8 +78,7 @@ Examples:
   lux9 server add weather ./weather/main.ts --at /weather
   lux9 server add feeds ./feeds.ts --connect example.org:443 --secret token
   lux9 server add kv --at /kv
-  lux9 server add old --at /old --exec -- ./u9fs -a none`,
-    )
+  lux9 server add old --at /old --exec -- ./u9fs -a none`)
     .action(add);
 }
 

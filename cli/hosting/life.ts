@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { withWhere } from "../reach.ts";
 import { commandServer, type Options } from "./report.ts";
 
@@ -17,6 +17,6 @@ function definer(verb: string, help: string): (command: Command) => void {
     withWhere(command)
       .argument("<server>", "its name")
       .option("--json", "as JSON")
-      .addHelpText("after", `\n${help}\n\nExamples:\n  lux9 server ${verb} weather`)
+      .details(`\n${help}\n\nExamples:\n  lux9 server ${verb} weather`)
       .action((name: string, options: Options) => commandServer([verb, name], options));
 }

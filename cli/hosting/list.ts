@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
@@ -7,7 +7,7 @@ import type { Options } from "./report.ts";
 export function defineList(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 server ls\n  lux9 server ls --json | jq -r '.[].pid'")
+    .details("\nExamples:\n  lux9 server ls\n  lux9 server ls --json | jq -r '.[].pid'")
     .action(list);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { NineError, pieces } from "../../9p/mod.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { printBytes } from "../output.ts";
@@ -8,15 +8,12 @@ export function defineLogs(command: Command): void {
   withWhere(command)
     .argument("<server>", "its name")
     .option("-f, --follow", "go on to print new lines, also across restarts and swaps")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Lines that the server printed begin with |. The others are the node's. The node keeps the newest lines in memory.
 
 Examples:
   lux9 server logs weather
-  lux9 server logs -f weather`,
-    )
+  lux9 server logs -f weather`)
     .action(logs);
 }
 

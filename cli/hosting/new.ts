@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { NineError } from "../../os/mod.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../node/home/mod.ts";
 import { LUX9_IMPORTS } from "../../sdk/launch/mod.ts";
@@ -45,15 +45,12 @@ export function defineNew(command: Command): void {
   command
     .argument("<name>", "the server's name, and its folder's unless --dir is given")
     .option("--dir <folder>", "an empty or new folder")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The folder gets main.ts, main_test.ts, and a deno.json that tells an editor where "lux9" is installed.
 
 Examples:
   lux9 server new weather
-  lux9 server new weather --dir ~/src/weather`,
-    )
+  lux9 server new weather --dir ~/src/weather`)
     .action(make);
 }
 

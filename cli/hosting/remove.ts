@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { print, printJson, visible } from "../output.ts";
@@ -10,15 +10,12 @@ export function defineRemove(command: Command): void {
     .argument("<server>", "its name")
     .option("--purge", "also delete its state folder, for good")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Without --purge its state folder stays, and a server that is added under the same name finds it.
 
 Examples:
   lux9 server rm weather
-  lux9 server rm --purge kv`,
-    )
+  lux9 server rm --purge kv`)
     .action(remove);
 }
 

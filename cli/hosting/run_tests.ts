@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { NineError, resolvePath } from "../../os/mod.ts";
 import { testCommand } from "../../sdk/launch/mod.ts";
 import { Exit } from "../exit.ts";
@@ -9,16 +9,13 @@ export function defineTest(command: Command): void {
     .argument("[folder]", "the server's folder", ".")
     .option("--filter <text>", "run only the tests with this in their names")
     .option("--no-check", "do not check types")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Runs deno test on the folder's *_test.ts, with the Deno that comes with Lux9. It needs no node. Unlike a server, tests are not
 confined. Compiled code and packages are kept in .lux9 in the folder.
 
 Examples:
   lux9 server test weather
-  lux9 server test --no-check --filter greeting`,
-    )
+  lux9 server test --no-check --filter greeting`)
     .action(test);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, visible } from "../output.ts";
@@ -13,17 +13,14 @@ export function defineSecret(command: Command): void {
   withWhere(command)
     .argument("<name>", "the secret's name")
     .option("--rm", "delete the secret")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The value is read from the standard input, without its last newline. On a terminal it is not shown. It is kept in the node's
 home, not in lux9.yaml. A server that is granted the secret gets the value at its next start.
 
 Examples:
   lux9 server secret token < token.txt
   lux9 server add feeds ./feeds.ts --secret token
-  lux9 server secret --rm token`,
-    )
+  lux9 server secret --rm token`)
     .action(store);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { defineAdd } from "./add.ts";
 import { defineRestart, defineStart, defineStop } from "./life.ts";
 import { defineList } from "./list.ts";
@@ -26,9 +26,7 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A server is a program that serves files: a TypeScript module, or any program that speaks 9P. The node runs it in a confined
 process of its own, and restarts it when it crashes or hangs.
 
@@ -36,8 +34,7 @@ Examples:
   lux9 server new weather
   lux9 server add weather ./weather/main.ts --at /weather
   lux9 server add kv --at /kv
-  lux9 help server add`,
-  );
+  lux9 help server add`);
   for (const [name, summary, define] of COMMANDS) {
     const description = summary[0].toUpperCase() + summary.slice(1);
     define(command.command(name).summary(summary).description(description));

@@ -1,6 +1,7 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { waitSecondsOf } from "../command_line/duration.ts";
+import { waitSecondsOf } from "../command_line/option_values.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
@@ -24,9 +25,7 @@ export function defineSwap(command: Command): void {
     .option("--exec", "run a program that speaks 9P on its standard input and output")
     .addOption(probationOption())
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The new version starts beside the old one and gets its state. Requests wait for a moment, and open files stay open. If the new
 version cannot start, nothing changes. If it crashes or hangs during its probation, the old one comes back.
 /proc/NAME/history has each step.
@@ -34,8 +33,7 @@ version cannot start, nothing changes. If it crashes or hangs during its probati
 Examples:
   lux9 server swap weather
   lux9 server swap weather ./v2/main.ts --probation 5m
-  lux9 server swap old --exec -- ./u9fs-2 -a none`,
-    )
+  lux9 server swap old --exec -- ./u9fs-2 -a none`)
     .action(async (name: string, words: string[], options: SwapOptions) =>
       await swap("swap", name, await sourceOf(words, options.exec), options)
     );
@@ -46,15 +44,12 @@ export function defineRollback(command: Command): void {
     .argument("<server>", "the server's name")
     .addOption(probationOption())
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A rollback is a swap to the node's copy of the previous version. The server's state goes along, and is not rolled back. A second
 rollback undoes the first.
 
 Examples:
-  lux9 server rollback weather`,
-    )
+  lux9 server rollback weather`)
     .action((name: string, options: SwapOptions) => swap("rollback", name, undefined, options));
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { fingerprintOf, issue } from "../../faces/certificates/mod.ts";
 import { authorityIn } from "../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
@@ -10,16 +10,13 @@ export function define(command: Command): void {
   command
     .argument("[name...]", "the host names and IPv4 addresses of another node")
     .option("--home <dir>", "the home of the node that listens with mesh-ca")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Without names it prints the authority's fingerprint and certificate. With names it writes NAME.pem, a key and a
 certificate for two years, so that your devices need to trust only one authority for the whole mesh.
 
 Examples:
   lux9 certificate
-  lux9 certificate beta.local 192.168.1.7`,
-    )
+  lux9 certificate beta.local 192.168.1.7`)
     .action(certificate);
 }
 

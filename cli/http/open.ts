@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
@@ -18,16 +18,13 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", "the node's home")
     .option("--print", "only print the link")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The link signs you in as the node's owner. It works once, within two minutes.
 
 Examples:
   lux9 open
   BROWSER=firefox lux9 open
-  lux9 open --print`,
-    )
+  lux9 open --print`)
     .action(open);
 }
 

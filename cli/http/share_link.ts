@@ -1,10 +1,10 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { ShareLinks } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { reach } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -18,21 +18,18 @@ interface Options {
 }
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 Anybody who has a link can read its file or folder, until the link expires.
 
 Examples:
   lux9 share-link create /data/photos --expires 30d
   lux9 share-link ls
-  lux9 share-link revoke 3f9c01b2d4e6`,
-  );
+  lux9 share-link revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary)
       .option("--home <dir>", "the node's home")
       .option("--json", "as JSON")
-      .addHelpText("after", `\nExamples:\n  lux9 share-link ${name} ${example}`);
+      .details(`\nExamples:\n  lux9 share-link ${name} ${example}`);
   add("create", "make a link and print it, this once", "/data/photos --expires 30d")
     .argument("<path>", "a file or folder of the tree")
     .option("--expires <time>", "as 12h or 30d (default: 7d)", secondsOf)

@@ -1,10 +1,11 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { NineError, reasonOf, type Scope } from "../../9p/mod.ts";
 import { formatScope, isLive, parseScope, type Token, TOKEN_TEXT, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder, prepareHome } from "../../node/home/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";
@@ -26,21 +27,18 @@ const USUAL_SECONDS = 90 * 86_400;
 const SCOPES_MAX = 16;
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A token signs in to the page, the API and WebDAV, where it is the password.
 
 Examples:
   lux9 token create --name laptop
   lux9 token create --user alice --scope /data/photos:read --expires 30d
   lux9 token ls
-  lux9 token revoke 3f9c01b2d4e6`,
-  );
+  lux9 token revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary)
       .option("--home <dir>", "the node's home")
-      .addHelpText("after", `\nExamples:\n  lux9 token ${name} ${example}`);
+      .details(`\nExamples:\n  lux9 token ${name} ${example}`);
   add(
     "create",
     "make a token and print it, this once",

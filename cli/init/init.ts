@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, isHome, USUAL_HOME } from "../home.ts";
@@ -16,17 +16,14 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option("-y, --yes", "take the defaults, and ask nothing")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Looks at the machine, asks a few questions, shows its plan and applies it.
 The defaults serve Documents, Pictures and Music, serve the web page to this
 machine, and start the node now and at each login. Run it again to add more.
 
 Examples:
   lux9 init
-  lux9 init --yes`,
-    )
+  lux9 init --yes`)
     .action(init);
 }
 

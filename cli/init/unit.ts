@@ -6,7 +6,7 @@ import { exists, LAUNCHER, replaceFile } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
 import { homeOf } from "../home.ts";
-import { findProgram, type Outcome, run } from "../system_tools.ts";
+import { findTool, type Outcome, run } from "../system_tools.ts";
 
 /** The user's systemd unit for a home. */
 export interface Unit {
@@ -24,7 +24,7 @@ const PASSED_VARIABLES = ["LUX9_DENO", "LUX9_WASMTIME", "XDG_CACHE_HOME"];
 /** Undefined where the user has no service manager, as in a container. */
 export async function unitFor(home: string): Promise<Unit | undefined> {
   const user = userFolder();
-  if (user === undefined || !findProgram("systemctl")) return undefined;
+  if (user === undefined || !findTool("systemctl")) return undefined;
   if ((await userSystemctl("show-environment")).code !== 0) return undefined;
   const suffix = home === homeOf(undefined)
     ? ""
@@ -89,5 +89,5 @@ function quoted(word: string): string {
 }
 
 function userSystemctl(...words: string[]): Promise<Outcome> {
-  return run(findProgram("systemctl")!, ["--user", ...words]);
+  return run(findTool("systemctl")!, ["--user", ...words]);
 }

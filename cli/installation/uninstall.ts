@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { isInMesh, volumesIn } from "../../node/home/mod.ts";
 import { userFolder } from "../../node/users/mod.ts";
 import { containerOf } from "../home_container.ts";
@@ -10,7 +10,7 @@ import { homePath, isHome, USUAL_HOME } from "../home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../sharing/placements/mod.ts";
 import { realFolder } from "../mount/mounts.ts";
 import { print, shellWord, table, visible } from "../output.ts";
-import { findProgram, run } from "../system_tools.ts";
+import { findTool, run } from "../system_tools.ts";
 import { reach } from "../reach.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 
@@ -33,16 +33,13 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option("--yes", "remove it; without this, the command only prints what it would do")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Your files always stay. Only Lux9 reads volumes: copy what you need with
 lux9 get -a or lux9 volume export first.
 
 Examples:
   lux9 uninstall
-  lux9 uninstall --yes`,
-    )
+  lux9 uninstall --yes`)
     .action(uninstall);
 }
 
@@ -103,7 +100,7 @@ async function obstaclesTo(home: string, removed: readonly Item[]): Promise<stri
   );
   await using tree = await reach({ home }).catch(() => undefined);
   if (tree) obstacles.push(`A node runs on ${home}: stop it first`);
-  if (NPM_PREFIX && !findProgram("npm")) {
+  if (NPM_PREFIX && !findTool("npm")) {
     obstacles.push("npm installed Lux9, and is not on PATH: put it there");
   }
   for (const [path] of removed) {

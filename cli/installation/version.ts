@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { DIALECTS } from "../../9p/mod.ts";
 import { findLibrary, WASMTIME_VERSION } from "../../translators/engine/mod.ts";
 import { printJson, printTable } from "../output.ts";
@@ -7,7 +7,7 @@ import { VERSION } from "../version.ts";
 export function define(command: Command): void {
   command
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 version\n  lux9 version --json | jq -r .lux9")
+    .details("\nExamples:\n  lux9 version\n  lux9 version --json | jq -r .lux9")
     .action(version);
 }
 

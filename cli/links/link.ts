@@ -1,4 +1,6 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import { saysYes } from "../terminal/confirmed.ts";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask, order, volumesOf } from "../../faces/client/control/mod.ts";
 import type { LinkStatus, Review } from "../../services/links/mod.ts";
@@ -28,14 +30,11 @@ Examples:
   lux9 link ~/.gitconfig --recipe /vol/dotfiles/gitconfig.fn`;
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A linked file or folder stays a real one, and follows the volume dotfiles in both directions. Changes from the volume wait
 for lux9 link approve, unless the link is trusted. On another machine, lux9 join and lux9 apply bring all links.
 ${EXAMPLES}
-  lux9 link approve`,
-  );
+  lux9 link approve`);
   defineAdd(subcommand(command, "add", "link files and folders (the default)", { isDefault: true }));
   addSubcommands(command, [
     ["ls", "list the links and their states", (one) => common(one, "lux9 link ls").action(list)],
@@ -47,9 +46,7 @@ ${EXAMPLES}
 
 function common(command: Command, ...examples: string[]): Command {
   withWhere(command).option("--json", "as JSON");
-  return examples.length > 0
-    ? command.addHelpText("after", `\nExamples:\n  ${examples.join("\n  ")}`)
-    : command;
+  return examples.length > 0 ? command.details(`\nExamples:\n  ${examples.join("\n  ")}`) : command;
 }
 
 function forLinks(command: Command, ...examples: string[]): Command {
@@ -63,12 +60,9 @@ function defineAdd(command: Command): void {
     .option("--trusted", "take changes without approval")
     .option("--no-trusted", "ask for approval again")
     .option("--no-share", "do not share a new volume dotfiles with the mesh")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 If the volume has the file already, its version wins. A file that differs here is kept in /vol/link-history.
-${EXAMPLES}`,
-    )
+${EXAMPLES}`)
     .action(add);
 }
 
@@ -163,7 +157,7 @@ async function approve(files: string[], options: Options): Promise<void> {
     if (!options.json) {
       printReview(review);
       progress.end();
-      if (!options.yes && Deno.stdin.isTerminal() && !confirm(visible(`Approve ${review.file}?`))) continue;
+      if (!options.yes && Deno.stdin.isTerminal() && !saysYes(visible(`Approve ${review.file}?`))) continue;
     }
     const link = await askLinks<LinkStatus>(tree, ["approve", review.file, review.token]);
     approved.push(link);

@@ -1,5 +1,7 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { join, resolve } from "node:path";
+import { collect } from "../command_line/arguments.ts";
+import type { Command } from "../command_line/command.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { checkName, parseInvitation } from "../../mesh/member/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
@@ -49,13 +51,11 @@ export function defineBuild(command: Command): void {
     .option(
       "--module <name>",
       "add a kernel module, or a folder as drivers/hwmon; can be given several times",
-      (name: string, before: string[] = []) => [...before, name],
+      collect,
     )
     .option("--packages <dir>", "keep downloads in this folder, and use those that it has")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It needs no root, but Debian's apt, e2fsprogs and mtools. The machine must boot
 before the invitation expires. Without --join, only the kernel and initramfs
 are made, and a disk.img in the folder stays as it is.
@@ -63,8 +63,7 @@ are made, and a disk.img in the folder stays as it is.
 Examples:
   lux9 image build --join "$(lux9 invite)" --name box
   lux9 invite --expires 7d | lux9 image build pi --join - --arch aarch64
-  lux9 image build --module drivers/hwmon`,
-    )
+  lux9 image build --module drivers/hwmon`)
     .action(build);
 }
 

@@ -7,7 +7,7 @@ import { type DiskParts, writeDisk } from "./disk.ts";
 import { chooseDrivers } from "./drivers.ts";
 import { type About, FILES } from "./image_folder.ts";
 import { initramfs } from "./initramfs.ts";
-import { copyOwnProgram, precompile, unpackProgram } from "./lux9_copy.ts";
+import { copyOwnLux9, precompile, unpackLux9 } from "./lux9_copy.ts";
 import { needTool } from "./tools.ts";
 
 export interface ImagePlan {
@@ -32,7 +32,7 @@ export async function buildImage(plan: ImagePlan, work: string): Promise<About> 
   const program = join(work, "lux9");
   const arch = plan.release === undefined
     ? plan.arch ?? Deno.build.arch
-    : await unpackProgram(plan.release, program);
+    : await unpackLux9(plan.release, program);
   if (plan.arch !== undefined && plan.arch !== arch) {
     throw new NineError("EINVAL", `${plan.release} is for ${arch}, not for ${plan.arch}`);
   }
@@ -40,7 +40,7 @@ export async function buildImage(plan: ImagePlan, work: string): Promise<About> 
   const debian = new Debian(debianArch, packages, work);
   await debian.unpack(plan.kernel ?? `linux-image-${debianArch}`, ["libc6", "libgcc-s1", "systemd-boot-efi"]);
   const { index, modules } = await chooseDrivers(debian.all(/\.ko(\.xz)?$/), plan.modules);
-  if (plan.release === undefined) await copyOwnProgram(program, arch, packages);
+  if (plan.release === undefined) await copyOwnLux9(program, arch, packages);
   await precompile(program, PROGRAM);
 
   const kernelFile = debian.one("vmlinuz-");

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { constants, zstdCompressSync } from "node:zlib";
 import { type Image, IMAGE_FILE, MODULES_FOLDER, PROGRAM } from "../../machine/mod.ts";
-import { programOf } from "../../node/releases/versions/launch_command.ts";
+import { launchCommand } from "../../node/releases/versions/launch_command.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
 import { cpio, type CpioEntry, parentDirectories } from "./cpio.ts";
 import type { Debian } from "./debian.ts";
@@ -61,7 +61,7 @@ export function initramfs({ arch, image, debian, modules, program }: InitramfsPa
  * command line of the kernel boots the image. It mounts /proc first, without which Deno cannot load node: modules.
  */
 function initScript(folder: string): string {
-  const { command, args, env } = programOf(folder, false);
+  const { command, args, env } = launchCommand(folder, false);
   const onMachine = (text: string) => text.replace(folder, PROGRAM);
   const argv = [command, ...args.slice(0, -1), `${PROGRAM}/machine/main.ts`].map(onMachine);
   const envp = Object.entries(env).map(([name, value]) => `${name}=${onMachine(value)}`);

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { elfArchitecture, exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
-import { programOf } from "../../node/releases/versions/launch_command.ts";
+import { launchCommand } from "../../node/releases/versions/launch_command.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import type { Architecture } from "./architectures.ts";
@@ -14,7 +14,7 @@ const PACKAGES = ".lux9/deno-dir/npm";
 const LOADED = /^(?!\.|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
 
 /** Copies the running program. For another architecture, Deno and wasmtime are downloaded to `downloads`. */
-export async function copyOwnProgram(folder: string, arch: Architecture, downloads: string): Promise<void> {
+export async function copyOwnLux9(folder: string, arch: Architecture, downloads: string): Promise<void> {
   const { deno, wasmtime } = await runtimeFor(arch, downloads);
   const { files }: { files: string[] } = JSON.parse(
     Deno.readTextFileSync(join(PROGRAM_ROOT, "package.json")),
@@ -36,10 +36,10 @@ export async function copyOwnProgram(folder: string, arch: Architecture, downloa
 }
 
 /** Unpacks a bundle, and returns its architecture. */
-export async function unpackProgram(archive: string, folder: string): Promise<Architecture> {
+export async function unpackLux9(archive: string, folder: string): Promise<Architecture> {
   Deno.mkdirSync(folder);
   await unpackBundle(archive, folder);
-  const deno = programOf(folder, false).command;
+  const deno = launchCommand(folder, false).command;
   if (!deno.startsWith(folder) || !exists(join(folder, "machine/main.ts"))) {
     throw new NineError("EINVAL", `${archive} is no bundle, or its version is older than lux9 image`);
   }
@@ -64,7 +64,7 @@ export async function precompile(folder: string, at: string): Promise<void> {
       ...filesBelow(folder).filter((path) => LOADED.test(path)),
     ],
     cwd: folder,
-    env: { ...programOf(folder, false).env, DENO_DIR: join(folder, ".lux9/deno-dir") },
+    env: { ...launchCommand(folder, false).env, DENO_DIR: join(folder, ".lux9/deno-dir") },
     stdin: "null",
   }).output();
   const cache = join(folder, ".lux9/deno-dir");

@@ -1,5 +1,7 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "commander";
 import { join } from "node:path";
+import { numberWithin } from "../command_line/option_values.ts";
+import type { Command } from "../command_line/command.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { NineError } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -8,7 +10,7 @@ import { ARCHITECTURES } from "./architectures.ts";
 import { readAbout, USUAL_FOLDER } from "./image_folder.ts";
 import { canUseKvm, pressPowerButton, qemuArguments } from "./qemu.ts";
 import { note } from "../output.ts";
-import { findProgram } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
 
 interface Options {
@@ -23,20 +25,17 @@ export function defineRun(command: Command): void {
     .argument("[folder]", "as lux9 image build made it", USUAL_FOLDER)
     .argument("[qemu-arguments...]", "behind the folder and --")
     .option("--memory <size>", "the machine's memory, as 2G, or in MiB", mebibytesOf, 1024)
-    .option("--cpus <count>", "its processors", within(1, 255), 1)
+    .option("--cpus <count>", "its processors", numberWithin(1, 255), 1)
     .option("--network <netdev>", "as QEMU's -netdev", "user")
     .option("--emulate", "do not use KVM")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It shows the console until the machine is off. ^C presses the power button, and
 a second ^C cuts the power. Without KVM a start takes about a minute.
 
 Examples:
   lux9 image run
   lux9 image run pi --network tap,ifname=tap0,script=no
-  lux9 image run lux9-image -- -device i6300esb`,
-    )
+  lux9 image run lux9-image -- -device i6300esb`)
     .action(run);
 }
 
@@ -46,7 +45,7 @@ async function run(
   { memory, cpus, network, emulate }: Options,
 ): Promise<void> {
   const { arch } = readAbout(folder);
-  const program = findProgram(`qemu-system-${arch}`);
+  const program = findTool(`qemu-system-${arch}`);
   if (program === undefined) {
     const advice = `Debian: apt-get install ${ARCHITECTURES[arch].qemu.package}`;
     throw new NineError("ENOENT", `This needs the program qemu-system-${arch} (${advice})`);
@@ -85,11 +84,4 @@ function mebibytesOf(text: string): number {
   const mib = /^\d+$/.test(text) ? Number(text) : Math.ceil(parseSize(text) / 2 ** 20);
   if (mib >= 768 && mib <= 2 ** 20) return mib;
   throw new InvalidArgumentError("Write a size from 768M to 1T.");
-}
-
-function within(min: number, max: number): (text: string) => number {
-  return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-    throw new InvalidArgumentError(`Write a number from ${min} to ${max}.`);
-  };
 }

@@ -1,6 +1,6 @@
 /** The programs of the building machine. */
 import { NineError } from "../../os/mod.ts";
-import { findProgram } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 
 /** Each with its Debian package. */
 const PACKAGES = {
@@ -17,7 +17,7 @@ const PACKAGES = {
 const LAST_LINES = 6;
 
 export function needTool(name: keyof typeof PACKAGES): string {
-  const path = findProgram(name);
+  const path = findTool(name);
   if (path !== undefined) return path;
   throw new NineError("ENOENT", `This needs the program ${name} (Debian: apt-get install ${PACKAGES[name]})`);
 }

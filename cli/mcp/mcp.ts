@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, NineError, type Scope } from "../../9p/mod.ts";
 import { changedPaths, Journal, newSession, serveStdio, type Session, undo } from "../../faces/mcp/mod.ts";
 import { Exit } from "../exit.ts";
@@ -20,20 +20,17 @@ interface Options {
 const USUAL_SCOPES: readonly Scope[] = [{ path: "/data", write: true }];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 An agent's program starts lux9 mcp and speaks the Model Context Protocol with it. A node with --http serves the same at /mcp.
 
 Examples:
   lux9 mcp --scope /data/notes:write --scope /data/papers:read
   lux9 mcp sessions
-  lux9 mcp undo 3f9c01b2d4e6`,
-  );
+  lux9 mcp undo 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary, { isDefault: name === "serve" })
       .option("--home <dir>", "the node's home")
-      .addHelpText("after", `\nExamples:\n  lux9 mcp ${name} ${example}`);
+      .details(`\nExamples:\n  lux9 mcp ${name} ${example}`);
   add("serve", "serve one session on standard input and output (the default)", "--scope /data:read")
     .option(
       "--scope <scope>",

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { attestationLines, requireOption } from "./attestation_lines.ts";
@@ -26,9 +27,7 @@ export function define(command: Command): void {
     .addOption(new Option("--unpin", "forget the node's TPM; for admins").conflicts("pin"))
     .option("--save <folder>", "keep the report, and the quote for tpm2_checkquote")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The node answers a nonce with the hashes of its release, configuration, servers
 and modules. The level is TPM if its pinned TPM has signed that answer, and
 self-reported otherwise. The exit code is 1 if a check has failed.
@@ -36,8 +35,7 @@ self-reported otherwise. The exit code is 1 if a check has failed.
 Examples:
   lux9 attest beta
   lux9 attest beta --require tpm --save evidence
-  lux9 attest beta --pin`,
-    )
+  lux9 attest beta --pin`)
     .action(attest);
 }
 

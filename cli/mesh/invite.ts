@@ -1,6 +1,7 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { numberWithin, secondsOf } from "../command_line/option_values.ts";
 import { meshStatusOf } from "./order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { momentText } from "../text/field_text.ts";
@@ -30,12 +31,10 @@ export function define(command: Command): void {
       secondsOf,
       HOUR_SEC,
     )
-    .option("--uses <count>", "how many nodes may join by it", countOf, 1)
+    .option("--uses <count>", "how many nodes may join by it", numberWithin(1, USES_MAX), 1)
     .option("--replace <node>", "remove this node, and give its name to the new one")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Prints one line for lux9 join. Whoever has it can join: send it by a way that
 nobody else reads. An admin may invite and remove nodes; a member changes and
 shares volumes; a reader only reads; a relay connects others and gets no files.
@@ -45,8 +44,7 @@ Examples:
   lux9 invite
   lux9 invite --role reader --expires 7d --uses 3
   lux9 invite --replace beta
-  lux9 invite | ssh gamma lux9 join -`,
-    )
+  lux9 invite | ssh gamma lux9 join -`)
     .action(invite);
 }
 
@@ -76,9 +74,4 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     }. On the new machine:\n`,
   );
   print(`lux9 join ${line}`);
-}
-
-function countOf(text: string): number {
-  if (/^[1-9]\d{0,3}$/.test(text) && Number(text) <= USES_MAX) return Number(text);
-  throw new InvalidArgumentError(`Write a number from 1 to ${USES_MAX}.`);
 }

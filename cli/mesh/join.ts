@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { usualNodeName } from "./node_name.ts";
 import { withHome } from "./take_home.ts";
@@ -17,16 +17,13 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<invitation>", "the line that lux9 invite printed; - reads it from the standard input")
     .option("--name <node>", "the name of this node in the mesh (default: the name of this machine)")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It works on a node that runs, which needs no restart, and on a home without
 one. lux9 up --join INVITATION joins and starts a node.
 
 Examples:
   lux9 join lux9aeakx…
-  lux9 join - --name gamma < invitation.txt`,
-    )
+  lux9 join - --name gamma < invitation.txt`)
     .action(join);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineAllow, defineAllowed, defineDeny } from "./subcommands/allow.ts";
 import { defineDag } from "./subcommands/dag.ts";
@@ -32,9 +32,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 The nodes of a mesh find each other, mount each other at /n/NODE and keep
 shared volumes the same.
 
@@ -42,7 +40,6 @@ Examples:
   lux9 mesh init lab             on the first machine
   lux9 invite                    prints a line for lux9 join
   lux9 share notes               then: lux9 subscribe notes
-  lux9 mesh status`,
-  );
+  lux9 mesh status`);
   addSubcommands(command, COMMANDS);
 }

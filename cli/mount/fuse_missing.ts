@@ -1,8 +1,8 @@
 import { reasonOf } from "../../os/mod.ts";
-import { findProgram } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 
 export function findFusermount(): string | undefined {
-  return findProgram("fusermount3") ?? findProgram("fusermount");
+  return findTool("fusermount3") ?? findTool("fusermount");
 }
 
 /** Why this user cannot mount by FUSE, and what to do; undefined where nothing is missing. */

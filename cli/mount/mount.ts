@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 import { realFolder } from "./mounts.ts";
 import { type MountOptions, withListedOptions } from "./options.ts";
@@ -15,9 +15,7 @@ export function define(command: Command): void {
     .option("-f, --foreground", "stay until it is unmounted, and print the reasons for I/O errors")
     .option("-o, --options <list>", "for /etc/fstab: addr=, home=, aname=, wait=, allow_other, ro")
     .option("--dry-run", "print the command instead of running it")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 fuse is Lux9's own client: it needs no root, and outlasts restarts of the node. 9pfuse is plan9port's.
 v9fs is the kernel's, and needs root.
 
@@ -25,8 +23,7 @@ Examples:
   mkdir -p ~/tree && lux9 mount ~/tree
   lux9 mount --aname /data --wait 600 ~/data
   sudo lux9 mount --with v9fs --home ~me/.local/share/lux9 /mnt/lux9
-  lux9 mount -a 'tcp!127.0.0.1!5640' /mnt/lux9`,
-    )
+  lux9 mount -a 'tcp!127.0.0.1!5640' /mnt/lux9`)
     .action(async (dir: string, options: MountOptions) => {
       if (!options.dryRun) await clearDeadMount(realFolder(dir));
       const mount = await prepareMount(realFolder(dir), withListedOptions(options));

@@ -8,8 +8,8 @@ import { type Mounted, readMounts } from "../../servers/host/mounts/mount_table.
 export function realFolder(folder: string): string {
   const path = resolvePath(folder);
   try {
-    const inPlace = joinPath(Deno.realPathSync(joinPath(path, "..")), path.slice(path.lastIndexOf("/")));
-    return mountedAt(inPlace) ? inPlace : Deno.realPathSync(inPlace);
+    const inRealParent = joinPath(Deno.realPathSync(joinPath(path, "..")), path.slice(path.lastIndexOf("/")));
+    return mountedAt(inRealParent) ? inRealParent : Deno.realPathSync(inRealParent);
   } catch {
     return path;
   }

@@ -1,12 +1,13 @@
 /** Mounting by 9pfuse, and by the kernel's v9fs. */
 import { lookup } from "node:dns/promises";
 import { resolve } from "node:path";
+import { kernelHas9p } from "./kernel_has_9p.ts";
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
-import { findProgram, kernelHas9p, runDaemon } from "../system_tools.ts";
+import { findTool, runDaemon } from "../system_tools.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import type { MountOptions } from "./options.ts";
 
@@ -37,14 +38,14 @@ export async function mountBy(way: Way, folder: string): Promise<void> {
 /** 9pfuse if `--with` names it, else v9fs. Throws if a prerequisite is missing. */
 export async function otherClient(address: Address, folder: string, options: MountOptions): Promise<Way> {
   if (options.with === "9pfuse") {
-    const program = findProgram("9pfuse");
+    const program = findTool("9pfuse");
     if (!program) throw new Exit("failed", INSTALL_9PFUSE);
     const aname = options.aname === undefined ? [] : ["-a", options.aname];
     return { name: "9pfuse", program, args: [...aname, formatAddress(address), folder] };
   }
   const v9fs: Way = {
     name: "v9fs",
-    program: findProgram("mount") ?? "mount",
+    program: findTool("mount") ?? "mount",
     args: await v9fsArgs(address, folder, options),
   };
   const { has, why } = await kernelHas9p();

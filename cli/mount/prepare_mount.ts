@@ -1,5 +1,6 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
+import { kernelHas9p } from "./kernel_has_9p.ts";
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
@@ -9,7 +10,7 @@ import { mountBy, otherClient } from "./other_clients.ts";
 import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
 import { isOurs, mountedAt } from "./mounts.ts";
 import { plural, print, shellWord, warn } from "../output.ts";
-import { findProgram, kernelHas9p } from "../system_tools.ts";
+import { findTool } from "../system_tools.ts";
 import { addressOf, reach } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 
@@ -63,7 +64,7 @@ function usesFuse(options: MountOptions): boolean {
 /** Version 0.1.0 mounts by v9fs here, which lets other users in. Scripts rely on that. */
 async function standsForV9fs(options: MountOptions): Promise<boolean> {
   const isPlain = options.with === undefined && !options.foreground;
-  return isPlain && Deno.uid() === 0 && !findProgram("9pfuse") && (await kernelHas9p()).has;
+  return isPlain && Deno.uid() === 0 && !findTool("9pfuse") && (await kernelHas9p()).has;
 }
 
 /** The daemon leaves the working directory. */

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { mountedAt, realFolder } from "./mounts.ts";
 import { unmount } from "./unmount.ts";
@@ -8,15 +8,12 @@ export function define(command: Command): void {
   command
     .argument("<dir>", "the mount point")
     .option("-l, --lazy", "detach it now, although it is busy; the mount ends when it is no longer used")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 This unmounts a folder of this machine. To remove a bind or an import inside the node's tree, use lux9 unmount.
 
 Examples:
   lux9 umount ~/tree
-  lux9 umount --lazy ~/tree`,
-    )
+  lux9 umount --lazy ~/tree`)
     .action(umount);
 }
 

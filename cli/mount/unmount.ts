@@ -3,7 +3,7 @@ import type { Mounted } from "../../servers/host/mod.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { isFuse, isOurs, mountedAt, waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
-import { findProgram, run } from "../system_tools.ts";
+import { findTool, run } from "../system_tools.ts";
 
 /** How long unmounting may take, ms. */
 const UMOUNT_MS_MAX = 10_000;
@@ -45,5 +45,5 @@ function wayOff(mounted: Mounted, lazy: boolean): { program: string; args: strin
   }
   const fusermount = isFuse(mounted) ? findFusermount() : undefined;
   if (fusermount) return { program: fusermount, args: ["-u", ...(lazy ? ["-z"] : []), path] };
-  return { program: findProgram("umount") ?? "umount", args: [...(lazy ? ["-l"] : []), path] };
+  return { program: findTool("umount") ?? "umount", args: [...(lazy ? ["-l"] : []), path] };
 }

@@ -1,5 +1,6 @@
-import type { Command } from "commander";
-import { control, orderFlags, type OrderOptions } from "../control.ts";
+import { orderFlags, type OrderOptions } from "./order_flags.ts";
+import type { Command } from "../command_line/command.ts";
+import { control } from "../control.ts";
 import { type Where, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
@@ -10,16 +11,13 @@ export function define(command: Command): void {
     .option("-b, --before", "make a union with what is mounted there; the new one comes first")
     .option("-a, --after", "make a union with what is mounted there; the new one comes last")
     .option("-c, --create", "create new files of the union in this one")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A bind lasts until the node stops. Write permanent binds into the node's lux9.yaml.
 
 Examples:
   lux9 bind /data/photos /photos
   lux9 bind -b -c /data/mine /data/shared
-  lux9 bind --addr 'tcp!host!5640' /data /d   (-a means after here)`,
-    )
+  lux9 bind --addr 'tcp!host!5640' /data /d   (-a means after here)`)
     .action(bind);
 }
 

@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
-import type { Command } from "commander";
+import { orderFlags, type OrderOptions } from "./order_flags.ts";
+import type { Command } from "../command_line/command.ts";
 import { formatAddress } from "../../9p/mod.ts";
-import { control, orderFlags, type OrderOptions } from "../control.ts";
+import { control } from "../control.ts";
 import { addressOf, type Where, withWhere } from "../reach.ts";
 
 interface Options extends Where, OrderOptions {
@@ -17,15 +18,12 @@ export function define(command: Command): void {
     .option("-a, --after", "make a union with what is mounted there; the new one comes last")
     .option("-c, --create", "create new files of the union in this one")
     .option("--tree <aname>", "the name of the server's tree to mount")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The node connects to the server, so write the address as the node sees it. --addr names the node that imports.
 
 Examples:
   lux9 import 'tcp!fileserver!564' /n/files
-  lux9 import --tree /srv/music 'tcp!box!564' /n/music`,
-    )
+  lux9 import --tree /srv/music 'tcp!box!564' /n/music`)
     .action(importTree);
 }
 

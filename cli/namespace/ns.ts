@@ -1,11 +1,11 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { print, printBytes, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 ns\n  lux9 ns --json | jq '.[].path'")
+    .details("\nExamples:\n  lux9 ns\n  lux9 ns --json | jq '.[].path'")
     .action(ns);
 }
 

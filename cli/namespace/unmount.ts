@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { isOurs, mountedAt, realFolder } from "../mount/mounts.ts";
 import { shellWord } from "../output.ts";
@@ -8,15 +8,12 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<old-or-new>", "the path of the mount, or the source that was bound or imported there")
     .argument("[new]", "the path of the mount, if the source is mounted at several")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 This removes mounts inside the node's tree. To unmount a folder of this machine, use lux9 umount.
 
 Examples:
   lux9 unmount /photos
-  lux9 unmount /data/mine /data/shared`,
-    )
+  lux9 unmount /data/mine /data/shared`)
     .action(unmount);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -21,9 +21,7 @@ export function define(command: Command): void {
     .requiredOption("--via <node>", "the node whose network is used")
     .option("--reverse", "that node listens, and this machine connects")
     .option("--socks <port>", "be a SOCKS 5 proxy there, for any target")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Like ssh -L, -R and -D. It runs until ^C. The other node must allow the target
 with lux9 mesh allow --net, or the port of --reverse with --listen. Every user
 of the machine that listens can connect to the port. Port 0 is a free one.
@@ -31,8 +29,7 @@ of the machine that listens can connect to the port. Port 0 is a free one.
 Examples:
   lux9 forward 15432 --via beta 127.0.0.1:5432
   lux9 forward 8080 --via beta 127.0.0.1:3000 --reverse
-  lux9 forward --socks 1080 --via beta`,
-    )
+  lux9 forward --socks 1080 --via beta`)
     .action(forward);
 }
 

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { kernelHas9p } from "../mount/kernel_has_9p.ts";
 import { formatAddress } from "../../9p/client_only.ts";
 import { exists, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
@@ -14,7 +15,6 @@ import { adviceFor, isMounted, readPlacements } from "../sharing/placements/mod.
 import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { visible } from "../output.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
-import { kernelHas9p } from "../system_tools.ts";
 import { addressOf, reach, type Where } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";

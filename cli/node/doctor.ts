@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type Check, CHECKS } from "./checks.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson } from "../output.ts";
@@ -10,8 +10,7 @@ const COLOURS = { ok: "green", warn: "yellow", fail: "red" } as const;
 export function define(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
+    .details(
       "\nfail: Lux9 cannot work. warn: a part of it cannot.\n\nExamples:\n  lux9 doctor\n  lux9 doctor --json | jq '.[] | select(.state != \"ok\")'",
     )
     .action(doctor);

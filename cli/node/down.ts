@@ -1,5 +1,5 @@
-import type { Command } from "commander";
 import { existsSync } from "node:fs";
+import type { Command } from "../command_line/command.ts";
 import { holderOf, isHeldBy, keeperOf, socketOf, takeHome } from "../../node/home/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { commandNamed } from "../command_line/arguments.ts";
@@ -16,8 +16,7 @@ const SILENT_MS = 30_000;
 export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's home ${USUAL_HOME}`)
-    .addHelpText(
-      "after",
+    .details(
       "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n\n" +
         "Examples:\n  lux9 down\n  lux9 down && lux9 up --detach",
     )

@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { exists } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import {
@@ -35,22 +36,19 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 The home has the node's volumes, keys, logs and caches. lux9 up unlocks an encrypted home, and it stays unlocked
 until lux9 home lock or the next boot.
 
 Examples:
   lux9 down && lux9 home encrypt && lux9 up --detach
-  lux9 down && lux9 home lock`,
-  );
+  lux9 down && lux9 home lock`);
   addSubcommands(command, COMMANDS);
 }
 
 function withHome(command: Command, help: string): Command {
   return command.option("--home <dir>", `the node's home ${USUAL_HOME}`).option("--json", "print JSON")
-    .addHelpText("after", `\n${help}`);
+    .details(`\n${help}`);
 }
 
 function withKey(command: Command): Command {

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { printBytes, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
@@ -9,16 +9,13 @@ import type { ProcStatus } from "../../services/proc/mod.ts";
 export function define(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 ps
   lux9 ps --json | jq '.[] | select(.restarts > 0)'
   echo restart | lux9 put - /proc/http/ctl      also: kill, stop, start
 
-MEMORY is the resident size of the node's process or a server's, and the JavaScript heap of a Worker.`,
-    )
+MEMORY is the resident size of the node's process or a server's, and the JavaScript heap of a Worker.`)
     .action(ps);
 }
 

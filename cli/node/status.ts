@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { formatAddress, type Tree } from "../../9p/client_only.ts";
 import { fieldText } from "../text/field_text.ts";
 import { plural, printJson, printTable } from "../output.ts";
@@ -7,7 +7,7 @@ import { addressOf, reach, type WhereAndJson, withWhere } from "../reach.ts";
 export function define(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 status\n  lux9 status --json | jq .connections")
+    .details("\nExamples:\n  lux9 status\n  lux9 status --json | jq .connections")
     .action(status);
 }
 

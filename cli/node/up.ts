@@ -5,7 +5,7 @@ import { type RunningNode, startNode } from "../../services/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { homeOf, inPlaceFolder } from "../home.ts";
+import { homeOf, placementsFolder } from "../home.ts";
 import { neededWith, suggestedMountPoint } from "../mount/mount_point.ts";
 import { shellWord, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
@@ -35,7 +35,7 @@ const loadKept = (): Promise<typeof import("./await_start.ts")> =>
   import(import.meta.resolve("./await_start.ts"));
 const loadMount = (): Promise<typeof import("../mount/with_node.ts")> =>
   import(import.meta.resolve("../mount/with_node.ts"));
-const loadInPlace = (): Promise<typeof import("../sharing/placements/mod.ts")> =>
+const loadPlacements = (): Promise<typeof import("../sharing/placements/mod.ts")> =>
   import(import.meta.resolve("../sharing/placements/mod.ts"));
 
 /** Runs a node until SIGINT or SIGTERM, or until another version takes its place. */
@@ -85,7 +85,7 @@ export async function up(options: UpOptions): Promise<void> {
     // A mount with a daemon of its own waits for the successor.
     if (!hasSuccessor || inProcess) await mount?.unmount();
     await placing;
-    if (!hasSuccessor) await inPlace("unmountPlacements", home);
+    if (!hasSuccessor) await forPlacements("unmountPlacements", home);
     await node.stop({ hasSuccessor });
   };
   // A second call is ignored: pending writes are synced first.
@@ -104,7 +104,7 @@ export async function up(options: UpOptions): Promise<void> {
     if (demo) console.log(demoText(node.demoFiles));
     if (options.join !== undefined) await joinMesh(home, options.join, options.name);
     if (stopping === undefined) await mount?.mount(node);
-    if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
+    if (stopping === undefined) await (placing = forPlacements("mountPlacements", home));
     progress.end();
     // Loading and starting leave garbage that an idle node would never collect.
     returnMemory();
@@ -128,9 +128,9 @@ export async function up(options: UpOptions): Promise<void> {
 }
 
 /** Never throws: the node has to start and stop in any case. */
-async function inPlace(step: "mountPlacements" | "unmountPlacements", home: string): Promise<void> {
+async function forPlacements(step: "mountPlacements" | "unmountPlacements", home: string): Promise<void> {
   try {
-    if (existsSync(inPlaceFolder(home))) await (await loadInPlace())[step](home);
+    if (existsSync(placementsFolder(home))) await (await loadPlacements())[step](home);
   } catch (thrown) {
     warn(reasonOf(thrown));
   }

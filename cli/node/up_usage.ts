@@ -1,4 +1,5 @@
-import type { Command } from "commander";
+import { collect } from "../command_line/arguments.ts";
+import type { Command } from "../command_line/command.ts";
 import { versionsFolder } from "../../node/home/folder.ts";
 import { exists, joinPath } from "../../os/mod.ts";
 import { isLocked } from "../home_container.ts";
@@ -28,9 +29,7 @@ export function define(command: Command): void {
     .option("--join <invitation>", "join a mesh first, with the line that lux9 invite printed")
     .option("--name <node>", "the name of this node in that mesh (default: the name of this machine)")
     .option("--remote-admin", "let the mesh's admins act as the owner of this node, by --addr 'mesh!NODE'")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Examples:
   lux9 up
   lux9 up --demo
@@ -48,8 +47,7 @@ Beyond loopback, --http needs one of these behind HOST:PORT:
   ,cert=FILE,key=FILE            your certificate
   ,acme=letsencrypt,name=HOST    a public one; accepts the authority's terms
   ,mesh-ca                       one from your own authority
-  ,behind-proxy,name=HOST        a proxy encrypts`,
-    )
+  ,behind-proxy,name=HOST        a proxy encrypts`)
     .action(run);
 }
 
@@ -65,8 +63,4 @@ async function run(options: UpOptions): Promise<void> {
   if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
   const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
   await keep(options);
-}
-
-function collect(value: string, before: string[]): string[] {
-  return [...before, value];
 }

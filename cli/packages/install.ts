@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
-import type { Command } from "commander";
+import { confirmed } from "../terminal/confirmed.ts";
+import type { Command } from "../command_line/command.ts";
 import { askServers, order } from "../../faces/client/control/mod.ts";
 import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { exists, reasonOf, resolvePath } from "../../os/mod.ts";
@@ -19,7 +20,6 @@ import { Exit } from "../exit.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
 import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { print, visible, warn } from "../output.ts";
-import { confirmed } from "../signing/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
 import { packageFolder } from "../../services/packages/pins.ts";
@@ -42,16 +42,13 @@ export function defineInstall(command: Command): void {
     .option("--at <path>", "where to mount a server or driver (default: /NAME)")
     .option("--device <file>", "the device that a driver may use; it gets the path as its option device")
     .option("-y, --yes", "grant the rights without asking")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The package is pinned by its hash in lux9.yaml, so lux9 rollback undoes an installation or an update.
 
 Examples:
   lux9 registry install weather
   lux9 registry install lab/weather@1.0.0 --at /outside
-  lux9 registry install gps --device /dev/ttyUSB0`,
-    )
+  lux9 registry install gps --device /dev/ttyUSB0`)
     .action(install);
 }
 
@@ -59,15 +56,12 @@ export function defineUpdate(command: Command): void {
   withHomeOption(command)
     .argument("[package...]", "installed packages (default: all)")
     .option("-y, --yes", "grant more rights without asking")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A package is updated only from the registry that it came from. A running server is swapped, and keeps its open files.
 
 Examples:
   lux9 registry update
-  lux9 registry update weather --yes`,
-    )
+  lux9 registry update weather --yes`)
     .action(update);
 }
 

@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { reasonOf, resolvePath } from "../../os/mod.ts";
 import { findPackage, packagesIn } from "../../services/packages/registry/mod.ts";
@@ -13,7 +13,7 @@ export function defineSearch(command: Command): void {
   withHomeOption(command)
     .argument("[word...]", "each must be in the name, kind or description (default: list all)")
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 registry search weather\n  lux9 registry search driver --json")
+    .details("\nExamples:\n  lux9 registry search weather\n  lux9 registry search driver --json")
     .action(search);
 }
 
@@ -52,7 +52,7 @@ async function search(words: string[], options: HomeOptions): Promise<void> {
 export function defineList(command: Command): void {
   withHomeOption(command.alias("list"))
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 registry ls")
+    .details("\nExamples:\n  lux9 registry ls")
     .action(async (options: HomeOptions) => {
       await using node = await Registries.reach(options);
       const registries = [...node.sources].map(([name, entry]) => ({ name, ...entry }));
@@ -70,7 +70,7 @@ export function defineList(command: Command): void {
 export function defineRemove(command: Command): void {
   withHomeOption(command)
     .argument("<package>", "an installed package")
-    .addHelpText("after", "\nA server's state is kept.\n\nExamples:\n  lux9 registry rm weather")
+    .details("\nA server's state is kept.\n\nExamples:\n  lux9 registry rm weather")
     .action(async (name: string, options: HomeOptions) => {
       await using node = await Registries.reach(options);
       const found = node.installed.find((one) => one.name === name);
@@ -91,8 +91,7 @@ export function defineAdd(command: Command): void {
       "as its publisher states it (default: trust the one that is found)",
       fingerprintOf,
     )
-    .addHelpText(
-      "after",
+    .details(
       "\nThe fingerprint is written to lux9.yaml.\n\nExamples:\n  lux9 registry add lab https://example.org/lux9",
     )
     .action(async (name: string, given: string, options: HomeOptions & { root?: string }) => {
@@ -111,7 +110,7 @@ export function defineAdd(command: Command): void {
 export function defineForget(command: Command): void {
   withHomeOption(command)
     .argument("<name>", "a registry")
-    .addHelpText("after", "\nExamples:\n  lux9 registry forget lab")
+    .details("\nExamples:\n  lux9 registry forget lab")
     .action(async (name: string, options: HomeOptions) => {
       await using node = await Registries.reach(options);
       if (!node.sources.has(name)) throw new Exit("failed", `There is no registry ${visible(name)}`);

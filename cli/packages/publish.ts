@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { relative } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { portableManifest } from "../../translators/library/mod.ts";
 import { exists, isWithin, NineError } from "../../os/mod.ts";
@@ -25,15 +25,12 @@ const DESCRIPTOR_BYTES_MAX = 64 * 1024;
 export function definePublish(command: Command): void {
   withPublishOptions(command, REGISTRY)
     .argument("[folder]", `a translator with ${MANIFEST}, or a server or driver with ${DESCRIPTOR}`, ".")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Of a server, only the main module and the files that it imports are published. ${DESCRIPTOR} has its name, version and
 description, and the grants that it asks for.
 
 Examples:
-  lux9 registry publish ./weather`,
-    )
+  lux9 registry publish ./weather`)
     .action((given: string, options: PublishOptions) =>
       publishing(REGISTRY, options, async (publisher, place) => {
         if (!exists(`${given}/${DESCRIPTOR}`) && !exists(`${given}/${MANIFEST}`)) {
@@ -70,7 +67,7 @@ export function defineWithdraw(command: Command): void {
     .argument("<package>", "its name")
     .argument("<version>", "a published version")
     .addOption(reasonOption())
-    .addHelpText("after", '\nExamples:\n  lux9 registry withdraw weather 1.1.0 --reason "wrong units"')
+    .details('\nExamples:\n  lux9 registry withdraw weather 1.1.0 --reason "wrong units"')
     .action((name: string, version: string, options: PublishOptions & { reason: string }) =>
       publishing(REGISTRY, options, async (publisher) => {
         await withdrawPackage(publisher, name, version, options.reason);

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { defineInit, defineRefresh, defineRekey } from "../signing/mod.ts";
 import { defineInstall, defineUpdate } from "./install.ts";
@@ -7,9 +7,7 @@ import { definePublish, defineWithdraw } from "./publish.ts";
 import { REGISTRY } from "./registries.ts";
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A registry holds signed translators, servers and drivers. It is the mesh's volume registry, a folder, or a static web
 server.
 
@@ -17,8 +15,7 @@ Examples:
   lux9 registry add lab https://example.org/lux9
   lux9 registry search weather
   lux9 registry install weather
-  lux9 registry update`,
-  );
+  lux9 registry update`);
   addSubcommands(command, [
     ["search", "find packages by name or description", defineSearch],
     ["install", "show a package's publisher and rights, and install it", defineInstall],

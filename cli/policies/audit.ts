@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { pieces } from "../../9p/mod.ts";
 import { auditFiles, verifyChain } from "../../node/audit/mod.ts";
 import { auditFolder } from "../../node/home/mod.ts";
@@ -25,7 +25,7 @@ Examples:
   lux9 audit verify backup/*.jsonl`;
 
 export function define(command: Command): void {
-  withWhere(command.addHelpText("after", HELP).command("verify"))
+  withWhere(command.details(HELP).command("verify"))
     .summary("check the hash chain of the audit log")
     .description("Check the hash chain of the audit log")
     .argument(
@@ -34,7 +34,7 @@ export function define(command: Command): void {
     )
     .option("--head <hash>", "a head that was printed earlier, which must be in the chain")
     .option("--json", "as JSON")
-    .addHelpText("after", HELP)
+    .details(HELP)
     .action(verify);
 }
 

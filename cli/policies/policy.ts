@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, printTable } from "../output.ts";
@@ -14,9 +14,7 @@ interface Options extends Where, DraftOptions {
 }
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A policy is a YAML file in /policies. Deny wins, and the owner always passes:
 
   rules:
@@ -28,15 +26,11 @@ Examples:
   lux9 policy test team.yaml
   lux9 policy diff team.yaml
   lux9 put team.yaml /policies/
-  lux9 policy explain guest read /data/private/plan`,
-  );
+  lux9 policy explain guest read /data/private/plan`);
   const add = (name: string, summary: string, examples: readonly string[]) =>
     withWhere(subcommand(command, name, summary))
       .option("--json", "as JSON")
-      .addHelpText(
-        "after",
-        `\nExamples:${examples.map((words) => `\n  lux9 policy ${name} ${words}`).join("")}`,
-      );
+      .details(`\nExamples:${examples.map((words) => `\n  lux9 policy ${name} ${words}`).join("")}`);
 
   add("explain", "show which rule decides a request", ["guest read /data/plan", "node:beta sync /data"])
     .argument("<who>", "a user, group:NAME, node:NAME or role:NAME")

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { type Kind, parseSetting, type Setting, SETTINGS } from "../../services/quotas/settings.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
@@ -42,7 +42,7 @@ export function define(command: Command): void {
     .option("--bytes <size>", "limit the bytes stored")
     .option("--files <count>", "limit the files stored")
     .option("--json", "as JSON")
-    .addHelpText("after", HELP)
+    .details(HELP)
     .action(quota);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { meshReleases, Releases } from "../../node/releases/client/mod.ts";
 import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../node/releases/manifest/mod.ts";
 import { homeOf } from "../home.ts";
@@ -18,16 +18,13 @@ export function defineList(command: Command): void {
     .option("--repository <place>", "a folder or a URL (default: as at init, else the volume releases)")
     .option("--root <fingerprint>", "the fingerprint that the repository must have", fingerprintOf)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Checks the signatures as a node does. The channels are shown for the usual lag of ${STABLE_LAG_HOURS} hours: lux9 update
 status knows a node's own lag, and the releases that have failed.
 
 Examples:
   lux9 release list
-  lux9 release list --repository https://example.org/lux9 --json`,
-    )
+  lux9 release list --repository https://example.org/lux9 --json`)
     .action(list);
 }
 

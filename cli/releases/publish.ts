@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { publishRelease, releasesIn, withdrawRelease } from "../../node/releases/client/mod.ts";
 import { compareVersions, describeRelease, type ReleaseManifest } from "../../node/releases/manifest/mod.ts";
@@ -14,16 +14,13 @@ import { unpackBundle } from "../tar/unpack_bundle.ts";
 export function definePublish(command: Command): void {
   withPublishOptions(command, RELEASES)
     .argument("<bundle...>", "an archive of ./lux9 task bundle, or its unpacked folder")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Version, architecture and storage format are read from the files. Only files that no earlier release has are stored
 and sent. A published version never changes; publishing the same files again repairs the repository.
 
 Examples:
   lux9 release publish lux9-0.3.0-linux-x86_64.tar.gz
-  lux9 release publish lux9-0.3.0-linux-*.tar.gz --json`,
-    )
+  lux9 release publish lux9-0.3.0-linux-*.tar.gz --json`)
     .action(publish);
 }
 
@@ -31,14 +28,11 @@ export function defineWithdraw(command: Command): void {
   withPublishOptions(command, RELEASES)
     .argument("<version>", "a published version; it is withdrawn for every architecture")
     .addOption(reasonOption())
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Channels skip it from now on. Nodes that run it keep it: publish a newer release, or use lux9 update rollback.
 
 Examples:
-  lux9 release withdraw 0.3.0 --reason "loses locks"`,
-    )
+  lux9 release withdraw 0.3.0 --reason "loses locks"`)
     .action((version: string, options: PublishOptions & { reason: string }) =>
       publishing(RELEASES, options, async (publisher) => {
         await withdrawRelease(publisher, version, options.reason);

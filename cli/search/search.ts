@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { O, type Tree } from "../../9p/client_only.ts";
 import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -29,17 +29,14 @@ export function define(command: Command): void {
     .option("--json", "as JSON")
     .option("--status", "show the state and size of the index")
     .option("--forget", "delete the index, until the next search")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Case and accents are ignored. The first search builds the index. Finding
 nothing is exit code 1.
 
 Examples:
   lux9 search rent 2024
   lux9 search '"notice period"' --in /data/contracts
-  lux9 search 'invoic*' --limit 100 --files-only`,
-    )
+  lux9 search 'invoic*' --limit 100 --files-only`)
     .action(run);
 }
 

@@ -1,5 +1,6 @@
 import { basename, resolve } from "node:path";
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
@@ -8,7 +9,7 @@ import { Exit } from "../exit.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import {
-  inPlaceHome,
+  homeForPlacement,
   isCommitted,
   isShared,
   markShared,
@@ -48,9 +49,7 @@ export function define(command: Command): void {
     .option("--send-only", "with --sync: nothing is written to the folder")
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Others get a copy with lux9 subscribe. A folder, written with a slash in it, is
 copied into a new volume; the folder stays as it is, and is not shared.
 With --sync it stays an ordinary folder, and follows the volume both ways.
@@ -62,15 +61,14 @@ Examples:
   lux9 share notes --with beta,gamma --read-only
   lux9 share ~/Documents --sync
   lux9 share ~/Documents --in-place
-  lux9 share ~/code --local node_modules --local /target`,
-    )
+  lux9 share ~/code --local node_modules --local /target`)
     .action(share);
 }
 
 async function share(what: string, options: Options): Promise<void> {
   if (options.sendOnly && !options.sync) throw new Exit("usage", "--send-only is for a folder with --sync");
   if (options.sync) return await withMesh(options, (tree) => shareSynced(tree, realFolder(what), options));
-  if (options.inPlace) return await shareInPlace(realFolder(what), options);
+  if (options.inPlace) return await shareAsPlacement(realFolder(what), options);
   await withMesh(options, async (tree) => {
     const isFolder = what.includes("/");
     if (options.as !== undefined && !isFolder) {
@@ -119,9 +117,9 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   );
 }
 
-async function shareInPlace(folder: string, options: Options): Promise<void> {
+async function shareAsPlacement(folder: string, options: Options): Promise<void> {
   const { as, local, with: nodes, readOnly, require } = options;
-  const home = inPlaceHome(options);
+  const home = homeForPlacement(options);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });

@@ -1,11 +1,12 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import { homeOf } from "../home.ts";
 import {
   checkAdoptable,
-  inPlaceHome,
+  homeForPlacement,
   isCommitted,
   placementOf,
   readPlacements,
@@ -62,9 +63,7 @@ export function define(command: Command): void {
     )
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The copy is complete: it works while the other nodes are away, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
@@ -83,15 +82,14 @@ Examples:
   lux9 subscribe notes --as team-notes --at /notes
   lux9 subscribe Documents --sync ~/Documents
   lux9 subscribe Documents --in-place ~/Documents
-  lux9 subscribe data --merge`,
-    )
+  lux9 subscribe data --merge`)
     .action(subscribe);
 }
 
 async function subscribe(volume: string, options: Options): Promise<void> {
   const { inPlace } = options;
   if (inPlace === undefined) return await withMesh(options, (tree) => subscribeOn(tree, volume, options));
-  const [home, folder] = [inPlaceHome(options), realFolder(inPlace)];
+  const [home, folder] = [homeForPlacement(options), realFolder(inPlace)];
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
@@ -14,8 +14,7 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<volume>", "a shared volume")
     .option("--restore", "after share --in-place: make the folder a plain one, with the volume's files")
-    .addHelpText(
-      "after",
+    .details(
       "\nAll copies stay where they are, and are on their own from then on.\n\nExamples:\n  lux9 unshare notes\n  lux9 unshare Documents --restore",
     )
     .action(unshare);

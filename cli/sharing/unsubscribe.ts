@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "./placements/mod.ts";
@@ -20,17 +20,14 @@ export function define(command: Command): void {
     .option("--drop", "delete the copy, with its history and snapshots")
     .option("--yes", "with --drop: also if no connected node has all changes and contents")
     .option("--restore", "after --in-place: make the folder a plain one, with the volume's files")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The copy stays unless --drop is given, and no longer changes with the others.
 --drop also removes a folder that shows the volume, unless --restore is given.
 
 Examples:
   lux9 unsubscribe notes
   lux9 unsubscribe photos --drop
-  lux9 unsubscribe Documents --restore`,
-    )
+  lux9 unsubscribe Documents --restore`)
     .action(unsubscribe);
 }
 

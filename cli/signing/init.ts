@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
-import { type Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, removeQuietly, resolvePath, syncFile } from "../../os/mod.ts";
@@ -30,9 +31,7 @@ export function defineInit(command: Command, kind: RepositoryKind): void {
     command.option("--publisher <name>", "the name that users see (default: this machine's)", publisherName);
   }
   command
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Makes two keys, neither of which is a key of the mesh. The signing key stays in the home. The root key only replaces
 signing keys: move it off this machine. Without --repository, the repository is the new volume ${kind.volume}, which is
 shared read-only with the mesh.
@@ -40,8 +39,7 @@ shared read-only with the mesh.
 Examples:
   lux9 ${kind.command} init
   lux9 ${kind.command} init --root-key /media/stick/root.key
-  lux9 ${kind.command} init --repository /var/www/lux9`,
-    )
+  lux9 ${kind.command} init --repository /var/www/lux9`)
     .action((options: Options) => init(kind, options));
 }
 

@@ -3,7 +3,6 @@
  *
  * @module
  */
-export { confirmed } from "../terminal/confirmed.ts";
 export { defineInit } from "./init.ts";
 export {
   dateText,

@@ -1,5 +1,6 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { z } from "zod";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { isWithin, replaceFile, resolvePath, unless } from "../../os/mod.ts";
@@ -14,7 +15,7 @@ import {
 } from "../../node/releases/repository/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
-import { secondsOf } from "../command_line/duration.ts";
+import { secondsOf } from "../command_line/option_values.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { note } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";

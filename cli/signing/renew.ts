@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
 import { secretInPem, type SigningKey, signingKey } from "../../lib/signing/mod.ts";
@@ -18,16 +18,13 @@ const KEY_BYTES_MAX = 4096;
 
 export function defineRefresh(command: Command, kind: RepositoryKind): void {
   withPublishOptions(command, kind)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Signatures expire, so that nobody can keep a node on an old list unnoticed. Every publish renews them. While they are
 expired, nodes keep running, and install nothing new. This command also repairs damaged metadata.
 
 Examples:
   lux9 ${kind.command} refresh
-  lux9 ${kind.command} refresh --valid 30d`,
-    )
+  lux9 ${kind.command} refresh --valid 30d`)
     .action((options: PublishOptions) =>
       publishing(kind, options, async (publisher) => {
         await publisher.sign();
@@ -41,15 +38,12 @@ export function defineRekey(command: Command, kind: RepositoryKind): void {
   withPublishOptions(command, kind)
     .requiredOption("--root-key <file>", "the root key that init has written")
     .option("-y, --yes", "where the old key's folder is lost: sign the repository's contents without asking")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 For a signing key that was stolen or lost, and for a root that expires after ten years. Nodes learn of the new key by
 themselves, and refuse the old one from then on. Only what was published from this key folder is signed again.
 
 Examples:
-  lux9 ${kind.command} rekey --root-key /media/stick/root.key`,
-    )
+  lux9 ${kind.command} rekey --root-key /media/stick/root.key`)
     .action((options: PublishOptions & { rootKey: string; yes?: boolean }) => rekey(kind, options));
 }
 

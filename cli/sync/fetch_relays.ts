@@ -5,7 +5,7 @@ import type { Pair } from "./pairs.ts";
 import type { Side } from "./side.ts";
 
 /** Relays on-demand fetches of contents between two copies, until either ends or `signal` is aborted. */
-export async function relayFetches(
+async function relayFetches(
   { here, there }: Pair,
   mine: Side,
   theirs: Side,

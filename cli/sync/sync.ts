@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { plural, print, printJsonLine, visible, warn } from "../output.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -54,9 +55,7 @@ export function define(command: Command): void {
       ).choices(["whole", "on-demand"]),
     )
     .option("--json", "as JSON, one line for each volume")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Both copies of a volume end up with the same tree. A change made on one side is copied to the other. Text files that
 both sides changed are merged by lines. Where both changed the same lines, or a file that is not text, one version wins,
 and the other one stays beside it as NAME.conflict-…; lux9 conflicts lists these. No version is lost. An exchange that
@@ -65,8 +64,7 @@ contents are fetched when it is first read, while --watch is running.
 
 Examples:
   lux9 sync /media/stick/lux9
-  lux9 sync tcp!backup!5640 --volume notes --dry-run`,
-    )
+  lux9 sync tcp!backup!5640 --volume notes --dry-run`)
     .action(sync);
 }
 

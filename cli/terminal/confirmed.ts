@@ -7,6 +7,12 @@ export function confirmed(question: string, yes: boolean | undefined, otherwise:
   if (!Deno.stdin.isTerminal()) {
     throw new Exit("usage", `${otherwise}: pass --yes, or run the command in a terminal`);
   }
+  if (!saysYes(question)) throw new Exit("failed", otherwise);
+}
+
+/** Asks at the terminal. Deno's `confirm` would take "yes" for no. */
+export function saysYes(question: string, { needsWholeWord = false } = {}): boolean {
   progress.end();
-  if (!confirm(question)) throw new Exit("failed", otherwise);
+  const typed = prompt(needsWholeWord ? question : `${question} [y/N]`)?.trim().toLowerCase();
+  return typed === "yes" || typed === "y" && !needsWholeWord;
 }

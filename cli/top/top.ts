@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
 import { printJson, printLines, writeOutput } from "../output.ts";
@@ -17,9 +17,7 @@ export function define(command: Command): void {
   withWhere(command)
     .option("--once", "print the state and exit, as it does without a terminal")
     .option("--json", "print it once, as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows nodes, transfers, servers, conflicts, events and advice as they change.
 It only reads. 1 to 6 or Tab show one part, the arrows scroll, Esc goes back,
 and q quits.
@@ -27,8 +25,7 @@ and q quits.
 Examples:
   lux9 top
   lux9 top --addr 'mesh!beta'
-  lux9 top --once`,
-    )
+  lux9 top --once`)
     .action(top);
 }
 

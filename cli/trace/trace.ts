@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type Address, formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { escapeJson } from "../../lib/text/escape.ts";
@@ -24,15 +24,12 @@ export function define(command: Command): void {
     .option("-k, --keep", "keep running after the last client has disconnected")
     .option("-q, --quiet", "print the summary only")
     .option("--json", "as JSON, one object a line: the messages, then the summary")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Stop with ^C. Data is shown as its length, strings are escaped.
 
 Examples:
   lux9 trace      then, with the address it prints:  lux9 ls -a unix!/tmp/…/9p /
-  lux9 trace --listen 'tcp!127.0.0.1!5641' 'tcp!127.0.0.1!564'`,
-    )
+  lux9 trace --listen 'tcp!127.0.0.1!5641' 'tcp!127.0.0.1!564'`)
     .action(trace);
 }
 

@@ -1,6 +1,6 @@
-import type { Command } from "commander";
+import { confirmed } from "../terminal/confirmed.ts";
+import type { Command } from "../command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
 import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { requestText } from "./modules/requests.ts";
 import { print, visible } from "../output.ts";
@@ -10,17 +10,14 @@ export function defineAllow(command: Command): void {
   withWhere(command)
     .argument("<name>", "an installed module")
     .option("-y, --yes", "grant without asking for confirmation")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows which permissions the module's manifest requests beyond its input, and grants them after you confirm. The grant
 is valid on this node only, and for this exact module: a changed module has no permissions. The results of a module
 that may read files are not cached.
 
 Examples:
   lux9 translator allow template
-  lux9 translator allow template --yes`,
-    )
+  lux9 translator allow template --yes`)
     .action(allow);
 }
 
@@ -33,13 +30,7 @@ async function allow(name: string, { yes, ...where }: Where & { yes?: boolean })
   print(`${name} ${visible(version)}, sha256 ${hash}, requests`);
   for (const request of requests) print(`  ${requestText(request)}`);
   if (grants.length === requests.length) return print("These permissions are already granted");
-  if (!yes && !Deno.stdin.isTerminal()) {
-    throw new Exit(
-      "usage",
-      `Nothing was granted: pass --yes, or run the command in a terminal`,
-    );
-  }
-  if (!yes && !confirm("Grant these permissions?")) throw new Exit("failed", "Nothing was granted");
+  confirmed("Grant these permissions?", yes, "Nothing was granted");
   // The hash ensures that the grant is for the module that was shown, not for one installed meanwhile.
   await order(tree, ["allow", name, hash], TRANSLATORS_CTL);
   print("Granted");

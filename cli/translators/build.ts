@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { type BuildOptions, buildTranslator } from "../../translators/sdk/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
@@ -23,17 +23,14 @@ const IN_A_PIPE: BuildOptions = { environment: { NO_COLOR: "1" } };
 export function defineBuild(command: Command): void {
   command
     .argument("[dir]", "the translator's folder", ".")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Writes module.wasm as the folder's build.json says. TypeScript needs no other tool: its types are checked, and it is
 bundled with its npm packages. For other languages build.json has a command, which runs with your permissions: build
 only folders in which you would also run make. lux9 doctor shows which tools are missing.
 
 Examples:
   lux9 translator build
-  lux9 translator build shout`,
-    )
+  lux9 translator build shout`)
     .action(build);
 }
 

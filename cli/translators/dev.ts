@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { readRecipe, sourceChanges } from "../../translators/sdk/mod.ts";
 import { interruptible } from "../interrupt.ts";
@@ -12,16 +12,13 @@ import { test } from "./test.ts";
 export function defineDev(command: Command): void {
   withWhere(command)
     .argument("[dir]", "the translator's folder", ".")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Builds, tests and installs the translator now, and again whenever a file of its folder is saved, until ^C. It works for
 every language. If the build or a case fails, the node keeps the version that it has.
 
 Examples:
   lux9 translator dev
-  lux9 translator dev shout`,
-    )
+  lux9 translator dev shout`)
     .action(dev);
 }
 

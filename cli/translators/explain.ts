@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { printDependents, printSources } from "./graph/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
@@ -35,9 +35,7 @@ export function define(command: Command): void {
     .option("--dependents", "list the outputs of recipes that change with this file, directory or module")
     .option("--in <dir>", "for --dependents: search only this directory of the tree")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 This command computes the file. It shows the current inputs, and for each module whether it ran or its result came
 from the cache, with its time, fuel, memory and output size. For a cached result these are the figures of the run that
 made it. If the file cannot be computed, the command prints the reason and exits with code 1.
@@ -47,8 +45,7 @@ Examples:
   lux9 explain /x/csv2json,jq:length/data/sensors/today.csv
   lux9 explain --graph --svg /data/report.html > report.svg
   lux9 explain --dependents /data/sensors/today.csv
-  lux9 explain --json /data/report.html | jq '.stages[] | {name, from}'`,
-    )
+  lux9 explain --json /data/report.html | jq '.stages[] | {name, from}'`)
     .action(explain);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { checkName, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
@@ -10,16 +10,13 @@ export function defineFetch(command: Command): void {
   withWhere(command)
     .argument("<name>", "a module that a recipe on a shared volume names")
     .argument("<hash>", "its SHA-256")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 If another node has a module that this one lacks, reading the recipe's output fails with this command. The module is
 checked against the hash. It runs in the sandbox, and has no permissions until you allow them.
 
 Examples:
   lux9 explain /data/report.html
-  lux9 translator fetch shout HASH`,
-    )
+  lux9 translator fetch shout HASH`)
     .action(fetchModule);
 }
 

@@ -1,5 +1,5 @@
-import type { Command } from "commander";
 import { z } from "zod";
+import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
@@ -39,17 +39,14 @@ export function defineInspect(command: Command): void {
       "a module of the node, or the path of a folder or .wasm file (write ./NAME for one in this folder)",
     )
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows the module's manifest, hash and size, the WASI functions that it imports, the permissions that it requests and
 has, and its statistics since the node started. The module is not run.
 
 Examples:
   lux9 translator inspect jq
   lux9 translator inspect ./module.wasm
-  lux9 translator inspect --json jq | jq .stats`,
-    )
+  lux9 translator inspect --json jq | jq .stats`)
     .action(inspect);
 }
 

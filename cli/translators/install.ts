@@ -1,6 +1,6 @@
-import type { Command } from "commander";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
@@ -25,9 +25,7 @@ export function defineInstall(command: Command): void {
     .argument("[what...]", "a translator's folder, a .wasm, or a name of the gallery (default: this folder)")
     .option("--name <name>", "the name to install it under (default: the manifest's, else the file's)")
     .option("--all", "install the whole gallery")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The modules of the gallery come with lux9, and work without being installed: ${GALLERY.join(", ")}.
 An installed copy stays the same when lux9 is updated.
 
@@ -39,8 +37,7 @@ Examples:
   lux9 translator install
   lux9 translator install jq csv2json
   lux9 translator install ./build/tool.wasm --name tidy
-  lux9 translator install --all`,
-    )
+  lux9 translator install --all`)
     .action(installAll);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { reasonOf, type Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { modulesOf, type Origin, type Status, statusOf } from "../../faces/client/modules/mod.ts";
@@ -24,8 +24,7 @@ export function defineList(command: Command): void {
   withWhere(command)
     .option("--gallery", "list the modules that come with lux9; needs no node")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
+    .details(
       "\nExamples:\n  lux9 translator ls\n  lux9 translator ls --gallery\n  lux9 translator ls --json | jq -r '.[].name'",
     )
     .action(list);

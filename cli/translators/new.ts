@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { findTool, type LanguageName, LANGUAGES, newTranslator } from "../../translators/sdk/mod.ts";
 import { print, visible } from "../output.ts";
 
@@ -20,9 +21,7 @@ export function defineNew(command: Command): void {
     .option("--tree", "one that shows its input as a directory")
     .addOption(new Option("--inverse", "one whose output can be edited (TypeScript only)").conflicts("tree"))
     .option("--dir <folder>", "an empty or new folder")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The new folder has a small working translator: its source, manifest.yaml, cases.yaml with test inputs and expected
 outputs, and build.json with the build command. For a language without a template, write its compiler's command into
 build.json.
@@ -30,8 +29,7 @@ build.json.
 Examples:
   lux9 translator new shout --lang ts
   lux9 translator new ini --lang rust --tree
-  lux9 translator new tidy --lang go --dir ~/src/tidy`,
-    )
+  lux9 translator new tidy --lang go --dir ~/src/tidy`)
     .action(make);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { uninstall } from "./modules/installed.ts";
@@ -8,9 +8,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name...>", "which")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Modules that come with lux9 cannot be removed.
 
 Its permissions are kept, and apply again when the same module is installed again. To remove them, use lux9 translator
@@ -18,8 +16,7 @@ revoke.
 
 Examples:
   lux9 translator rm shout
-  lux9 translator rm jq csv2json`,
-    )
+  lux9 translator rm jq csv2json`)
     .action(remove);
 }
 

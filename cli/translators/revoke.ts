@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { print } from "../output.ts";
@@ -7,10 +7,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 export function defineRevoke(command: Command): void {
   withWhere(command)
     .argument("<name>", "an installed module")
-    .addHelpText(
-      "after",
-      "\nRuns in progress keep their permissions.\n\nExamples:\n  lux9 translator revoke template",
-    )
+    .details("\nRuns in progress keep their permissions.\n\nExamples:\n  lux9 translator revoke template")
     .action(revoke);
 }
 

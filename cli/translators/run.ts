@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { parseDuration } from "../../lib/amounts.ts";
 import type { Stdin } from "../../translators/engine/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
@@ -39,9 +39,7 @@ export function define(command: Command): void {
       `the home whose modules are used ${USUAL_HOME}`,
     )
     .option("--time <amount>", "the time limit of each module, as 10s (default: none)")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 No node is needed. A name means the module installed in the home, else the one that comes with lux9. All modules run
 at the same time, each in its own sandbox. The limits of their manifests apply, except for time. They can read no
 files, whatever they were granted on the node. Their output passes through the home's cache folder, so a long stream
@@ -52,8 +50,7 @@ Examples:
   lux9 run csv2json,jq:.[0] < data.csv
   lux9 run 'grep:pattern=error,head:n=5' app.log
   lux9 run ./my-module/module.wasm:start=10 notes.md
-  curl -s https://example.org/log.gz | lux9 run gunzip,sha256`,
-    )
+  curl -s https://example.org/log.gz | lux9 run gunzip,sha256`)
     .action(run);
 }
 

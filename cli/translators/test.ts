@@ -1,5 +1,5 @@
-import type { Command } from "commander";
 import { join } from "node:path";
+import type { Command } from "../command_line/command.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
 import { checkCase, loadCases, type RunResult } from "../../translators/gallery/mod.ts";
@@ -27,9 +27,7 @@ export function defineTest(command: Command): void {
     .argument("[dir]", "the translator's folder, with module.wasm and cases.yaml", ".")
     .option("--home <dir>", "the home that caches compiled modules (default: that of the node)")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Each case of cases.yaml runs in the same engine and with the same limits as on a node. Neither a node nor a network is
 needed.
 
@@ -57,8 +55,7 @@ Exit code 1 if a case fails.
 
 Examples:
   lux9 translator test
-  lux9 translator test shout --json | jq '.[] | select(.problem)'`,
-    )
+  lux9 translator test shout --json | jq '.[] | select(.problem)'`)
     .action(test);
 }
 

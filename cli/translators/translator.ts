@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineAllow } from "./allow.ts";
 import { defineBuild } from "./build.ts";
@@ -30,9 +30,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A translator is a function in TypeScript, or a program for WASI preview 1 in any language, that turns its input into its
 output. Once it is installed as NAME, use it by path (/x/NAME/data/file) or in recipes.
 
@@ -40,7 +38,6 @@ Examples:
   lux9 translator new shout --lang ts && cd shout
   lux9 translator build && lux9 translator test
   lux9 translator install && lux9 cat /x/shout/data/notes.md
-  lux9 help translator install`,
-  );
+  lux9 help translator install`);
   addSubcommands(command, COMMANDS);
 }

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.ts";
@@ -16,9 +16,7 @@ interface Options extends WhereAndJson {
 }
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A node takes part once its lux9.yaml has update: {channel: stable}. It unpacks
 a release beside the running version, and goes back by itself unless the new
 one passes a health gate. Nodes take turns. All but status need an admin.
@@ -26,12 +24,11 @@ one passes a health gate. Nodes take turns. All but status need an admin.
 Examples:
   lux9 update roll 0.3.0 --canary beta
   lux9 update status
-  lux9 update rollback`,
-  );
+  lux9 update rollback`);
   const subcommand = (name: string, summary: string, help: string) =>
     withWhere(command.command(name).summary(summary).description(summary[0].toUpperCase() + summary.slice(1)))
       .option("--json", "print the status as JSON")
-      .addHelpText("after", `\n${help}`);
+      .details(`\n${help}`);
   const waitHelp = "return when all nodes that are there have followed; exit with 1 if it stops";
 
   subcommand(

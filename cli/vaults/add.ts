@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
@@ -18,9 +19,7 @@ export function defineAdd(command: Command): void {
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
@@ -28,8 +27,7 @@ shared volume use a vault node by themselves.
 Examples:
   lux9 vault add data /media/usb/backup
   lux9 vault add photos attic
-  lux9 vault add photos attic --new-key`,
-    )
+  lux9 vault add photos attic --new-key`)
     .action(add);
 }
 

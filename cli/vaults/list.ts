@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
@@ -14,7 +14,7 @@ export type Synced = VaultRow & { readonly incidents: readonly string[] };
 export function defineList(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 vault ls")
+    .details("\nExamples:\n  lux9 vault ls")
     .action(list);
 }
 
@@ -23,16 +23,13 @@ export function defineSync(command: Command): void {
     .argument("[volume]", "only this volume's vaults")
     .option("--heal", "read everything in the vault, and store again what is damaged")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A running node does this by itself. The command waits until it is done, as before you unplug a disk, and also works while
 no node runs. It first waits for the volume's synced folders and connected copies, and exits with 1 if one of them failed.
 
 Examples:
   lux9 vault sync && umount /media/usb
-  lux9 vault sync data --heal`,
-    )
+  lux9 vault sync data --heal`)
     .action(
       async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
         const rows = await withNode(

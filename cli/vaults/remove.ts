@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../output.ts";
@@ -17,15 +17,12 @@ export function defineRemove(command: Command): void {
     .option("--drop", "also delete the volume from the vault")
     .option("--yes", "do not ask before --drop")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Without --drop the encrypted copy stays as it is, and other nodes go on using it.
 
 Examples:
   lux9 vault rm data /media/usb/backup
-  lux9 vault rm photos attic --drop --yes`,
-    )
+  lux9 vault rm photos attic --drop --yes`)
     .action(remove);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
@@ -24,17 +24,14 @@ export function defineRestore(command: Command): void {
     .option("--key <file>", KEY_HELP)
     .option("--as <name>", "the name of the restored volume")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It needs only the vault and the paper key, and also works in a new home. It never replaces a volume that has files. It
 prints the date of the state: a vault could have kept a later one back. A vault node has its folder at vaults/stored in
 its home.
 
 Examples:
   lux9 vault restore /media/usb/backup
-  lux9 vault restore photos attic --as photos-again`,
-    )
+  lux9 vault restore photos attic --as photos-again`)
     .action(restore);
 }
 
@@ -45,16 +42,13 @@ export function defineCheck(command: Command): void {
     .argument("[vault]", "a folder, or a node with the role vault (default: those of this node)")
     .option("--key <file>", KEY_HELP)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It restores each volume into the home, verifies it, and deletes it again, so it needs room for the largest one. It changes
 nothing in the vault; lux9 vault sync --heal repairs that.
 
 Examples:
   lux9 vault check
-  lux9 vault check data /media/usb/backup`,
-    )
+  lux9 vault check data /media/usb/backup`)
     .action(check);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { defineAdd } from "./add.ts";
 import { defineList, defineSync } from "./list.ts";
@@ -6,9 +6,7 @@ import { defineRemove } from "./remove.ts";
 import { defineCheck, defineRestore } from "./restore.ts";
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A vault stores volumes and can read neither names nor contents. It is a folder, as on a USB disk, or a node that was
 invited with --role vault. Nodes that are never online together exchange their changes through it. The vault and the
 paper key are enough to get a volume back.
@@ -17,8 +15,7 @@ Examples:
   lux9 vault add data /media/usb/backup
   lux9 vault add photos attic
   lux9 vault check /media/usb/backup
-  lux9 vault restore /media/usb/backup`,
-  );
+  lux9 vault restore /media/usb/backup`);
   addSubcommands(command, [
     ["add", "keep an encrypted copy of a volume in a folder or on a node", defineAdd],
     ["ls", "list the vaults, and whether they are up to date", defineList],

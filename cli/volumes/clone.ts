@@ -1,5 +1,6 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
 import { existsSync } from "node:fs";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
@@ -39,9 +40,7 @@ export function defineClone(command: Command): void {
       ).choices(["whole", "on-demand"]).default("whole"),
     )
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The new copy has all files, history and snapshots of the other one, and signs its changes with the key of its home.
 Use lux9 sync to exchange later changes. If the command is stopped, there is no new volume yet: run it again to
 continue, or run lux9 volume rm to delete the part that was received.
@@ -49,8 +48,7 @@ continue, or run lux9 volume rm to delete the part that was received.
 Examples:
   lux9 volume clone tcp!server!5640 notes
   lux9 volume clone tcp!server!5640 photos --contents on-demand
-  lux9 volume clone ~/.local/share/lux9 data --home /media/stick/lux9`,
-    )
+  lux9 volume clone ~/.local/share/lux9 data --home /media/stick/lux9`)
     .action(clone);
 }
 

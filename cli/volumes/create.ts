@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
@@ -6,7 +6,7 @@ import { type Where, withWhere } from "../reach.ts";
 export function defineCreate(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name: letters, digits, dots, underscores and dashes")
-    .addHelpText("after", "\nExamples:\n  lux9 volume create notes\n  lux9 ls /vol/notes")
+    .details("\nExamples:\n  lux9 volume create notes\n  lux9 ls /vol/notes")
     .action(create);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -19,16 +19,13 @@ export function defineExport(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
     .option("-s, --snapshot <snapshot>", "export this snapshot (default: the volume as it is now)")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The archive shows the volume at one moment. Without --snapshot, the command makes a temporary snapshot. The archive is
 in pax format, with exact times, extended attributes and hard links. tar --xattrs reads it.
 
 Examples:
   lux9 volume export notes > notes.tar
-  lux9 volume export data --snapshot monday | zstd > monday.tar.zst`,
-    )
+  lux9 volume export data --snapshot monday | zstd > monday.tar.zst`)
     .action(run);
 }
 

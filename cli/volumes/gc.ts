@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -8,16 +8,13 @@ import { volumeOf } from "../../faces/client/control/mod.ts";
 export function defineGc(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Deletes history that the retention rule does not keep, and then the contents that no file, version or snapshot uses.
 Snapshots are kept. It works on a full disk. The node also does this by itself.
 
 Examples:
   lux9 volume gc data
-  lux9 volume retention data --size 1GB && lux9 volume gc data`,
-    )
+  lux9 volume retention data --size 1GB && lux9 volume gc data`)
     .action(gc);
 }
 

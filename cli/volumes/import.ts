@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { inputIdentity } from "../copy/standard_streams.ts";
@@ -25,9 +25,7 @@ export function defineImport(command: Command): void {
       "--encoding <name>",
       "convert names that are not UTF-8 from this encoding, as latin1 (default: keep their bytes)",
     )
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Reads archives of tar, bsdtar and lux9 volume export, with times, modes, owners, extended attributes, hard links and
 all types of files. Paths that are absolute or contain .. are skipped, and symbolic links are not followed. If the
 import is stopped, the files imported so far are kept. To complete it, run it again with --over.
@@ -39,8 +37,7 @@ Examples:
   tar -c --xattrs -C ~/project . | lux9 volume import project
 
 To move a home's folder data into a volume: stop the node, rename the folder to data.before, start the node, and run
-  tar -c --xattrs -C ~/.local/share/lux9/data.before . | lux9 volume import data`,
-    )
+  tar -c --xattrs -C ~/.local/share/lux9/data.before . | lux9 volume import data`)
     .action(run);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { fieldText, momentText } from "../text/field_text.ts";
 import { plural, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
@@ -9,10 +9,7 @@ export function defineInfo(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  lux9 volume info data\n  lux9 volume info data --json | jq .logBytes",
-    )
+    .details("\nExamples:\n  lux9 volume info data\n  lux9 volume info data --json | jq .logBytes")
     .action(info);
 }
 

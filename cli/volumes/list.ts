@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -7,7 +7,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 export function defineList(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 volume ls\n  lux9 volume ls --json | jq -r '.[].name'")
+    .details("\nExamples:\n  lux9 volume ls\n  lux9 volume ls --json | jq -r '.[].name'")
     .action(list);
 }
 

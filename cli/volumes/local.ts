@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { keepLocal } from "./local_globs.ts";
@@ -16,16 +16,13 @@ export function defineLocal(command: Command): void {
     .argument("[globs...]", "folders to keep on this node, as in .gitignore")
     .option("--remove", "remove these globs")
     .option("--json", "print JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 New folders that match a glob, and new files in them, stay on this node. No copy gets them, and they have no history.
 Files that the volume already has stay in it. The command prints the globs in force.
 
 Examples:
   lux9 volume local code node_modules /target '*.egg-info'
-  lux9 volume local code --remove /target`,
-    )
+  lux9 volume local code --remove /target`)
     .action(local);
 }
 

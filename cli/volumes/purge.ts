@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
 import type { PurgeReport } from "../../state/volume/mod.ts";
@@ -19,17 +19,14 @@ export function definePurge(command: Command): void {
     .argument("<path>", "a file or a folder in a volume, usually a removed one")
     .option("--yes", "also delete contents that nothing else on this node has")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
 disk. It works on a full disk. It leaves current files, snapshots and other copies alone, and says which of them
 still have something.
 
 Examples:
   lux9 rm /data/old.iso && lux9 volume purge /data/old.iso --yes
-  lux9 volume purge /data/build --yes`,
-    )
+  lux9 volume purge /data/build --yes`)
     .action(purge);
 }
 

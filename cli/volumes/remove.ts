@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
@@ -14,15 +14,12 @@ export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
     .option("--yes", "confirm that its files, history and snapshots are deleted permanently")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 A volume in use cannot be deleted: unmount it first, or stop the node. Its entry under "volumes" in lux9.yaml goes too.
 One that "mounts" there names is created again, empty, at the next start or lux9 apply.
 
 Examples:
-  lux9 unmount /vol/notes && lux9 volume rm notes --yes`,
-    )
+  lux9 unmount /vol/notes && lux9 volume rm notes --yes`)
     .action(remove);
 }
 

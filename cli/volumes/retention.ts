@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { printJson, printTable } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -20,16 +20,13 @@ export function defineRetention(command: Command): void {
     .option("--size <bytes>", "the most that history may take, as 500MB or 10GiB, or none")
     .option("--reset", "use the node's bounds again")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. The oldest
 versions go first when history is larger than --size. Snapshots are kept, and do not count.
 
 Examples:
   lux9 volume retention data
-  lux9 volume retention builds --size 2GB --daily 30`,
-    )
+  lux9 volume retention builds --size 2GB --daily 30`)
     .action(retention);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
@@ -16,15 +16,12 @@ export function defineVerify(command: Command): void {
     .argument("<name>", "the volume's name")
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Reads the volume's files in a home on this machine, and changes nothing. It works whether a node is running or not. It
 checks every checksum, name and chunk. Exit code 1 if there is a problem.
 
 Examples:
-  lux9 volume verify data`,
-    )
+  lux9 volume verify data`)
     .action(check);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../command_line/command.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineClone } from "./clone.ts";
 import { defineCreate } from "./create.ts";
@@ -29,9 +29,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 ];
 
 export function define(command: Command): void {
-  command.addHelpText(
-    "after",
-    `
+  command.details(`
 A volume is a tree of files that the node stores, with history and snapshots. A change that the node has confirmed
 survives a crash of the node. /data is a volume, unless the home has a folder named data.
 
@@ -39,7 +37,6 @@ Examples:
   lux9 volume create notes && lux9 put plan.md /vol/notes/
   lux9 volume ls
   lux9 volume info data
-  lux9 volume export notes | zstd > notes.tar.zst`,
-  );
+  lux9 volume export notes | zstd > notes.tar.zst`);
   addSubcommands(command, COMMANDS);
 }

@@ -5,7 +5,7 @@ import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { issue, newAuthority, newKey } from "../../faces/certificates/mod.ts";
 import { serverCertificate } from "../../faces/certificates/x509.ts";
 import { readAdvice } from "../../faces/client/advice/mod.ts";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import { asObserver } from "../../services/advice/observer_session.ts";
 import { keep } from "../../services/http/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";
@@ -151,7 +151,7 @@ Deno.test("repeated refusals, a crash loop and unapplied edits", async () => {
   await gone(client, loop.id);
 });
 
-const OPENSSL = { reason: "openssl is not installed", isThere: () => findProgram("openssl") !== undefined };
+const OPENSSL = { reason: "openssl is not installed", isThere: () => findTool("openssl") !== undefined };
 
 Deno.test(
   "certificates that expire",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
 import { usualArguments } from "../../cli/command_line/arguments.ts";
-import { buildProgram } from "../../cli/dispatch.ts";
+import { rootCommand } from "../../cli/dispatch.ts";
 import { Drafter, SLOTS } from "../../faces/ask/draft.ts";
 import { INTENTS } from "../../faces/ask/intents/catalogue.ts";
 import { commandOf, nameOf } from "../../faces/ask/intents/intent.ts";
@@ -11,7 +11,7 @@ import { wordsOf } from "../../faces/ask/language/words.ts";
 
 /** A new command needs an intent in faces/ask/intents. */
 const NOT_PLANNED = ["ask"];
-const program = await buildProgram(() => true);
+const program = await rootCommand(() => true);
 
 function commandIn(argv: readonly string[]): { command: Command; rest: string[] } {
   let [command, rest] = [program, usualArguments(argv, program)];

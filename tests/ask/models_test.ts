@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import { inFolder, LAUNCHER, lux9, ok, run } from "../scenarios/lux9_command.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 
@@ -25,7 +25,7 @@ Deno.test("a model whose bytes are not the pinned ones is not installed", () =>
 
 const name = "with the real models, a paraphrase and a recording are understood";
 const ability = {
-  isThere: () => HOME !== undefined && findProgram("flite") !== undefined,
+  isThere: () => HOME !== undefined && findTool("flite") !== undefined,
   reason: "needs flite, and LUX9_ASK_MODELS naming a folder for 560 MB from huggingface.co and npm",
 };
 Deno.test(name, { ignore: !skipUnless(name, ability) }, () =>

@@ -1,7 +1,7 @@
 /** An image in QEMU, without KVM, in a network namespace that has only its admin's node. */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { copyOwnProgram } from "../../cli/machine/lux9_copy.ts";
+import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
@@ -93,7 +93,7 @@ interopTest(
 
 /** Its program loads, and dies when it has taken over the home. */
 async function crashingRelease(folder: string, version: string): Promise<string> {
-  await copyOwnProgram(folder, Deno.build.arch, folder);
+  await copyOwnLux9(folder, Deno.build.arch, folder);
   const edit = (path: string, from: string, to: string) => {
     const text = Deno.readTextFileSync(`${folder}/${path}`);
     assert.ok(text.includes(from), path);

@@ -1,14 +1,14 @@
 /** The page in Chromium. LUX9_SCREENSHOTS names a folder for a picture of each state that axe-core checks. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import { HttpRig } from "../http/rig.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import type { Tour } from "./lab.ts";
 import { labOf } from "./lab_of.ts";
 
 export const FOLDER = new URL("browser/", import.meta.url);
-const chromium = findProgram("chromium");
+const chromium = findTool("chromium");
 const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}';
 const NEEDS = [
   { reason: "chromium is not on PATH", isThere: () => chromium !== undefined },

@@ -44,7 +44,9 @@ export async function surfaceOf(root: URL): Promise<Surface> {
       for (const name of [inner.name(), ...inner.aliases()]) addCommand(inner, `${line} ${name}`);
     }
   };
-  addCommand(await (await load("cli/dispatch.ts")).buildProgram(() => true), "lux9");
+  // The first three releases call it buildProgram.
+  const { buildProgram, rootCommand = buildProgram } = await load("cli/dispatch.ts");
+  addCommand(await rootCommand(() => true), "lux9");
   const exits = Object.entries<{ code: number }>((await load("cli/exit.ts")).EXITS);
   surface.set("exit codes", exits.map(([name, { code }]) => `${name}=${code}`));
 

@@ -1,11 +1,11 @@
 /** The commands that copy and move, between the tree and the machine whose folders it shows. */
 import assert from "node:assert/strict";
-import { buildProgram } from "../../cli/dispatch.ts";
+import { rootCommand } from "../../cli/dispatch.ts";
 import { serveHere } from "./in_process.ts";
 import { LAUNCHER } from "./lux9_command.ts";
 
 async function command(...args: string[]): Promise<void> {
-  const program = await buildProgram(({ name }) => name === args[0]);
+  const program = await rootCommand(({ name }) => name === args[0]);
   await program.parseAsync(args, { from: "user" });
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import { exists } from "../../os/mod.ts";
 import { fileIdentity } from "../../state/guard/mod.ts";
 import { inFolder, LAUNCHER, run } from "./lux9_command.ts";
@@ -12,7 +12,7 @@ import { type Ability, skipUnless } from "./skip.ts";
 
 const DISKS: Ability = {
   reason: "a disk image needs root, loop devices and mkfs.ext4",
-  isThere: () => MOUNTS.isThere() && exists("/dev/loop-control") && findProgram("mkfs.ext4") !== undefined,
+  isThere: () => MOUNTS.isThere() && exists("/dev/loop-control") && findTool("mkfs.ext4") !== undefined,
 };
 const FSCRYPT: Ability = {
   reason: `${DISKS.reason}, and a kernel with fscrypt`,
@@ -20,7 +20,7 @@ const FSCRYPT: Ability = {
 };
 const GOCRYPTFS: Ability = {
   reason: `${DISKS.reason}, and gocryptfs`,
-  isThere: () => DISKS.isThere() && exists("/dev/fuse") && findProgram("gocryptfs") !== undefined,
+  isThere: () => DISKS.isThere() && exists("/dev/fuse") && findTool("gocryptfs") !== undefined,
 };
 
 interface Disk {
@@ -38,7 +38,7 @@ function onDisk(name: string, ability: Ability, features: string, act: (disk: Di
     if (!skipUnless(name, ability)) return;
     await inFolder(async (folder) => {
       const [image, point, home] = [`${folder}/image`, `${folder}/disk`, `${folder}/disk/home`];
-      await run(findProgram("mkfs.ext4")!, "-q", "-b", "4096", "-O", features, image, "48M");
+      await run(findTool("mkfs.ext4")!, "-q", "-b", "4096", "-O", features, image, "48M");
       await Deno.mkdir(point);
       await run("mount", "-o", "loop", image, point);
       const call = (words: readonly string[], input = "") => lux9(home, words, Buffer.from(input));

@@ -1,10 +1,10 @@
 /** A real terminal for tests: a shell in a tmux server of its own. */
 import assert from "node:assert/strict";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import type { Ability } from "../scenarios/skip.ts";
 import { until } from "../slowness.ts";
 
-export const TMUX: Ability = { reason: "tmux is not installed", isThere: () => !!findProgram("tmux") };
+export const TMUX: Ability = { reason: "tmux is not installed", isThere: () => !!findTool("tmux") };
 
 const WAIT_MS = 30_000;
 

@@ -1,7 +1,7 @@
 /** `./lux9 task test-aarch64 [PATH…]` runs tests with aarch64's Deno and wasmtime, under QEMU's user emulation. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { findProgram } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/system_tools.ts";
 import { runtimeFor } from "../../cli/machine/runtime.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 
@@ -28,7 +28,7 @@ printf %s ':aarch64:M:16:\x02\x00\xb7\x00:\xfe\xff\xff\xff:'"$1:" >/proc/sys/fs/
 shift
 exec unshare --map-user=1 --map-group=1 "$@"`;
 
-const qemu = findProgram("qemu-aarch64");
+const qemu = findTool("qemu-aarch64");
 if (qemu === undefined || !existsSync(`${LIBRARIES}/lib/libgcc_s.so.1`)) {
   console.error("This needs Debian's packages qemu-user, libc6-arm64-cross and libgcc-s1-arm64-cross");
   Deno.exit(1);

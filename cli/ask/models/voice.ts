@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import { findProgram } from "../../system_tools.ts";
+import { findTool } from "../../system_tools.ts";
 import type { Models } from "./runtime.ts";
 import { SAMPLES_A_SECOND, SECONDS_MAX, speechIn } from "./wav.ts";
 
@@ -30,7 +30,7 @@ export async function transcribe(models: Models, path: string): Promise<string> 
 }
 
 async function decoded(path: string): Promise<Float32Array> {
-  const ffmpeg = findProgram("ffmpeg");
+  const ffmpeg = findTool("ffmpeg");
   if (!ffmpeg) {
     throw new NineError("EINVAL", `${path} is not an uncompressed WAV file: convert it, or install ffmpeg`);
   }

@@ -4,4 +4,4 @@
  * @module
  */
 export { type Image, unpackedImage } from "./image.ts";
-export { parseReference, type Reference } from "./reference.ts";
+export { parseReference } from "./reference.ts";

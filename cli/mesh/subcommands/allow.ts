@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
@@ -34,9 +34,7 @@ export function defineAllow(command: Command): void {
     .option("--listen <host:port>", "it may listen there, for forward --reverse", collect)
     .option("--cpu", "it may run any program on this machine, confined")
     .option("--dev <name>", "it may read this device", collect)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 The other node finds the path at /n/NODE/PATH. It reads there whatever the
 owner of this node reads. No path includes the network, the processor or a
 device. What is allowed stands in lux9.yaml, under export and allow.
@@ -50,8 +48,7 @@ Examples:
   lux9 ls /n/alpha/data                 on beta
   lux9 mesh allow beta --net 127.0.0.1:5432 --net '10.0.0.0/24:*'
   lux9 mesh allow beta --cpu
-  lux9 mesh allow beta --dev meter`,
-    )
+  lux9 mesh allow beta --dev meter`)
     .action(allow);
 }
 
@@ -106,16 +103,13 @@ export function defineDeny(command: Command): void {
     .option("--listen [host:port]", "these addresses to listen on, or all", collect)
     .option("--cpu", "running programs")
     .option("--dev [name]", "this device, or all", collect)
-    .addHelpText(
-      "after",
-      `
+    .details(`
 It holds at once, for open files, connections and running jobs too.
 
 Examples:
   lux9 mesh deny beta /data
   lux9 mesh deny beta --net 127.0.0.1:5432
-  lux9 mesh deny beta --net --cpu`,
-    )
+  lux9 mesh deny beta --net --cpu`)
     .action(deny);
 }
 
@@ -180,7 +174,7 @@ async function noteShares(tree: Tree, node: string, path: string): Promise<void>
 export function defineAllowed(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 mesh allowed")
+    .details("\nExamples:\n  lux9 mesh allowed")
     .action(async ({ json, ...where }: WhereAndJson) => {
       const nodes: AllowedNode[] = JSON.parse(
         await withMesh(where, async (tree) => {

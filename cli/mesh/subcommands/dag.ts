@@ -1,4 +1,5 @@
-import { type Command, Option } from "commander";
+import { Option } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import type { DrawnBlock } from "../../../mesh/agreed/mod.ts";
 import { dagSvg } from "../dag_svg.ts";
 import { readMesh } from "../order_mesh.ts";
@@ -15,16 +16,13 @@ export function defineDag(command: Command): void {
   withWhere(command)
     .addOption(new Option("--svg", "as a picture").conflicts("json"))
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Shows the last 64 blocks that this node made or saw final since its start, then
 those that are not final, in their order. Red blocks came late, and count too.
 
 Examples:
   lux9 mesh dag
-  lux9 mesh dag --svg > dag.svg`,
-    )
+  lux9 mesh dag --svg > dag.svg`)
     .action(dag);
 }
 

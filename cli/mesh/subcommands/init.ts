@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { recoverySigner, recoveryText } from "../../../mesh/member/mod.ts";
 import { control } from "../../control.ts";
 import { usualNodeName } from "../node_name.ts";
@@ -18,9 +18,7 @@ export function defineInit(command: Command): void {
     .argument("<mesh>", "the name of the new mesh")
     .option("--name <node>", "the name of this node in it (default: the name of this machine)")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Prints the recovery key once. Write it on paper: with it you can remove a
 stolen node, even if that was the first one. It works on a node that runs, and
 on a home without one. If one machine has a public address, found the mesh
@@ -28,8 +26,7 @@ there: new nodes must reach the node that invites them.
 
 Examples:
   lux9 mesh init lab
-  lux9 mesh init lab --name alpha`,
-    )
+  lux9 mesh init lab --name alpha`)
     .action(init);
 }
 

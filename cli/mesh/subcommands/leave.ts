@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
@@ -12,15 +12,12 @@ interface Options extends Where {
 export function defineLeave(command: Command): void {
   withWhere(command)
     .option("--yes", "confirm that this node leaves")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Its copies of shared volumes stay, and are on their own from then on. To come
 back it needs an invitation.
 
 Examples:
-  lux9 mesh leave --yes`,
-    )
+  lux9 mesh leave --yes`)
     .action(leave);
 }
 

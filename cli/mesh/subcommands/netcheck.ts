@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
@@ -15,16 +15,13 @@ interface NetCheck {
 export function defineNetcheck(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Other nodes try all addresses of this one. Where none works, it names the port
 to forward on the router. With mesh: {upnp: true} in lux9.yaml, the node asks
 the router for that itself, and this shows the answer.
 
 Examples:
-  lux9 mesh netcheck`,
-    )
+  lux9 mesh netcheck`)
     .action(netcheck);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
@@ -8,17 +8,14 @@ import { type Where, withWhere } from "../../reach.ts";
 export function definePause(command: Command): void {
   withWhere(command)
     .argument("[volume]", "pause only this shared volume")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Nothing is sent or received until lux9 mesh resume, also after a restart. What
 changes meanwhile is exchanged then. A paused volume can be read and changed on
 this node.
 
 Examples:
   lux9 mesh pause
-  lux9 mesh pause photos`,
-    )
+  lux9 mesh pause photos`)
     .action(async (volume: string | undefined, where: Where) => {
       await withMesh(where, (tree) => orderMesh(tree, volume === undefined ? ["pause"] : ["pause", volume]));
       print(
@@ -32,7 +29,7 @@ Examples:
 export function defineResume(command: Command): void {
   withWhere(command)
     .argument("[volume]", "resume this shared volume")
-    .addHelpText("after", "\nExamples:\n  lux9 mesh resume\n  lux9 mesh resume photos")
+    .details("\nExamples:\n  lux9 mesh resume\n  lux9 mesh resume photos")
     .action((volume: string | undefined, where: Where) => withMesh(where, (tree) => resume(tree, volume)));
 }
 

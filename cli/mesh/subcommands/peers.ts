@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { readMesh } from "../order_mesh.ts";
 import { peerRow } from "../peer_row.ts";
 import { withMesh } from "../with_mesh.ts";
@@ -9,7 +9,7 @@ import type { MemberStatus } from "../../../services/mesh/mod.ts";
 export function definePeers(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 mesh peers\n  lux9 mesh peers --json | jq -r '.[].name'")
+    .details("\nExamples:\n  lux9 mesh peers\n  lux9 mesh peers --json | jq -r '.[].name'")
     .action(peers);
 }
 

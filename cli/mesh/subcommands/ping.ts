@@ -1,4 +1,5 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
@@ -15,7 +16,7 @@ export function definePing(command: Command): void {
   withWhere(command)
     .argument("<node>", "a node of the mesh")
     .option("-c, --count <number>", "how often", countOf, COUNT)
-    .addHelpText("after", "\nExamples:\n  lux9 mesh ping beta\n  lux9 mesh ping beta -c 1")
+    .details("\nExamples:\n  lux9 mesh ping beta\n  lux9 mesh ping beta -c 1")
     .action(ping);
 }
 

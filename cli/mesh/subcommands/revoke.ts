@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
@@ -13,9 +13,7 @@ export function defineRevoke(command: Command): void {
   withWhere(command)
     .argument("<node>", "the node to remove")
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 All nodes drop its connections at once. Copies of volumes on it cannot be
 deleted from here. Admins may do this. With the recovery key, every node can:
 what it signs, no stolen machine can undo.
@@ -23,8 +21,7 @@ what it signs, no stolen machine can undo.
 Examples:
   lux9 mesh revoke beta
   lux9 mesh revoke alpha --recovery
-  lux9 invite --replace beta     a new machine gets its name`,
-    )
+  lux9 invite --replace beta     a new machine gets its name`)
     .action(revoke);
 }
 

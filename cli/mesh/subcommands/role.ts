@@ -1,4 +1,5 @@
-import { Argument, type Command } from "commander";
+import { Argument } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
@@ -16,16 +17,13 @@ export function defineRole(command: Command): void {
       new Argument("<role>", "its new role").choices(["admin", "member", "reader", "relay", "vault"]),
     )
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Admins may do this. With the recovery key, every node can: so the mesh gets an
 admin again when the last one is lost.
 
 Examples:
   lux9 mesh role beta admin
-  lux9 mesh role beta admin --recovery`,
-    )
+  lux9 mesh role beta admin --recovery`)
     .action(role);
 }
 

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf } from "../order_mesh.ts";
 import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
@@ -12,7 +12,7 @@ import type { MeshStatus } from "../../../services/mesh/mod.ts";
 export function defineStatus(command: Command): void {
   withWhere(command)
     .option("--json", "as JSON")
-    .addHelpText("after", "\nExamples:\n  lux9 mesh status\n  lux9 mesh status --json | jq .members")
+    .details("\nExamples:\n  lux9 mesh status\n  lux9 mesh status --json | jq .members")
     .action(status);
 }
 

@@ -1,4 +1,5 @@
-import { Argument, type Command } from "commander";
+import { Argument } from "commander";
+import type { Command } from "../../command_line/command.ts";
 import type { VotersStatus } from "../../../mesh/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
 import { orderMesh, readMesh } from "../order_mesh.ts";
@@ -20,9 +21,7 @@ export function defineVoters(command: Command): void {
     .option("--reset", "begin a new era from this node's last checkpoint, with this node as its only voter")
     .option("--recovery", "sign --reset with the recovery key, which is read from the standard input")
     .option("--json", "as JSON")
-    .addHelpText(
-      "after",
-      `
+    .details(`
 Voters make changes of /agreed final. Choose three machines that are always on.
 
   voters                     1  2  3  4  5  6  7
@@ -35,8 +34,7 @@ without this node is lost with them.
 Examples:
   lux9 mesh voters
   lux9 mesh voters add beta gamma
-  lux9 mesh voters remove alpha`,
-    )
+  lux9 mesh voters remove alpha`)
     .action(voters);
 }
 

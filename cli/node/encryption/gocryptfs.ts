@@ -4,7 +4,7 @@ import { Exit } from "../../exit.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
 import { mountedAt } from "../../mount/mounts.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { findProgram, runDaemon } from "../../system_tools.ts";
+import { findTool, runDaemon } from "../../system_tools.ts";
 import type { Method } from "./method.ts";
 import { recoveryKeyText } from "./recovery_key.ts";
 
@@ -14,7 +14,7 @@ const PASSWORD_INCORRECT = 12;
 export const gocryptfs: Method = {
   name: "gocryptfs",
 
-  obstacle: () => findProgram("gocryptfs") ? fuseMissing() : NOT_INSTALLED,
+  obstacle: () => findTool("gocryptfs") ? fuseMissing() : NOT_INSTALLED,
 
   async create(container, master) {
     await Deno.mkdir(`${container}/cipher`, { mode: 0o700 });
@@ -37,7 +37,7 @@ async function call(master: Uint8Array, ...args: string[]): Promise<boolean> {
   const obstacle = gocryptfs.obstacle("");
   if (obstacle !== undefined) throw new Exit("failed", obstacle);
   closeInheritedOnExec();
-  const { code, text } = await runDaemon(findProgram("gocryptfs")!, ["-q", ...args], recoveryKeyText(master));
+  const { code, text } = await runDaemon(findTool("gocryptfs")!, ["-q", ...args], recoveryKeyText(master));
   if (code === 0 || code === PASSWORD_INCORRECT) return code === 0;
   throw new Exit("failed", `gocryptfs failed with exit code ${code}: ${text}`);
 }

@@ -10,4 +10,4 @@ export {
 export { isCommitted, markShared, readPlacements } from "./placements.ts";
 export { adoptFolder, checkAdoptable, isShared, replaceFolder } from "./replace_folder.ts";
 export { placementToRestore, restoreFolder } from "./restore_folder.ts";
-export { inPlaceHome, placementOf, removeShownFolder, whileUnmounted } from "./shown_folder.ts";
+export { homeForPlacement, placementOf, removeShownFolder, whileUnmounted } from "./shown_folder.ts";

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { replaceFileSync } from "../../../os/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
-import { inPlaceFolder } from "../../home.ts";
+import { placementsFolder } from "../../home.ts";
 import { warn } from "../../output.ts";
 
 export interface Placement {
@@ -42,7 +42,7 @@ export function isCommitted({ stage, folder, inode }: Placement): boolean {
 
 /** Warns of damaged files, and leaves them out. */
 export function readPlacements(home: string): Placement[] {
-  return filesIn(inPlaceFolder(home)).flatMap((path) => {
+  return filesIn(placementsFolder(home)).flatMap((path) => {
     try {
       const { name, volume, folder, inode, stage, terms, subscribed } = JSON.parse(
         Deno.readTextFileSync(path),
@@ -69,14 +69,14 @@ export function markShared(home: string, placement: Placement): void {
 
 export function removePlacement(home: string, { name }: Placement): void {
   Deno.removeSync(fileOf(home, name));
-  sync(inPlaceFolder(home));
+  sync(placementsFolder(home));
 }
 
 /** Keeps other commands from changing placements. Exit code 1 while one does. */
 export function lockPlacements(home: string): Disposable {
-  Deno.mkdirSync(inPlaceFolder(home), { recursive: true });
+  Deno.mkdirSync(placementsFolder(home), { recursive: true });
   sync(home);
-  const file = Deno.openSync(join(inPlaceFolder(home), "lock"), { create: true, write: true });
+  const file = Deno.openSync(join(placementsFolder(home), "lock"), { create: true, write: true });
   if (file.tryLockSync(true)) return file;
   file.close();
   throw new Exit("failed", "Another lux9 command is replacing a folder: try again when it has finished");
@@ -94,7 +94,7 @@ function sync(path: string): void {
 }
 
 function fileOf(home: string, name: string): string {
-  return join(inPlaceFolder(home), `${name}.json`);
+  return join(placementsFolder(home), `${name}.json`);
 }
 
 function filesIn(folder: string): string[] {

@@ -62,7 +62,7 @@ async function isUp(home: string): Promise<boolean> {
 }
 
 /** The home of a command with `--in-place`, which mounts on this machine. */
-export function inPlaceHome({ addr, aname, home }: Where): string {
+export function homeForPlacement({ addr, aname, home }: Where): string {
   if (addr === undefined && aname === undefined) return homeOf(home);
   throw new Exit(
     "usage",

@@ -3,7 +3,7 @@ import { isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { compareVersions } from "../manifest/mod.ts";
 import { KeeperLink } from "./keeper_link.ts";
 import { KeptNode, spawnNode } from "./kept_node.ts";
-import { type Program, programOf } from "./launch_command.ts";
+import { type LaunchCommand, launchCommand } from "./launch_command.ts";
 import { afterTrial, type Trial, type TrialEnd, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
 
@@ -24,7 +24,7 @@ export interface KeeperOptions {
   readonly args: readonly string[];
   env(trial: Trial | undefined): Record<string, string>;
   say(message: string): void;
-  readonly programOf?: (folder: string) => Program;
+  readonly launchCommand?: (folder: string) => LaunchCommand;
 }
 
 /**
@@ -265,9 +265,9 @@ export class Keeper {
   #spawn(version: string, trial?: Trial): KeptNode {
     const { versions, installed, args, env } = this.#options;
     const folder = version === installed.version ? installed.folder : versions.folderOf(version);
-    const program = (this.#options.programOf ?? programOf)(folder);
+    const launch = (this.#options.launchCommand ?? launchCommand)(folder);
     const node = spawnNode({
-      program: { ...program, args: [...program.args, ...args], env: { ...program.env, ...env(trial) } },
+      launch: { ...launch, args: [...launch.args, ...args], env: { ...launch.env, ...env(trial) } },
       // No longer than the path of the node's own socket.
       socket: joinPath(versions.home, "run", "up"),
       keepsLastWords: trial !== undefined,

@@ -44,7 +44,7 @@ async function keep(versions: VersionsFolder, goal = ""): Promise<string> {
       env: () => ({}),
       say() {},
     },
-    programOf: (folder) => ({
+    launchCommand: (folder) => ({
       command: Deno.execPath(),
       args: ["run", "-A", "--quiet", "--config", CONFIG, FAKE_NODE, home, basename(folder)],
       env: {},

@@ -2,7 +2,7 @@ import { within } from "../../../lib/async/pause.ts";
 import { removeQuietly } from "../../../os/mod.ts";
 import { ControlChannel } from "../../../sdk/control/mod.ts";
 import { FROM_NODE, type FromKeeper, type FromNode, KEEPER_VARIABLE } from "./messages.ts";
-import type { Program } from "./launch_command.ts";
+import type { LaunchCommand } from "./launch_command.ts";
 
 /** How long the last words of a node may take to arrive after its exit. Its children may hold the pipe open for ever. */
 const LAST_WORDS_MS = 100;
@@ -62,21 +62,21 @@ export class KeptNode {
 }
 
 export interface SpawnOptions {
-  readonly program: Program;
+  readonly launch: LaunchCommand;
   readonly socket: string;
   /** Passes its standard error through this process, to name its last line when it ends. */
   readonly keepsLastWords: boolean;
 }
 
 /** Starts a node, which connects to `socket` when it has loaded. Call it again only after that, or after the exit. */
-export function spawnNode({ program, socket, keepsLastWords }: SpawnOptions): KeptNode {
+export function spawnNode({ launch, socket, keepsLastWords }: SpawnOptions): KeptNode {
   removeQuietly(socket);
   const listener = Deno.listen({ transport: "unix", path: socket });
   using undone = new DisposableStack();
   undone.use(listener);
-  const child = new Deno.Command(program.command, {
-    args: [...program.args],
-    env: { ...program.env, [KEEPER_VARIABLE]: socket },
+  const child = new Deno.Command(launch.command, {
+    args: [...launch.args],
+    env: { ...launch.env, [KEEPER_VARIABLE]: socket },
     stdin: "null",
     stderr: keepsLastWords ? "piped" : "inherit",
   }).spawn();

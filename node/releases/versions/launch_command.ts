@@ -5,7 +5,7 @@ const V8_FLAGS =
   "--no-memory-pool-share-memory-on-teardown,--max-semi-space-size=8,--heap-growing-percent=30," +
   "--no-allocation-site-pretenuring";
 
-export interface Program {
+export interface LaunchCommand {
   readonly command: string;
   /** The arguments of `lux9` follow these. */
   readonly args: readonly string[];
@@ -13,7 +13,7 @@ export interface Program {
 }
 
 /** How to run the Lux9 in that folder: by its launcher, or as the launcher would on a machine without a shell. */
-export function programOf(folder: string, hasShell = exists("/bin/sh")): Program {
+export function launchCommand(folder: string, hasShell = exists("/bin/sh")): LaunchCommand {
   if (hasShell) return { command: "/bin/sh", args: [joinPath(folder, "lux9")], env: {} };
   const dot = joinPath(folder, ".lux9");
   const names = exists(dot) ? Array.from(Deno.readDirSync(dot), ({ name }) => name) : [];

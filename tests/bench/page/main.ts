@@ -3,7 +3,7 @@
  * Then a folder of 2,000 photos scrolls from top to bottom, while the node makes their thumbnails.
  * Arguments: rounds of the first view, and pixels a frame.
  */
-import { findProgram } from "../../../cli/system_tools.ts";
+import { findTool } from "../../../cli/system_tools.ts";
 import { HttpRig } from "../../http/rig.ts";
 import { labOf } from "../../page/lab_of.ts";
 
@@ -14,7 +14,7 @@ const PX_PER_FRAME = Number(Deno.args[1] ?? 60);
 /** At 60 frames a second, a frame that comes later than this was dropped. */
 const LATE_MS = 25;
 
-const chromium = findProgram("chromium");
+const chromium = findTool("chromium");
 if (chromium === undefined) throw new Error("Install chromium");
 const { timeFirstView, timeScrolling } = await import(
   import.meta.resolve("../../page/browser/visit.ts")

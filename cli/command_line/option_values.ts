@@ -18,3 +18,10 @@ export function waitSecondsOf(text: string): number {
   if (seconds <= SECONDS_MAX) return seconds;
   throw new InvalidArgumentError("Write a time of up to a year, as 0, 90s or 30m.");
 }
+
+export function numberWithin(min: number, max: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`Write a number from ${min} to ${max}.`);
+  };
+}

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import type { Command } from "commander";
-import { buildProgram } from "../dispatch.ts";
-import { fitted } from "./help.ts";
+import { rootCommand } from "../dispatch.ts";
+import { type Command, fitted } from "./command.ts";
 
 Deno.test("the help of every command fits 80 columns", async () => {
   const tooLong: string[] = [];
@@ -11,7 +10,7 @@ Deno.test("the help of every command fits 80 columns", async () => {
     tooLong.push(...help.split("\n").filter((line) => line.length > 80));
     for (const below of command.commands) look(below);
   };
-  look(await buildProgram(() => true));
+  look(await rootCommand(() => true));
   assert.deepEqual(tooLong, []);
 });
 

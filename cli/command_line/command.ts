@@ -1,11 +1,13 @@
-import { type AddHelpTextContext, type AddHelpTextPosition, Command } from "commander";
+import { Command as Commander } from "commander";
 import process from "node:process";
-import { styled, styledError } from "./style.ts";
+import { styled, styledError } from "../terminal/style.ts";
 
 const COLUMNS_MAX = 80;
 
 /** A command whose help fits a terminal, and has colours there. */
-export class HelpfulCommand extends Command {
+export class Command extends Commander {
+  declare readonly commands: readonly Command[];
+
   constructor(name?: string) {
     super(name);
     const width = ({ isTTY, columns }: { isTTY?: boolean; columns?: number }) =>
@@ -22,17 +24,12 @@ export class HelpfulCommand extends Command {
   }
 
   override createCommand(name?: string): Command {
-    return new HelpfulCommand(name);
+    return new Command(name);
   }
 
-  override addHelpText(
-    position: AddHelpTextPosition,
-    text: string | ((context: AddHelpTextContext) => string),
-  ): this {
-    return super.addHelpText(
-      position,
-      (context) => fitted(typeof text === "function" ? text(context) : text),
-    );
+  /** The explanation and the examples below the options. */
+  details(text: string | (() => string)): this {
+    return this.addHelpText("after", () => fitted(typeof text === "function" ? text() : text));
   }
 }
 

@@ -1,0 +1,13 @@
+import { Exit } from "../exit.ts";
+
+export interface OrderOptions {
+  readonly before?: boolean;
+  readonly after?: boolean;
+  readonly create?: boolean;
+}
+
+/** `-b`, `-a` and `-c` for a control line. Without `-b` or `-a`, the new mount replaces the existing one. */
+export function orderFlags({ before, after, create }: OrderOptions): string[] {
+  if (before && after) throw new Exit("usage", "--before and --after exclude each other");
+  return [...(before ? ["-b"] : []), ...(after ? ["-a"] : []), ...(create ? ["-c"] : [])];
+}
