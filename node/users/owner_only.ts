@@ -1,5 +1,6 @@
 /** The forms of "only the owner", from the widest to the narrowest. No policy widens them. */
-import { type Call, NineError, type User } from "../../9p/mod.ts";
+import type { Call, User } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 
 /** The owner, or a trusted client with the owner's name. A token's scopes are left to the guard, so they can name the file. */
