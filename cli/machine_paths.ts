@@ -1,4 +1,4 @@
-import { userFolder } from "../node/users/mod.ts";
+import { userFolder } from "../node/users/user_folder.ts";
 import { joinPath, resolvePath, statIfThere } from "../os/mod.ts";
 
 /**

@@ -13,7 +13,9 @@ import { exists, joinPath, reasonOf } from "../os/mod.ts";
 import { asUsage, Exit } from "./exit.ts";
 import { homeOf, USUAL_HOME } from "./home.ts";
 import { adminSocketOf, socketOf, versionsFolder } from "../node/home/folder.ts";
-import { machinePrincipals, processClaim, withUserFolder } from "../node/users/mod.ts";
+import { processClaim } from "../node/users/process_user.ts";
+import { withUserFolder } from "../node/users/user_folder.ts";
+import { machinePrincipals } from "../node/users/users.ts";
 
 /** Which node a command is for. */
 export interface Where {

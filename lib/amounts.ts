@@ -1,5 +1,5 @@
 /**
- * Sizes and durations as people write them: docs/configuration.md#sizes-and-durations. A text that is neither gives NaN,
+ * Sizes and durations as people write them: docs/reference/configuration.md#sizes-and-durations. A text that is neither gives NaN,
  * which fails every check of a range. Servers' processes load this file, so it has no zod.
  */
 

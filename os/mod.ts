@@ -23,4 +23,3 @@ export const PROGRAM_ROOT: string = decodeURIComponent(new URL("..", import.meta
 
 /** The script that starts this program. */
 export const LAUNCHER = `${PROGRAM_ROOT}/lux9`;
-export { ELF_MACHINES, elfArchitecture } from "./elf.ts";

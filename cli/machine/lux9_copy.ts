@@ -1,7 +1,8 @@
 /** Puts Lux9 into a folder as a bundle has it, with Deno, wasmtime and the npm packages. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
-import { elfArchitecture, exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
+import { elfArchitecture } from "../../lib/elf.ts";
+import { exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
 import { launchCommand } from "../../node/releases/versions/launch_command.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";

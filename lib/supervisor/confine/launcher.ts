@@ -6,7 +6,8 @@
  * runs with a part of its fences.
  */
 import { Buffer } from "node:buffer";
-import { ELF_MACHINES, NineError } from "../../../os/mod.ts";
+import { ELF_MACHINES } from "../../elf.ts";
+import { NineError } from "../../../os/mod.ts";
 import { type Architecture, type Call, numberOf } from "./syscalls.ts";
 
 /** The launcher's socket to the node. The descriptors of the program are below it. */

@@ -1,4 +1,5 @@
-import { elfArchitecture, NineError, unless } from "../../../os/mod.ts";
+import { elfArchitecture } from "../../../lib/elf.ts";
+import { NineError, unless } from "../../../os/mod.ts";
 import { listFiles } from "./files.ts";
 import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
 
