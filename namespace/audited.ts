@@ -15,6 +15,7 @@ import { actionOf, type Guard } from "./guard.ts";
 import type { Node } from "./node.ts";
 import type { Handle } from "./serve.ts";
 import type { Tree } from "./tree.ts";
+import { attempt } from "../lib/async/later.ts";
 
 type Server = FileServer<Node, Handle>;
 
@@ -48,12 +49,7 @@ export function audited(server: Server, tree: Tree, guard: Guard, auditor: Audit
       }
       throw thrown;
     };
-    try {
-      const result = act();
-      return result instanceof Promise ? result.then(done, failed) : done(result);
-    } catch (thrown) {
-      return failed(thrown);
-    }
+    return attempt(act, done, failed);
   }
 
   function open(node: Node, flags: number, call: Call): Later<Handle> {

@@ -1,5 +1,6 @@
 import { Errno, errnoOf, type Later, then } from "../9p/mod.ts";
 import type { Node } from "./node.ts";
+import { attempt } from "../lib/async/later.ts";
 
 /** Checks access to one member of a directory: returns, or throws EACCES. */
 export type Ask = (member: Node) => Later<void>;
@@ -29,19 +30,4 @@ function passingFrom(
       return passingFrom(members, from + 1, passed, refusal ?? thrown, ask);
     },
   );
-}
-
-/** Calls `succeeded` or `failed` after an action that may be asynchronous. Their own exceptions are not caught. */
-export function attempt<T, R>(
-  action: () => Later<T>,
-  succeeded: (value: T) => Later<R>,
-  failed: (thrown: unknown) => Later<R>,
-): Later<R> {
-  let value: Later<T>;
-  try {
-    value = action();
-  } catch (thrown) {
-    return failed(thrown);
-  }
-  return value instanceof Promise ? value.then(succeeded, failed) : succeeded(value);
 }

@@ -44,9 +44,7 @@ export class Source {
   }
 
   #fold(foreign: bigint): number {
-    let path = this.#large.get(foreign);
-    if (path === undefined) this.#large.set(foreign, path = pathOfText(foreign.toString()));
-    return path;
+    return this.#large.getOrInsertComputed(foreign, () => pathOfText(foreign.toString()));
   }
 }
 

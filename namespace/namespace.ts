@@ -112,7 +112,7 @@ export class Namespace {
     // A server may learn its own properties only when it is attached.
     const root = options.root ?? await server.attach(aname, call);
     const isFirst = !this.uses(server);
-    const source = this.#source(server, at);
+    const source = this.#sources.getOrInsertComputed(server, () => new Source(server, this.name + at));
     // A client gets no invalidation for its own changes, so it would miss them at a second mount.
     source.isExclusive = isFirst && (options.isExclusive ?? false);
     source.watch = isFirst ? options.watch : undefined;
@@ -344,12 +344,6 @@ export class Namespace {
       source.server.drop?.(root);
       if (!used.has(source) && this.#sources.delete(source.server)) this.onUnused(source.server);
     }
-  }
-
-  #source(server: FileServer<object>, salt: string): Source {
-    let source = this.#sources.get(server);
-    if (!source) this.#sources.set(server, source = new Source(server, this.name + salt));
-    return source;
   }
 
   async #add(

@@ -20,13 +20,14 @@ import { afterwards, type Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
 import { closeDraft, storeDraft } from "./held_drafts.ts";
 import { type Part, UnionListing } from "./union_listing.ts";
-import { attempt, passing } from "./members.ts";
+import { passing } from "./members.ts";
 import type { Backing, Node } from "./node.ts";
 import { Want } from "./permission.ts";
 import type { Point } from "./point.ts";
 import type { Sight } from "./sight.ts";
 import { namesOf, type Tree } from "./tree.ts";
 import { ChangeReports } from "./change_reports.ts";
+import { attempt } from "../lib/async/later.ts";
 
 /** An open file or directory, with the handles of its backing servers. */
 export interface Handle {

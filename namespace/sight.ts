@@ -48,11 +48,8 @@ export class Sight {
       this.forget();
       this.#since = now;
     }
-    let answers = this.#answers.get(dir);
-    if (!answers) this.#answers.set(dir, answers = new Map());
-    let answer = answers.get(user);
-    if (answer === undefined) answers.set(user, answer = this.#decide(dir, user));
-    return answer;
+    const answers = this.#answers.getOrInsertComputed(dir, () => new Map());
+    return answers.getOrInsertComputed(user, () => this.#decide(dir, user));
   }
 
   #decide(dir: Node, user: User): boolean {

@@ -14,11 +14,12 @@ import {
   then,
 } from "../9p/mod.ts";
 import { pointQid } from "./union_listing.ts";
-import { type Ask, attempt, passing } from "./members.ts";
+import { type Ask, passing } from "./members.ts";
 import type { Mount } from "./mount.ts";
 import type { Backing, Node } from "./node.ts";
 import { Point } from "./point.ts";
 import type { Handle } from "./serve.ts";
+import { recover } from "../lib/async/later.ts";
 
 /** Who owns the directories that only lead to mounts. */
 export interface Owner {
@@ -177,16 +178,12 @@ export class Tree {
     // A single member's own error may be more precise.
     if (members.length === 1) return this.#walkMember(members[0], name, call, ask);
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
-    return attempt(
-      () => this.#walkMember(members[from], name, call, ask),
-      (found) => found,
-      (thrown) => {
-        const errno = errnoOf(thrown);
-        if (errno !== Errno.ENOENT && errno !== Errno.EACCES) throw thrown;
-        const refused = refusal ?? (errno === Errno.EACCES ? thrown : undefined);
-        return this.#walkMembers(dir, name, members, call, ask, from + 1, refused);
-      },
-    );
+    return recover(() => this.#walkMember(members[from], name, call, ask), (thrown) => {
+      const errno = errnoOf(thrown);
+      if (errno !== Errno.ENOENT && errno !== Errno.EACCES) throw thrown;
+      const refused = refusal ?? (errno === Errno.EACCES ? thrown : undefined);
+      return this.#walkMembers(dir, name, members, call, ask, from + 1, refused);
+    });
   }
 
   #walkMember(dir: Node, name: string, call: Call, ask: Ask): Later<Node> {
@@ -242,9 +239,8 @@ export class Tree {
     const { path } = this.qid(node);
     const own = () => utf8.encode(formatIdentity({ store: this.#store, file: `${path}`, isRelayed: false }));
     if (!backing?.mount.server.getxattr) return own();
-    return attempt<Uint8Array, Uint8Array>(
+    return recover<Uint8Array>(
       () => backing.mount.server.getxattr!(backing.inner, IDENTITY_XATTR, call),
-      (found) => found,
       (thrown) => {
         const errno = errnoOf(thrown);
         if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP) throw thrown;
@@ -258,12 +254,7 @@ export class Tree {
     const missing = (thrown: unknown): undefined => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
     };
-    try {
-      const found = find();
-      return found instanceof Promise ? found.catch(missing) : found;
-    } catch (thrown) {
-      return missing(thrown);
-    }
+    return recover(() => find(), missing);
   }
 }
 

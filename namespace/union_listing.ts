@@ -13,6 +13,7 @@ import {
 } from "../9p/mod.ts";
 import type { Backing } from "./node.ts";
 import type { Point } from "./point.ts";
+import { recover } from "../lib/async/later.ts";
 
 /** An open directory: the parts that its listing is made of. */
 export interface Part {
@@ -106,12 +107,7 @@ export class UnionListing {
       this.#broken ??= { thrown };
       return [];
     };
-    try {
-      const entries = mount.server.list?.(inner, handle, cookie, max, withAttr, call) ?? [];
-      return entries instanceof Promise ? entries.catch(broken) : entries;
-    } catch (thrown) {
-      return broken(thrown);
-    }
+    return recover(() => mount.server.list?.(inner, handle, cookie, max, withAttr, call) ?? [], broken);
   }
 
   #entry(entry: Entry, part: number): Entry {

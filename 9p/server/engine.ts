@@ -12,7 +12,7 @@ import { Turn } from "./turn.ts";
 /** version(5) leaves the smallest msize open; below this a directory entry would hardly fit (rule R03). */
 export const MSIZE_MIN = 256;
 /** 8 MiB and the header. */
-export const MSIZE_MAX = 8 * 1024 * 1024 + 24;
+const MSIZE_MAX = 8 * 1024 * 1024 + 24;
 
 export interface EngineOptions {
   readonly principals: Principals;

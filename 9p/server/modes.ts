@@ -38,11 +38,6 @@ export function qidType(mode: number): number {
   return type === S.IFDIR ? Qt.DIR : type === S.IFLNK ? Qt.SYMLINK : Qt.FILE;
 }
 
-/** The three bits of a Plan 9 mode that a client may set, as qid.type bits. */
-export function flagsOfDm(mode: number): number {
-  return (mode >>> 24) & (Qt.APPEND | Qt.EXCL | Qt.TMP);
-}
-
 /** The Unix permission bits of a Plan 9 mode. */
 export function permissionsOfDm(mode: number, dialect: Dialect): number {
   const bits = mode & 0o777;

@@ -6,6 +6,7 @@ import type { Engine } from "./engine.ts";
 import type { Listener } from "./listener.ts";
 import { openSocket } from "./transport/socket.ts";
 import { isListenedOn } from "./transport/unix_peer.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 
 /** How long `stop` waits for requests that are under way, ms. */
 const DRAIN_MS = 2000;
@@ -87,9 +88,7 @@ export class Service {
     if (hasSuccessor) await this.#sayFarewell();
     await drained(this.connections);
     const closed = Promise.all([...this.connections].map((connection) => connection.stop()));
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    await Promise.race([closed, new Promise((late) => timer = setTimeout(late, CLOSE_MS))]);
-    clearTimeout(timer);
+    await within(CLOSE_MS, closed);
     for (const { address } of this.#sockets) if (address.net === "unix") removeIfLeft(address.path);
     this.#sockets.length = 0;
   }
@@ -120,7 +119,7 @@ function drained(connections: Iterable<Connection>): Promise<void> {
 
 async function waitWhile(holds: () => boolean, msMax: number): Promise<void> {
   const until = performance.now() + msMax;
-  while (performance.now() < until && holds()) await new Promise((wake) => setTimeout(wake, 10));
+  while (performance.now() < until && holds()) await pause(10);
 }
 
 function isPollWanted(): boolean {

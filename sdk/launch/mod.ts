@@ -3,9 +3,9 @@
  *
  * @module
  */
-export { type Code, copyCode, type DenoFolders } from "./copy_code.ts";
+export { copyCode } from "./copy_code.ts";
 export { LUX9_IMPORTS } from "./installation.ts";
-export { type DenoCommand, denoCommand, type Permissions } from "./deno_command.ts";
+export { denoCommand } from "./deno_command.ts";
 export { makeCache } from "./make_cache.ts";
 export { parseReport } from "./parse_report.ts";
 export { testCommand } from "./test_command.ts";

@@ -62,9 +62,7 @@ export class Arriving {
     const recipe = this.#recipes.get(path);
     if (!recipe || this.now() - recipe.madeMs >= QUIET_MS) return;
     this.#recipes.set(path, { ...recipe, isCopy: true });
-    const copies = this.#copies.get(recipe.dir);
-    if (copies) copies.add(path);
-    else this.#copies.set(recipe.dir, new Set([path]));
+    this.#copies.getOrInsert(recipe.dir, new Set()).add(path);
   }
 
   wrote(user: string): void {

@@ -16,6 +16,7 @@ import { Slice } from "../../lib/async/turns.ts";
 import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
 import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";
+import { recover } from "../../lib/async/later.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -147,12 +148,7 @@ export class OutputListing<N extends object = object> {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;
       return [];
     };
-    try {
-      const entries = this.#inner(cookie, SCANNED_AT_ONCE, false, call);
-      return entries instanceof Promise ? entries.catch(broken) : entries;
-    } catch (thrown) {
-      return broken(thrown);
-    }
+    return recover(() => this.#inner(cookie, SCANNED_AT_ONCE, false, call), broken);
   }
 
   /** The outputs that show: of those recipes that are stored files, and whose output no stored file hides. */
@@ -166,10 +162,7 @@ export class OutputListing<N extends object = object> {
       if (await this.#walk(name, call)) continue;
       const recipe = await this.#walk(recipeName, call);
       if (!recipe || !await this.listed.makes(recipe, call)) continue;
-      const output = await unless(
-        ["ENOENT", "ESTALE"],
-        (async () => await this.listed.output(recipe, call))(),
-      );
+      const output = await unless(["ENOENT", "ESTALE"], Promise.try(() => this.listed.output(recipe, call)));
       if (!output) continue;
       const qid = this.listed.qid(output);
       entries.push({ name, qid, cookie: entries.length + 1, mode: modeType(qid) });

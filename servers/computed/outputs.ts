@@ -36,6 +36,7 @@ import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
+import { attempt, recover } from "../../lib/async/later.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -55,7 +56,7 @@ export interface OutputsOptions {
 type MemberAction = "walk" | "read" | "compute";
 
 /** A recipe's output, or a member of it. It exists while the recipe does, unless a stored file has its name. */
-export class OutputNode {
+class OutputNode {
   looked: Look = UNKNOWN;
   children: Children<OutputNode> | undefined;
 
@@ -128,12 +129,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     const wanted = recipeName(name);
     if (wanted === undefined) return undefined;
     const found = (node: object) => mayBeRecipe(node) ? node : undefined;
-    try {
-      const recipe = inner.walk(dir, wanted, call);
-      return recipe instanceof Promise ? recipe.then(found, () => undefined) : found(recipe);
-    } catch {
-      return undefined;
-    }
+    return attempt(() => inner.walk(dir, wanted, call), found, () => undefined);
   }
 
   /** The output of that name; undefined where no recipe makes it. */
@@ -180,12 +176,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         return output;
       });
     };
-    try {
-      const found = inner.walk(dir, name, call);
-      return found instanceof Promise ? found.catch(orOutput) : found;
-    } catch (thrown) {
-      return orOutput(thrown);
-    }
+    return recover(() => inner.walk(dir, name, call), orOutput);
   }
 
   const nameOf = (node: OutputNode): string => {

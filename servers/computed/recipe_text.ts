@@ -1,5 +1,6 @@
 import { type Attr, type Call, Errno, errnoOf, type FileServer, type Later, O, then } from "../../9p/mod.ts";
 import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
+import { recover } from "../../lib/async/later.ts";
 
 /** No recipe is longer. */
 export const RECIPE_HEAD_BYTES = 32 * 1024;
@@ -29,17 +30,13 @@ export class RecipeTexts {
   /** A file that the caller cannot read now counts as a recipe: opening its output gives the reason. */
   isRecipe(node: object, call: Call): Later<boolean> {
     const failed = (thrown: unknown) => errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.ESTALE;
-    try {
-      const answer = then(this.server.getattr(node, undefined, call), (attr) => {
+    return recover(() =>
+      then(this.server.getattr(node, undefined, call), (attr) => {
         const known = this.#known.get(node);
         return known?.stamp === stampOf(attr)
           ? known.isRecipe
           : attr.size > 0 && this.#read(node, attr, call);
-      });
-      return answer instanceof Promise ? answer.catch(failed) : answer;
-    } catch (thrown) {
-      return failed(thrown);
-    }
+      }), failed);
   }
 
   async #read(node: object, attr: Attr, { user, session, signal }: Call): Promise<boolean> {

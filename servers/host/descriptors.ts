@@ -235,13 +235,11 @@ export class Descriptors {
   }
 
   #startSweep(): ReturnType<typeof setInterval> {
-    const timer = setInterval(() => {
+    return setInterval(() => {
       const before = Date.now() - IDLE_MS;
       for (const place of [...this.#cached]) if (place.usedMs < before) this.release(place);
       if (this.#cached.size === 0) this.#rest();
-    }, SWEEP_MS);
-    Deno.unrefTimer(Number(timer));
-    return timer;
+    }, SWEEP_MS).unref();
   }
 
   #rest(): void {

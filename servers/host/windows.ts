@@ -102,12 +102,10 @@ export class Windows {
   }
 
   #startSweep(): ReturnType<typeof setInterval> {
-    const timer = setInterval(() => {
+    return setInterval(() => {
       const before = Date.now() - IDLE_MS;
       for (const window of [...this.#all]) if (window.usedMs < before) this.#unmap(window);
-    }, IDLE_MS);
-    Deno.unrefTimer(Number(timer));
-    return timer;
+    }, IDLE_MS).unref();
   }
 }
 

@@ -16,6 +16,7 @@ import {
 import { checkRootAname } from "../../lib/aname.ts";
 import { Errors } from "./errors.ts";
 import { Feed, type FeedOptions, type Reader } from "./feed.ts";
+import { readBytes } from "../../lib/io/read_bytes.ts";
 
 /** A change, as it stands in `/log/events` after the time. */
 export interface EventLine {
@@ -192,11 +193,7 @@ export function log(options: LogOptions): Log {
     },
     read(_node, handle, offset, into, { signal }): number | Promise<Uint8Array> {
       if ("stored" in handle) return handle.stored.read(offset, into.byteLength);
-      if ("bytes" in handle) {
-        const part = handle.bytes.subarray(offset, offset + into.byteLength);
-        into.set(part);
-        return part.byteLength;
-      }
+      if ("bytes" in handle) return readBytes(handle.bytes, offset, into);
       const next: Later<Uint8Array> = handle.reader.read(into.byteLength, signal);
       if (next instanceof Promise) return next;
       into.set(next);

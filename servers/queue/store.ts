@@ -1,6 +1,6 @@
 import { Database, NineError, Reserve } from "lux9";
 
-export const PRIORITIES = ["high", "normal", "low"] as const;
+const PRIORITIES = ["high", "normal", "low"] as const;
 export type Priority = typeof PRIORITIES[number];
 
 /** The server's options, and their defaults. */

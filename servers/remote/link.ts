@@ -272,12 +272,8 @@ export class Link implements AsyncDisposable {
 
   async #within(ms: number, signal: AbortSignal | undefined): Promise<Life> {
     const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => late.reject(this.absent()), ms);
-    try {
-      return await orAborted(Promise.race([this.#next.promise, late.promise]), signal);
-    } finally {
-      clearTimeout(timer);
-    }
+    using _timer = setTimeout(() => late.reject(this.absent()), ms);
+    return await orAborted(Promise.race([this.#next.promise, late.promise]), signal);
   }
 
   /** Why there is no connection now. */

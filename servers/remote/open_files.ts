@@ -266,13 +266,9 @@ export class OpenFiles {
   async #checkContents({ file: before, flags, locks }: Handle, file: RemoteFile): Promise<void> {
     if (locks.length === 0 && !canWrite(flags)) return;
     const { version } = before.qid;
-    if (version === file.qid.version || file.client.dialect !== "9P2000.L") return;
-    const answer = await file.getxattr(OTHERS_CHANGE_XATTR + version).catch((thrown) => {
-      if (file.client.end || thrown === RECALLED) throw thrown;
-      // It is in no volume, or on a server that does not know the question.
-      return undefined;
-    });
-    const change = (answer ? new TextDecoder().decode(answer) : "none") as OthersChange;
+    if (version === file.qid.version) return;
+    // There is no answer if the file is in no volume, or its server does not know the attribute.
+    const change = (await textAttribute(file, OTHERS_CHANGE_XATTR + version) ?? "none") as OthersChange;
     if (change === "none" || change === "continued" && (flags & O.APPEND) !== 0) return;
     throw new NineError(
       "EIO",
@@ -310,27 +306,30 @@ async function hasRunSince(
   { wallMs, monotonicMs }: NonNullable<Handle["unsynced"]>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (file.client.dialect !== "9P2000.L") return false;
-  const answer = await file.getxattr(UPTIME_XATTR, signal).catch((thrown) => {
-    if (file.client.end || signal.aborted || thrown === RECALLED) throw thrown;
-    return undefined;
-  });
+  const answer = await textAttribute(file, UPTIME_XATTR, signal);
   // The wall clock can be set back, and the other one stands still during a suspend.
   const agoMs = Math.max(Date.now() - wallMs, performance.now() - monotonicMs);
   return answer !== undefined &&
-    Number(new TextDecoder().decode(answer)) * 1000 > agoMs * CLOCK_DRIFT + ROUNDING_MS;
+    Number(answer) * 1000 > agoMs * CLOCK_DRIFT + ROUNDING_MS;
 }
 
 /** Whether the server says that reads of the file end, and do not wait. */
-function readsEnd(file: RemoteFile): Promise<boolean> {
-  if (file.client.dialect !== "9P2000.L") return Promise.resolve(false);
-  return file.getxattr(READS_XATTR).then(
-    (value) => new TextDecoder().decode(value) === "finite",
-    (thrown) => {
-      if (file.client.end || thrown === RECALLED) throw thrown;
-      return false;
-    },
-  );
+async function readsEnd(file: RemoteFile): Promise<boolean> {
+  return await textAttribute(file, READS_XATTR) === "finite";
+}
+
+/** Undefined if the server has no such attribute. Throws only if the request got no answer. */
+async function textAttribute(
+  file: RemoteFile,
+  name: string,
+  signal?: AbortSignal,
+): Promise<string | undefined> {
+  if (file.client.dialect !== "9P2000.L") return undefined;
+  try {
+    return new TextDecoder().decode(await file.getxattr(name, signal));
+  } catch (thrown) {
+    if (file.client.end || signal?.aborted || thrown === RECALLED) throw thrown;
+  }
 }
 
 /** Whether the error is transient, so that a later connection may reopen the file. */

@@ -1,8 +1,6 @@
 import {
   type Call,
   ConnectionLost,
-  Errno,
-  errnoOf,
   type Found,
   type RemoteFile,
   type U64,
@@ -11,6 +9,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Link } from "./link.ts";
 import type { Bound, Place, Places } from "./place.ts";
+import { unless } from "../../os/mod.ts";
 
 /** A name in a directory. */
 export interface Name {
@@ -98,18 +97,13 @@ export class Reach {
     });
   }
 
-  async #fileAt({ dir, name }: Name, call: Call): Promise<U64 | undefined> {
-    try {
-      return await this.once(dir, call, async ({ file: from }) => {
-        const file = await from.walk([name], call.signal);
-        file.letGo();
-        return file.qid.path;
-      });
-    } catch (thrown) {
-      const errno = errnoOf(thrown);
-      // A directory that is gone has no names.
-      if (errno === Errno.ENOENT || errno === Errno.ESTALE) return undefined;
-      throw thrown;
-    }
+  #fileAt({ dir, name }: Name, call: Call): Promise<U64 | undefined> {
+    const found = this.once(dir, call, async ({ file: from }) => {
+      const file = await from.walk([name], call.signal);
+      file.letGo();
+      return file.qid.path;
+    });
+    // A directory that is gone has no names.
+    return unless(["ENOENT", "ESTALE"], found);
   }
 }

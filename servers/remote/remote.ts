@@ -382,12 +382,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
   /** 9P has no rename that replaces nothing: somebody on the other side may still be faster. */
   async function missing(dir: Place, name: string, call: Call): Promise<void> {
-    try {
-      await child(dir, name, call);
-    } catch (thrown) {
-      if (errnoOf(thrown) === Errno.ENOENT) return;
-      throw thrown;
-    }
+    if (!await unless(["ENOENT"], child(dir, name, call))) return;
     throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
   }
 }

@@ -1,4 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
 
 /** How long an action may go on after a flush. */
 const REPRIEVE_MS = 1000;
@@ -8,12 +9,10 @@ export async function reprieved<T>({ user, signal }: Call, action: (call: Call) 
   const later = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
   const wait = () => timer = setTimeout(() => later.abort(signal.reason), REPRIEVE_MS);
-  if (signal.aborted) wait();
-  else signal.addEventListener("abort", wait, { once: true });
+  using _listener = onAbort(signal, wait);
   try {
     return await action({ user, signal: later.signal });
   } finally {
-    signal.removeEventListener("abort", wait);
     clearTimeout(timer);
   }
 }

@@ -70,11 +70,9 @@ export class PackWindows {
   }
 
   #startSweep(): ReturnType<typeof setInterval> {
-    const timer = setInterval(() => {
+    return setInterval(() => {
       const before = performance.now() - IDLE_MS;
       for (const [key, { usedMs }] of [...this.#windows]) if (usedMs < before) this.#unmap(key);
-    }, IDLE_MS);
-    Deno.unrefTimer(Number(timer));
-    return timer;
+    }, IDLE_MS).unref();
   }
 }

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -209,7 +208,7 @@ export class Clone implements Disposable {
 
   /** The public key for the source to admit, in hexadecimal. */
   get key(): string {
-    return Buffer.from(copyKey(this.#secret).publicKey).toString("hex");
+    return copyKey(this.#secret).publicKey.toHex();
   }
 
   get isWhole(): boolean {

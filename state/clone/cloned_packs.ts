@@ -1,4 +1,4 @@
-import { type IdOf, isSameId, packName, Packs } from "../chunks/mod.ts";
+import { type IdOf, isSameId, packName, Packs, type PlacedChunk } from "../chunks/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Disk, type DiskFile, diskFull, RoomBudget } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
@@ -9,12 +9,7 @@ const PACK_MAX = 999_999_999;
 const TURN_BYTES = 8 * 1024 * 1024;
 
 /** A chunk's location according to the source. Chunks are listed in pack order. */
-export interface ClonedChunk {
-  readonly id: Uint8Array;
-  readonly pack: number;
-  readonly offset: number;
-  readonly length: number;
-}
+export type ClonedChunk = Pick<PlacedChunk, "id" | "pack" | "offset" | "length">;
 
 /** Writes a clone's packs. They arrive in order, piece by piece, after any that an earlier attempt left. */
 export class ClonedPacks implements Disposable {

@@ -11,6 +11,6 @@ export {
   receiveClone,
   type Source,
 } from "./clone.ts";
-export { restoreClone, type StoredState } from "./restore_clone.ts";
+export { restoreClone } from "./restore_clone.ts";
 export type { Holder } from "./swarm.ts";
 export { type LackingFiles, lackingIn } from "./lacking_contents.ts";

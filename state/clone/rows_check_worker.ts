@@ -1,6 +1,7 @@
 /** The Worker of `rows_check.ts`: it verifies chunks, and all rows except the documents'. */
 import { ContentsCheck, type Reached } from "./contents_check.ts";
 import { wrongRows } from "../verify/mod.ts";
+import type { WorkerScope } from "../../os/mod.ts";
 
 /** The result of checking a folder. */
 export interface FoundWrong {
@@ -21,10 +22,7 @@ export type ToCheck =
 export type FromCheck = { readonly kind: "begun" } | ({ readonly kind: "found" } & FoundWrong);
 
 /** A Worker's global scope, which Deno types as a window here. */
-interface Asker {
-  onmessage: ((event: MessageEvent<ToCheck>) => void) | null;
-  postMessage(message: FromCheck): void;
-}
+type Asker = WorkerScope<ToCheck, FromCheck>;
 
 let contents: ContentsCheck | undefined;
 

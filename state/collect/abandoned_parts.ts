@@ -1,6 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
 import { S } from "../../9p/qid.ts";
-import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { type ChunkRowsWriter, isPartName, nodesIn, unpackNode } from "../store/mod.ts";
 import { ContentTally } from "./content_tally.ts";
@@ -72,9 +71,5 @@ function markPurged(
   for (const holder of ["snapshots", "history"] as const) {
     for (const { node } of pastRows(db, holder)) staying.add(node.content);
   }
-  for (const { id, depth, size } of parts.map(({ content }) => decodeDescriptor(content))) {
-    if (id === undefined || staying.has(id)) continue;
-    chunks.remove(id);
-    chunks.absent.addPurged({ id, depth, size });
-  }
+  staying.purgeOthers(parts.map(({ content }) => content), chunks);
 }

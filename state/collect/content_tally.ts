@@ -1,6 +1,7 @@
 import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { LiveIds } from "./live_ids.ts";
+import type { ChunkRowsWriter } from "../store/mod.ts";
 
 /** Sums the bytes that contents take in packs, counting each chunk once. */
 export class ContentTally {
@@ -11,10 +12,6 @@ export class ContentTally {
 
   constructor(contents: ContentWriter) {
     this.#contents = contents;
-  }
-
-  has(id: Uint8Array): boolean {
-    return this.#ids.has(id);
   }
 
   /** Returns the size of the content's chunks that are stored here and were not counted before. */
@@ -28,5 +25,14 @@ export class ContentTally {
       bytes += store.index.find(id)?.length ?? 0;
     }
     return bytes;
+  }
+
+  /** Marks as purged those of the contents that the tally does not have. */
+  purgeOthers(contents: readonly Uint8Array[], chunks: ChunkRowsWriter): void {
+    for (const { id, depth, size } of contents.map(decodeDescriptor)) {
+      if (id === undefined || this.#ids.has(id)) continue;
+      chunks.remove(id);
+      chunks.absent.addPurged({ id, depth, size });
+    }
   }
 }

@@ -1,6 +1,5 @@
 import { Buffer } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
-import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { type ChunkRowsWriter, isDirectory, type NodeRow, nodesIn } from "../store/mod.ts";
 import type { PurgeReport } from "../volume/mod.ts";
@@ -113,11 +112,7 @@ export class Purge {
       if (!isRemoved || !purged.has(keyOf(content))) this.#staying.add(content);
       else if (now.has(keyOf(content))) givenUp.push(content);
     }
-    for (const { id, depth, size } of givenUp.map(decodeDescriptor)) {
-      if (id === undefined || this.#staying.has(id)) continue;
-      chunks.remove(id);
-      chunks.absent.addPurged({ id, depth, size });
-    }
+    this.#staying.purgeOthers(givenUp, chunks);
   }
 
   /**

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import type { SignedRecord } from "../record/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import {
@@ -377,5 +376,5 @@ function keyIn({ key }: Wish): Uint8Array {
   if (key === undefined) {
     throw new NineError("EINVAL", "A clone was requested without the key of the new copy");
   }
-  return new Uint8Array(Buffer.from(key, "hex"));
+  return Uint8Array.fromHex(key);
 }

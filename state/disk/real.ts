@@ -1,13 +1,21 @@
 import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { c, errno, failure, interrupted, MAP_SHARED, OPEN, PROT_READ, SEEK_END } from "../../os/libc/mod.ts";
+import {
+  c,
+  errno,
+  failure,
+  FALLOC_FL,
+  interrupted,
+  MAP_SHARED,
+  OPEN,
+  PROT_READ,
+  SEEK_END,
+} from "../../os/libc/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { fileClosed, fileOpened, killPoint } from "../../lib/supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";
 
-/** fallocate(2) modes. */
-const FALLOC = { KEEP_SIZE: 1, PUNCH_HOLE: 2 } as const;
 /** Linux moves at most 0x7ffff000 bytes a call; a round number below it. */
 const CALL_MAX = 0x4000_0000;
 
@@ -201,11 +209,11 @@ class RealFile implements DiskFile {
   }
 
   punch(offset: number, length: number): boolean {
-    return this.#fallocate(FALLOC.PUNCH_HOLE | FALLOC.KEEP_SIZE, offset, length);
+    return this.#fallocate(FALLOC_FL.PUNCH_HOLE | FALLOC_FL.KEEP_SIZE, offset, length);
   }
 
   allocate(length: number): boolean {
-    return this.#fallocate(FALLOC.KEEP_SIZE, 0, length);
+    return this.#fallocate(FALLOC_FL.KEEP_SIZE, 0, length);
   }
 
   #fallocate(mode: number, offset: number, length: number): boolean {

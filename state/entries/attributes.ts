@@ -28,7 +28,7 @@ export interface Attributes {
  * Each group is a last-writer-wins register of its own, so concurrent changes of different groups all
  * survive.
  */
-export const ATTRIBUTE_GROUPS = ["mode", "uid", "gid", "atime", "mtime"] as const;
+const ATTRIBUTE_GROUPS = ["mode", "uid", "gid", "atime", "mtime"] as const;
 export type AttributeGroup = typeof ATTRIBUTE_GROUPS[number];
 
 /** Attributes as an entry stores them: with the stamp of each group's last write. */

@@ -40,7 +40,7 @@ export const DESCRIPTOR_BYTES_MAX = 128;
 const TEXT = 1;
 const BASES = 2;
 /** How many ancestors a version remembers, and so how far back a merge can find a common base. */
-export const BASES_MAX = 4;
+const BASES_MAX = 4;
 const BASE_STAMPS_MAX = 16;
 
 /** `flags[1] stamp size mtime [count (count stamps… size descriptor)…] descriptor` */

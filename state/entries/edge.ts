@@ -53,7 +53,7 @@ const OTHERS = 32;
 /** Tombstones only: `Removed.saved` follows. */
 const SAVED = 64;
 export const COUNTER_MAX = 2 ** 48;
-export const STAMPS_MAX = 4096;
+const STAMPS_MAX = 4096;
 
 /** `flags[1] stamp [counter] name [seen kept [size descriptor]] [time] [attributes]` */
 export function packEdge(edge: Edge, node: NodeId): Uint8Array {

@@ -52,8 +52,8 @@ export interface Problem {
  * COUNTER_BASE_MAX. Honest replicas count by ones. A faulty one needs 2^16 maximal jumps to exhaust the
  * counter, and must leave an edge in place for each.
  */
-export const COUNTER_JUMP_MAX = 2 ** 32;
-export const COUNTER_BASE_MAX = 2 ** 40;
+const COUNTER_JUMP_MAX = 2 ** 32;
+const COUNTER_BASE_MAX = 2 ** 40;
 
 /** Collects one node's entries from documents. */
 export class FactsReader {

@@ -37,7 +37,7 @@ export type Slot = NodeId | "";
 /** The key that holds the last change of the directory's own names. */
 export const TOUCHED_KEY: Key = "t";
 
-export const XATTR_NAME_BYTES_MAX = 255;
+const XATTR_NAME_BYTES_MAX = 255;
 const utf8 = new TextEncoder();
 
 export function edgeKey(node: NodeId, slot: Slot): Key {
@@ -76,7 +76,7 @@ export function parseKey(key: Key): KeyParts | undefined {
   }
 }
 
-export function isXattrName(name: string): boolean {
+function isXattrName(name: string): boolean {
   return name.length > 0 && !name.includes("\0") && name.isWellFormed() &&
     utf8.encode(name).length <= XATTR_NAME_BYTES_MAX;
 }

@@ -17,7 +17,7 @@ const NUMBER = 1;
 const TEXT = 2;
 const BYTES = 3;
 /** The largest values are saved documents. */
-export const VALUE_BYTES_MAX = 256 * 1024 * 1024;
+const VALUE_BYTES_MAX = 256 * 1024 * 1024;
 
 export type Value = number | string | Uint8Array | null;
 

@@ -5,7 +5,7 @@ import { type Candidate, compareStamps, compareText, type NodeId, ROOT } from ".
  * cycles, and the directory is shown in the root.
  */
 export type Position = number;
-export const LOST: Position = -1;
+const LOST: Position = -1;
 
 export interface Positions {
   /**

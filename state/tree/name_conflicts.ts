@@ -10,7 +10,7 @@ import {
 import type { EdgeRow, NodeRow } from "./rows.ts";
 
 /** Orders edges of different nodes that claim one name, the winner first: the highest (counter, author). */
-export function compareRivals(a: EdgeRow, b: EdgeRow): number {
+function compareRivals(a: EdgeRow, b: EdgeRow): number {
   return b.counter - a.counter || compareText(b.author, a.author) || compareText(b.node, a.node) ||
     compareText(b.slot, a.slot);
 }

@@ -13,6 +13,7 @@ import {
   FORMAT,
   formatOf,
   metaOf,
+  type Named,
   type NodeRow,
   ROOT_INO,
   rowsOf,
@@ -363,13 +364,7 @@ interface NodeData {
   readonly data: Uint8Array;
 }
 
-interface EdgeData {
-  readonly eid: number;
-  readonly parent: number;
-  readonly name: string;
-  readonly ino: number;
-  readonly sum: number;
-}
+type EdgeData = Named & { readonly sum: number };
 
 interface XattrData {
   readonly ino: number;

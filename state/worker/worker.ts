@@ -1,6 +1,6 @@
 /** The state Worker: the only writer of a volume's database and packs. */
 import { supervised } from "../../lib/supervisor/mod.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
@@ -13,11 +13,7 @@ import { errorMessage } from "./error_message.ts";
 import type { FromWorker, Together, ToWorker } from "../volume/mod.ts";
 
 /** Deno types `self` as a window here. */
-const scope = self as unknown as {
-  onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
-  postMessage(message: FromWorker, transfer?: Transferable[]): void;
-  close(): void;
-};
+const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 
 const RETRY_MS = 500;
 const FREE_MS = 60_000;

@@ -1,6 +1,6 @@
 import { WASMTIME } from "../scenarios/skip.ts";
-import { missingTool } from "../../translators/sdk/mod.ts";
 import { checkPage, type Need, ROOT } from "./page.ts";
+import { missingTool } from "../../translators/sdk/_missing_tool.ts";
 
 /** Each language has translators of its own on the page. */
 const NEEDS: readonly Need[] = [

@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type LanguageName, LANGUAGES, missingTool } from "../../translators/sdk/mod.ts";
+import { type LanguageName, LANGUAGES } from "../../translators/sdk/mod.ts";
 import { TestNode } from "./node.ts";
 import { skipUnless, WASMTIME } from "./skip.ts";
+import { missingTool } from "../../translators/sdk/_missing_tool.ts";
 
 const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 

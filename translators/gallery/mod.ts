@@ -4,13 +4,4 @@
  * @module
  */
 export { GALLERY, galleryFolder, type GalleryName } from "./gallery.ts";
-export {
-  argumentsOf,
-  type Case,
-  checkCase,
-  type Given,
-  loadCases,
-  type ParameterDefault,
-  type Run,
-  type RunResult,
-} from "./golden.ts";
+export { argumentsOf, checkCase, loadCases, type RunResult } from "./golden.ts";

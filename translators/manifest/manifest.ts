@@ -48,7 +48,7 @@ const capability = z.strictObject({
 });
 
 /** The schema of `manifest.yaml`, also published as JSON Schema for editors. */
-export const manifestSchema = z.strictObject({
+const manifestSchema = z.strictObject({
   name: z.string().regex(NAME, "must be lower-case letters, digits and -, at most 32"),
   version: z.string().min(1).max(64).default("0.0.0"),
   description: text.default(""),

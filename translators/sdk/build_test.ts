@@ -6,9 +6,10 @@ import { parse } from "yaml";
 import { checkCase, loadCases, type ParameterDefault } from "../gallery/golden.ts";
 import { runOnV8 } from "../gallery/v8_wasi_fixture.ts";
 import { buildTranslator } from "./build.ts";
-import { findTool, missingTool } from "./find_tool.ts";
+import { findTool } from "./find_tool.ts";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
 import { newTranslator } from "./new_translator.ts";
+import { missingTool } from "./_missing_tool.ts";
 
 // A script needs the engine: tests/translators/typescript_test.ts.
 for (const language of Object.keys(LANGUAGES).filter((name) => name !== "ts") as LanguageName[]) {

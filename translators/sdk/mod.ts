@@ -3,8 +3,8 @@
  *
  * @module
  */
-export { type Language, type LanguageName, LANGUAGES, RUST_TARGET, type Tool } from "./languages.ts";
-export { findTool, missingTool, type ToolFound } from "./find_tool.ts";
-export { checkTranslatorName, newTranslator } from "./new_translator.ts";
-export { type BuildOptions, buildTranslator, readRecipe, type Recipe } from "./build.ts";
+export { type Language, type LanguageName, LANGUAGES, RUST_TARGET } from "./languages.ts";
+export { findTool } from "./find_tool.ts";
+export { newTranslator } from "./new_translator.ts";
+export { type BuildOptions, buildTranslator, readRecipe } from "./build.ts";
 export { sourceChanges } from "./source_watch.ts";

@@ -17,7 +17,7 @@ const RENAMED = new Map([["gitignore", ".gitignore"], ["main.ts.txt", "main.ts"]
 export type TemplateKind = "tree" | "inverse";
 
 /** The name of a translator, as manifests have it; EINVAL says what is allowed. */
-export function checkTranslatorName(name: string): void {
+function checkTranslatorName(name: string): void {
   if (!/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
     throw new NineError(
       "EINVAL",

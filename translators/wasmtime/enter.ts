@@ -12,7 +12,7 @@ export interface Left {
 }
 
 /** Numbers of wasmtime_trap_code_t (wasmtime/trap.h). */
-export const TRAP_CODES = [
+const TRAP_CODES = [
   "stack overflow",
   "memory out of bounds",
   "heap misaligned",

@@ -5,25 +5,18 @@ import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
-import { attempt, becomeFile, openedAsMade, openFid } from "./common.ts";
+import { becomeFile, openedAsMade, openFid } from "./common.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import { type Attr, type Call, type Change, type Creation, type Later, then } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { createLink } from "./hard_link.ts";
-import {
-  flagsOfDm,
-  MAJOR_MAX,
-  makedev,
-  MINOR_MAX,
-  Open,
-  openFlags,
-  permissionsOfDm,
-  statOf,
-} from "../modes.ts";
+import { MAJOR_MAX, makedev, MINOR_MAX, Open, openFlags, permissionsOfDm, statOf } from "../modes.ts";
 import { checkNewName } from "./names.ts";
 import { noteWriter, statAsWritten } from "./own_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
+import { attempt, recover } from "../../../lib/async/later.ts";
+import { flagsOf } from "../../flags_in_mode.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -76,16 +69,12 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
         if (type === S.IFDIR) {
           // As with a new file, its creator may open it whatever its mode says.
           const maker: Call = { user: { ...request.user, standing: "owner" }, signal: request.signal };
-          const entered = attempt(() =>
-            then(session.server.open?.(node, flags, maker), (handle) => {
-              return then(became({ node, handle }), () => {});
-            })
-          );
-          return then(entered, (outcome) => {
-            if (!outcome.failed) return node;
+          const enter = () =>
+            then(session.server.open?.(node, flags, maker), (handle) => became({ node, handle }));
+          return attempt(enter, () => node, (thrown) => {
             // If the client is told that the create failed, the file must not remain.
-            return then(attempt(() => session.server.remove?.(node, request)), () => {
-              throw outcome.thrown;
+            return then(recover(() => session.server.remove?.(node, request), () => {}), () => {
+              throw thrown;
             });
           });
         }
@@ -172,7 +161,7 @@ function creation(
   const what: Creation = {
     mode: type | (permissions & (~mask | (dir.mode & mask))),
     uid: fid.user.name,
-    flags: flagsOfDm(perm),
+    flags: flagsOf(perm),
   };
   if (type === S.IFLNK) what.target = extension;
   if (type === S.IFCHR) {
@@ -207,7 +196,7 @@ function changeOf(session: Session, stat: Stat, attr: Attr): Change {
     const mode = permissionsOfDm(stat.mode, dialect!);
     // 9P2000 has no bits for setuid and its like: they stay.
     change.mode = dialect === "9P2000.u" ? mode : mode | (attr.mode & 0o7000);
-    const flags = flagsOfDm(stat.mode);
+    const flags = flagsOf(stat.mode);
     if (flags !== (attr.qid.type & (Qt.APPEND | Qt.EXCL | Qt.TMP))) change.flags = flags;
   }
   if (stat.length !== DONT_TOUCH_LENGTH) {
@@ -261,10 +250,9 @@ function apply(
   // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
   return then(server.rename(fid.node, dir, name, noReplace, request), () =>
-    then(attempt(set), (outcome) => {
-      if (!outcome.failed) return;
+    recover(set, (thrown) => {
       return then(server.rename!(fid.node, dir, oldName, true, request), () => {
-        throw outcome.thrown;
+        throw thrown;
       });
     }));
 }

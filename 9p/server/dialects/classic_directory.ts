@@ -8,12 +8,11 @@ import { type Attr, type Entry, type Later, plainAttr, then } from "../file_serv
 import { statOf } from "../modes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
+import { recover } from "../../../lib/async/later.ts";
+import { NOBODY } from "../../principal.ts";
 
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
 const ENTRY_BYTES = 80;
-
-/** The owner shown for a file whose stat fails. */
-const NOBODY = 65534;
 
 /** The requested range of a listing, and the `room` in bytes that the reply has for it. */
 interface Part {
@@ -119,8 +118,8 @@ class Page {
       this.cookie = entry.cookie;
       return true;
     };
-    try {
-      const later = then(
+    return recover(() =>
+      then(
         server.walk(this.fid.node, entry.name, this.request),
         (node) =>
           then(server.getattr(node, undefined, this.request), (attr) =>
@@ -128,11 +127,7 @@ class Page {
               isSymlink(attr) && server.readlink ? server.readlink(node, this.request) : "",
               (target) => this.#put(entry, attr, target),
             )),
-      );
-      return later instanceof Promise ? later.catch(failed) : later;
-    } catch (thrown) {
-      return failed(thrown);
-    }
+      ), failed);
   }
 
   #put(entry: Entry, attr: Attr, target: string): boolean {

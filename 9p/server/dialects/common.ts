@@ -15,6 +15,7 @@ import { checkName } from "./names.ts";
 import { checkWhole } from "./split_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
+import { attempt } from "../../../lib/async/later.ts";
 
 /** The most of a listing that one reply carries, bytes: making millions of entries at once would hold up everybody. */
 export const LISTED_BYTES_MAX = 256 * 1024;
@@ -183,22 +184,23 @@ export const common: Handlers<
 
   Tremove(session, { fid: number }, request) {
     const fid = session.fid(number, request);
-    const removed = attempt(() => {
+    const remove = () => {
       fid.asFile();
       if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be removed");
       if (!session.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
       return session.server.remove(fid.node, request);
-    });
+    };
+    const removed = attempt(remove, () => undefined, (thrown) => ({ thrown }));
     // A clunk that comes meanwhile waits for the removal.
     fid.pending.add(request);
     // The fid is clunked whether the removal works or not (rule R33).
-    return then(removed, (outcome) => {
+    return then(removed, (failure) => {
       fid.pending.delete(request);
       // Given up after a flush, it has no reply: to its client, the fid is still there.
-      if (outcome.failed && request.flushed && !(outcome.thrown instanceof NineError)) throw outcome.thrown;
+      if (failure && request.flushed && !(failure.thrown instanceof NineError)) throw failure.thrown;
       if (fid.use.kind === "open") fid.use.removeOnClose = false;
       return then(session.release(number, fid, request), () => {
-        if (outcome.failed) throw outcome.thrown;
+        if (failure) throw failure.thrown;
         request.reply("Rremove", {});
       });
     });
@@ -206,7 +208,7 @@ export const common: Handlers<
 };
 
 /** The longest known prefix of dotted parts: `9P2000.L.Google.7` is 9P2000.L, `9P2000.x` is 9P2000 (rules R02, R48). */
-export function dialectFor(version: string): Dialect | undefined {
+function dialectFor(version: string): Dialect | undefined {
   const [base, extension] = version.split(".");
   return DIALECTS.find((dialect) => extension !== undefined && dialect === `${base}.${extension}`) ??
     DIALECTS.find((dialect) => dialect === base);
@@ -367,19 +369,6 @@ function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: 
   request.reply("Rwrite", { count: data.byteLength });
 }
 
-export type Outcome = { failed: false } | { failed: true; thrown: unknown };
-
-/** Turns a synchronous or asynchronous failure into a value, so that the caller can continue. */
-export function attempt(action: () => Later<void>): Later<Outcome> {
-  const failed = (thrown: unknown): Outcome => ({ failed: true, thrown });
-  try {
-    const later = action();
-    return later instanceof Promise ? later.then(() => ({ failed: false }), failed) : { failed: false };
-  } catch (thrown) {
-    return failed(thrown);
-  }
-}
-
 /** A file that is open, before a fid stands for it. */
 export interface Opened {
   readonly node: unknown;
@@ -462,12 +451,7 @@ export function openNode(engine: Engine, node: unknown, flags: number, call: Cal
     engine.unclaim(exclusive);
     throw thrown;
   };
-  try {
-    const later = server.open ? server.open(node, kept, call) : undefined;
-    return later instanceof Promise ? later.then(opened, failed) : opened(later);
-  } catch (thrown) {
-    return failed(thrown);
-  }
+  return attempt(() => server.open?.(node, kept, call), opened, failed);
 }
 
 function closeOpened(session: Session, { node, handle, exclusive }: Opened, request: Request): Later<void> {

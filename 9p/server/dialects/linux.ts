@@ -25,6 +25,7 @@ import { getattrOf, makedev } from "../modes.ts";
 import { checkNewName, checkXattrName } from "./names.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
+import { attempt } from "../../../lib/async/later.ts";
 
 /** Of the flags that clients send along, those that mean something to a server. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.NONBLOCK | O.SYNC | O.DSYNC;
@@ -136,16 +137,8 @@ export const linux: Handlers<
         return then(openNode(session.engine, node, kept, request), became);
       });
     };
-    const create = (): Later<void> => {
-      let later: Later<{ node: unknown; handle: unknown }>;
-      try {
-        later = server.create!(fid.node, name, what, kept & ~O.TRUNC, request);
-      } catch (thrown) {
-        return instead(thrown);
-      }
-      return later instanceof Promise ? later.then(made, instead) : made(later);
-    };
-    return session.during(fid, request, create());
+    const create = () => server.create!(fid.node, name, what, kept & ~O.TRUNC, request);
+    return session.during(fid, request, attempt(create, made, instead));
   },
 
   Tmkdir(session, { dfid, name, mode, gid }, request) {

@@ -1,7 +1,7 @@
 import { NineError } from "../../../os/mod.ts";
 
 /** NAME_MAX of Linux, in bytes of UTF-8. */
-export const NAME_BYTES_MAX = 255;
+const NAME_BYTES_MAX = 255;
 
 /**
  * Throws unless `name` can be a name in a directory (rule R18). Invalid UTF-8 never gets this far: the decoder refuses

@@ -4,6 +4,7 @@ import type { Engine } from "../engine.ts";
 import { type Call, type FileLocks, type Later, type LockRequest, then } from "../file_server.ts";
 import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Calls } from "./calls.ts";
+import { always } from "../../../lib/async/later.ts";
 
 /** The handle of a direct session: what an open fid is to a 9P session. */
 export interface OpenFile {
@@ -44,13 +45,7 @@ export class OpenFiles {
     return then(this.calls.interrupt(open), () => {
       engine.unclaim(open.exclusive);
       engine.locks.releaseThrough(open.file, open);
-      let closed: Later<void> | undefined;
-      try {
-        closed = engine.server.close?.(open.node, open.handle, call);
-        return closed instanceof Promise ? closed.finally(drop) : undefined;
-      } finally {
-        if (!(closed instanceof Promise)) drop();
-      }
+      return always(() => engine.server.close?.(open.node, open.handle, call), drop);
     });
   }
 

@@ -22,7 +22,7 @@ export interface Register {
 
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
-export function isBit({ coil, discrete }: Register): boolean {
+function isBit({ coil, discrete }: Register): boolean {
   return (coil ?? discrete) !== undefined;
 }
 

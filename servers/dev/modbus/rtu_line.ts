@@ -101,7 +101,7 @@ export class RtuLine implements Line {
 }
 
 /** Finds a frame by its contents. USB adapters and the scheduler blur the pauses that are meant to separate frames. */
-export function findAnswer(bytes: Uint8Array, id: number, request: Uint8Array): Uint8Array | undefined {
+function findAnswer(bytes: Uint8Array, id: number, request: Uint8Array): Uint8Array | undefined {
   for (let at = bytes.indexOf(id); at >= 0; at = bytes.indexOf(id, at + 1)) {
     if ((bytes[at + 1] & ~EXCEPTION) !== request[0]) continue;
     const end = at + 1 + (bytes[at + 1] & EXCEPTION ? EXCEPTION_BYTES : answerBytes(request));

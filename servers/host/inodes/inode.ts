@@ -176,13 +176,10 @@ export class Inodes {
   #device(dirfd: number, name: Uint8Array<ArrayBuffer>): Device {
     const number = stat.dev;
     if (this.#lastDevice?.number === number) return this.#lastDevice;
-    let device = this.#devices.get(number);
-    if (device === undefined) {
-      device = readDevice(number, dirfd, name);
-      this.#devices.set(number, device);
-    }
-    this.#lastDevice = device;
-    return device;
+    return this.#lastDevice = this.#devices.getOrInsertComputed(
+      number,
+      () => readDevice(number, dirfd, name),
+    );
   }
 
   #path(device: Device): number {

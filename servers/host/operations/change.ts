@@ -1,4 +1,13 @@
-import { canWrite, type Change, NineError, O, type Principal, S, type Timestamp } from "../../../9p/mod.ts";
+import {
+  canWrite,
+  type Change,
+  NineError,
+  NOBODY,
+  O,
+  type Principal,
+  S,
+  type Timestamp,
+} from "../../../9p/mod.ts";
 import { AT, c, errno, failure, interrupted, UTIME_NOW, UTIME_OMIT } from "../../../os/libc/mod.ts";
 import { writeFlags } from "../inodes/flags.ts";
 import type { Handle } from "../handle.ts";
@@ -9,8 +18,6 @@ import type { Tree } from "../tree.ts";
 
 /** -1 for chown(2): leave this one. */
 const KEEP_ID = 0xffffffff;
-/** What a principal without a number maps to. */
-const NOBODY = 65534;
 
 /** The descriptor of the file that is changed: O_PATH unless `isOpen`. */
 interface Changed {

@@ -1,4 +1,4 @@
-import { type Attr, type Entry, Errno, NineError, plainAttr, S, type U64 } from "../../../9p/mod.ts";
+import { type Attr, type Entry, Errno, NineError, NOBODY, plainAttr, S, type U64 } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
 import { GRAIN_MS } from "../../../lib/time/clock_grain.ts";
 import { stale } from "../descriptors.ts";
@@ -13,8 +13,6 @@ import type { Tree } from "../tree.ts";
 const UNNAMED_MAX = 11;
 /** How much of such a name is shown. */
 const SHOWN_BYTES = 40;
-/** The owner shown for a file whose stat fails. */
-const NOBODY = 65534;
 
 /** The entries of a directory as they were at one time, or those of them that have been read so far. */
 class Listing {

@@ -1,8 +1,9 @@
-import { type Call, type FileServer, NineError, O, pathOfText, plainAttr, Qt, S } from "../../../9p/mod.ts";
+import { type FileServer, NineError, O, pathOfText, plainAttr, Qt, S } from "../../../9p/mod.ts";
 import { differences } from "../../../state/store/mod.ts";
 import { escapeJson } from "../../../lib/text/escape.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import type { VolumeStore } from "../store.ts";
+import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** The name of the differences in the directory of snapshots. No snapshot's name begins with `@`. */
 const DIRECTORY = "@diff";
@@ -65,21 +66,14 @@ export function withDifferences<N extends object, H>(
   }
 
   const isStep = (node: N | Step<N>): node is Step<N> => node instanceof Step;
-  const over = <Args extends unknown[], R>(
-    own: (node: Step<N>, ...args: Args) => R,
-    other: (node: N, ...args: Args) => R,
-  ) =>
-  (node: N | Step<N>, ...args: Args): R => isStep(node) ? own(node, ...args) : other(node, ...args);
 
   return {
     ...(past as unknown as FileServer<N | Step<N>, H | Lines>),
-    qid: over<[], ReturnType<typeof past.qid>>(qid, (node) => past.qid(node)),
-    name: over<[], string>(({ name }) => name, (node) => past.name(node)),
-    parent: over<[], N | Step<N>>(({ parent }) => parent, (node) => past.parent(node)),
-    getattr: over<[unknown, Call], ReturnType<typeof past.getattr>>(
-      attr,
-      (node, handle, call) => past.getattr(node, handle as H | undefined, call),
-    ) as FileServer<N | Step<N>, H | Lines>["getattr"],
+    qid: (node) => isStep(node) ? qid(node) : past.qid(node),
+    name: (node) => isStep(node) ? node.name : past.name(node),
+    parent: (node) => isStep(node) ? node.parent : past.parent(node),
+    getattr: (node, handle, call) =>
+      isStep(node) ? attr(node) : past.getattr(node, handle as H | undefined, call),
     walk(dir, name, call) {
       if (!isStep(dir) && name !== DIRECTORY) return past.walk(dir, name, call);
       if (!isStep(dir) && past.parent(dir) !== dir) return past.walk(dir, name, call);
@@ -100,9 +94,7 @@ export function withDifferences<N extends object, H>(
     },
     read(node, handle, offset, into, call) {
       if (!isStep(node)) return past.read!(node, handle as H, offset, into, call);
-      const part = (handle as Lines).bytes.subarray(offset, offset + into.byteLength);
-      into.set(part);
-      return part.byteLength;
+      return readBytes((handle as Lines).bytes, offset, into);
     },
     list: (node, handle, cookie, max, withAttr, call) =>
       isStep(node) ? [] : past.list!(node, handle as H, cookie, max, withAttr, call),

@@ -322,8 +322,7 @@ export class Journal {
   }
 
   #putAuthor(author: Author): void {
-    const { key, number, hash, seen } = this.#authors.get(author)!;
-    this.#sql.putAuthor.run(authorBytes(author), key, number, hash, packSeen(seen));
+    this.setAuthor(author, this.#authors.get(author)!);
   }
 }
 

@@ -10,7 +10,7 @@ export const FRAME = {
 
 /** `length[4] kind[1]`, little-endian. `length` counts only the payload. */
 const HEAD_BYTES = 5;
-export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
+const FRAME_BYTES_MAX = 4 * 1024 * 1024;
 /** Backpressure: the writer waits while the Worker has more unprocessed bytes than this. */
 const WAITING_BYTES_MAX = 8 * 1024 * 1024;
 

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
@@ -95,7 +94,7 @@ export class OnDemand {
   #fetched({ descriptor, size, start, end, withLists }: Wanted): Promise<void> {
     const from = Math.floor(start / FETCH_BYTES) * FETCH_BYTES;
     const to = Math.min(size, Math.ceil(end / FETCH_BYTES) * FETCH_BYTES);
-    const key = `${Buffer.from(descriptor).toString("hex")} ${from} ${to} ${withLists}`;
+    const key = `${descriptor.toHex()} ${from} ${to} ${withLists}`;
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
     if (!this.#options.isCarried()) {

@@ -2,6 +2,7 @@ import type { IndexProgress } from "../index/index_progress.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ChangeGate } from "../change_gate.ts";
 import type { FreeSpace } from "./free_space.ts";
+import { pause } from "../../../lib/async/pause.ts";
 
 const COLLECT_MS = 6 * 3600 * 1000;
 /**
@@ -71,7 +72,7 @@ export class CollectionScheduler {
     for (let tries = 1;; tries++) {
       if (await shrink(settles).then(() => true, () => false)) return true;
       if (tries === 2 || !space.isFull) return false;
-      await pause();
+      await pause(PAUSE_MS);
     }
   }
 
@@ -166,13 +167,9 @@ export class CollectionScheduler {
         if (tries === TRIES_MAX || this.#isClosed || !space.isFull) throw thrown;
         space.release("freeing");
       }
-      await pause();
+      await pause(PAUSE_MS);
     }
   }
-}
-
-function pause(): Promise<void> {
-  return new Promise((wake) => setTimeout(wake, PAUSE_MS));
 }
 
 function notErased(): NineError {

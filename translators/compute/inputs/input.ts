@@ -4,6 +4,7 @@ import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { versionOf } from "../key.ts";
+import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */
 export interface Input {
@@ -124,11 +125,7 @@ export function textInput(text: string, path: string, mtimeSec: number): Input {
     version: versionOf(hash),
     mtimeSec,
     whole: () => bytes,
-    read(offset, into) {
-      const part = bytes.subarray(offset, offset + into.byteLength);
-      into.set(part);
-      return part.byteLength;
-    },
+    read: (offset, into) => readBytes(bytes, offset, into),
     verify() {},
     close() {},
   };

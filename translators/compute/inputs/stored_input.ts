@@ -17,7 +17,8 @@ import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
-import { orElse } from "../../../lib/async/later.ts";
+import { attempt, orElse } from "../../../lib/async/later.ts";
+import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 const HASHES_MAX = 20_000;
 /** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
@@ -43,7 +44,7 @@ export function identityOf({ qid, size, mtimeSec, mtimeNsec, ctimeSec, ctimeNsec
 }
 
 /** Only regular files are inputs, not streams or control files. EINVAL, or EISDIR. */
-export function checkRegular({ qid, mode, size }: Attr, path: string): void {
+function checkRegular({ qid, mode, size }: Attr, path: string): void {
   if (qid.type & Qt.DIR) {
     throw new NineError("EISDIR", `${path} is a directory: name files, or a glob as ${path}/*`);
   }
@@ -218,11 +219,7 @@ class StoredInput implements Input {
 
   read(offset: number, into: Uint8Array): Later<number> {
     const wanted = into.subarray(0, Math.max(0, this.size - offset));
-    if (this.#bytes) {
-      const part = this.#bytes.subarray(offset, offset + wanted.byteLength);
-      wanted.set(part);
-      return part.byteLength;
-    }
+    if (this.#bytes) return readBytes(this.#bytes, offset, wanted);
     if (this.#options.seeks) return this.#readAt(offset, wanted);
     return then(this.#readAt(offset, wanted), (count) => {
       this.#seen(offset, wanted.subarray(0, count));
@@ -259,16 +256,8 @@ class StoredInput implements Input {
 
   isCurrent(call: Call): Later<boolean> {
     const { server, node } = this.#options;
-    try {
-      const attr = server.getattr(node, undefined, call);
-      const isSame = then(
-        attr,
-        (now) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity,
-      );
-      return isSame instanceof Promise ? isSame.catch(() => false) : isSame;
-    } catch {
-      return false;
-    }
+    const isSame = (now: Attr) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity;
+    return attempt(() => server.getattr(node, undefined, call), isSame, () => false);
   }
 
   close(): void {

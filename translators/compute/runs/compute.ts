@@ -55,10 +55,7 @@ interface TreeRun {
   readonly listedBytes?: number;
 }
 
-interface Work {
-  readonly tree: TreeRun | undefined;
-  readonly module: Module;
-  readonly argv: readonly string[];
+interface Work extends Omit<Step, "report"> {
   readonly key: string;
   readonly sources: readonly Input[];
   /** The run's own call, as the first user who asked. */

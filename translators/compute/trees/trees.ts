@@ -7,6 +7,7 @@ import type { Output } from "../output.ts";
 import type { PipelineOutput } from "../pipeline_output.ts";
 import { MemberOutput } from "./member_output.ts";
 import { Tree } from "./tree.ts";
+import { recover } from "../../../lib/async/later.ts";
 
 /** Memory of all parsed listings. The one that was used last stays in any case. */
 const MEMORY_BYTES_MAX = 512 * 1024 * 1024;
@@ -36,12 +37,7 @@ export class Trees {
 
   /** False also where a module is missing: the output is then a file, and opening that gives the reason. */
   makesTree(stages: readonly Stage[]): Later<boolean> {
-    try {
-      const found = then(this.firstOf(stages), (first) => first !== undefined);
-      return found instanceof Promise ? found.catch(() => false) : found;
-    } catch {
-      return false;
-    }
+    return recover(() => then(this.firstOf(stages), (first) => first !== undefined), () => false);
   }
 
   /** The first tree translator among the stages. */

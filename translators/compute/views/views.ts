@@ -9,6 +9,7 @@ import { Lens } from "./lens.ts";
 import { OpenView } from "./open_view.ts";
 import type { RefusedTexts } from "./refused_texts.ts";
 import { changedMeanwhile, checkWritable, type Found, replaceSource, type Source } from "./replace_source.ts";
+import { attempt } from "../../../lib/async/later.ts";
 
 /** Limits for one user's drafts. All users together may have twice as much. */
 const LIMITS = { views: 64, bytes: 4 * 1024 ** 3 };
@@ -58,12 +59,7 @@ export class Views {
 
   /** Whether the pipeline's output can be saved. It is asked at each walk, and never fails. */
   isWritable(pipeline: string): Later<boolean> {
-    try {
-      const obstacle = this.#obstacle(this.outputs.pipeline(pipeline));
-      return obstacle instanceof Promise ? obstacle.then((text) => !text, () => false) : !obstacle;
-    } catch {
-      return false;
-    }
+    return attempt(() => this.#obstacle(this.outputs.pipeline(pipeline)), (text) => !text, () => false);
   }
 
   /** EROFS unless `isWritable`; EACCES unless the caller may read, compute with and write the source. */

@@ -1,6 +1,7 @@
 import { reasonOf } from "../../../os/mod.ts";
 import type { FileInput, Input } from "../../wasi/mod.ts";
 import { RunStop } from "./stop.ts";
+import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** Asks the main isolate for at most `count` bytes of the input. They are gone with the next call. */
 type Ask = (offset: number, count: number) => Uint8Array;
@@ -12,7 +13,7 @@ const SEEK_BYTES = 16 * 1024;
 /** A guest's standard input: a regular file if `seekableBytes` is its size, else a stream. */
 export function guestInput(source: Uint8Array | Ask, seekableBytes: number | undefined): Input | FileInput {
   const readAt = source instanceof Uint8Array
-    ? (into: Uint8Array, offset: number) => copy(source.subarray(offset), into)
+    ? (into: Uint8Array, offset: number) => readBytes(source, offset, into)
     : chunked(source, seekableBytes === undefined ? CHUNK_BYTES : SEEK_BYTES);
   if (seekableBytes !== undefined) {
     return { size: seekableBytes, readAt: (into, at) => at < seekableBytes ? readAt(into, at) : 0 };
@@ -39,11 +40,11 @@ function chunked(ask: Ask, firstBytes: number): FileInput["readAt"] {
       const ahead = offset >= start && offset < start + 2 * chunk.length ? 2 * chunk.length : 0;
       const raw = orStop(ask, offset, Math.min(CHUNK_BYTES, Math.max(firstBytes, ahead, into.length)));
       if (raw.length > buffer.length) buffer = new Uint8Array(raw.length);
-      chunk = buffer.subarray(0, copy(raw, buffer));
+      chunk = buffer.subarray(0, readBytes(raw, 0, buffer));
       start = offset;
       if (raw.length === 0) end = offset;
     }
-    return copy(chunk.subarray(offset - start), into);
+    return readBytes(chunk, offset - start, into);
   };
 }
 
@@ -55,10 +56,4 @@ function orStop(ask: Ask, offset: number, count: number): Uint8Array {
     // To go on with half of the input would give half of a result.
     throw new RunStop("input", `The input could not be read: ${reasonOf(thrown)}`);
   }
-}
-
-function copy(bytes: Uint8Array, into: Uint8Array): number {
-  const part = bytes.subarray(0, into.length);
-  into.set(part);
-  return part.length;
 }

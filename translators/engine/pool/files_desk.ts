@@ -9,7 +9,7 @@ import {
   O,
   then,
 } from "../../../9p/mod.ts";
-import { always } from "../../../lib/async/later.ts";
+import { always, recover } from "../../../lib/async/later.ts";
 import { DATA_BYTES_MAX, type FileOp, LIST_MAX, type NodeCard } from "../protocol/remote_files.ts";
 import type { Preopen } from "../run.ts";
 import type { RunOrder } from "../protocol/messages.ts";
@@ -68,8 +68,9 @@ export class FilesDesk {
 
   /** Closes and drops everything, ignoring errors. */
   close(): void {
-    for (const handle of [...this.#handles.keys()]) this.#quietly(() => this.#close(handle));
-    for (const known of this.#nodes.values()) this.#quietly(() => known.tree.server.drop?.(known.node));
+    // The run has ended, so no guest is left to hear of a failure.
+    for (const handle of [...this.#handles.keys()]) recover(() => this.#close(handle), () => {});
+    for (const known of this.#nodes.values()) recover(() => known.tree.server.drop?.(known.node), () => {});
     this.#nodes.clear();
     this.#passing.clear();
   }
@@ -266,15 +267,6 @@ export class FilesDesk {
     const { server, call } = open.node.tree;
     const { node } = open.node;
     return always(() => server.close?.(node, open.handle, call), () => server.drop?.(node));
-  }
-
-  #quietly(action: () => Later<void>): void {
-    try {
-      const later = action();
-      if (later instanceof Promise) later.catch(() => {});
-    } catch {
-      // The run is over.
-    }
   }
 }
 

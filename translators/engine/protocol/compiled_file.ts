@@ -7,7 +7,7 @@ import { concatenate } from "../../../lib/concatenate.ts";
 
 const MAGIC = new TextEncoder().encode("lux9 cwasm 1   \n");
 const DIGEST_BYTES = 32;
-export const COMPILED_HEAD_BYTES = MAGIC.length + DIGEST_BYTES;
+const COMPILED_HEAD_BYTES = MAGIC.length + DIGEST_BYTES;
 
 export function compiledHead(code: Uint8Array): Uint8Array {
   return concatenate([MAGIC, createHash("sha256").update(code).digest()]);
