@@ -8,7 +8,7 @@ export interface Use {
   readonly kind: "read" | "write" | "move";
   /** The file whose contents or attributes it is about. */
   readonly file?: Backing;
-  /** The names that it makes or removes: that of a file, or `name` in a directory. */
+  /** The names that it makes or removes: a file's own name, or `name` in a directory. */
   readonly places?: readonly (Location | Backing & { readonly name?: string })[];
   /** The open file that it goes through. */
   readonly handle?: object | undefined;

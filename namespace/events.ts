@@ -44,7 +44,7 @@ export class Events {
     return this.#caches.size > 0;
   }
 
-  /** Whether the session is that of a mount. */
+  /** Whether the session belongs to a mount. */
   isCaching(session: object): boolean {
     return this.#caches.values().some((one) => one === session);
   }

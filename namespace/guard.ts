@@ -92,7 +92,7 @@ export class Guard {
     return this.#reported.has(thrown as object);
   }
 
-  /** Throws where the policies deny it. `name` is that of a new file in the node. */
+  /** Throws where the policies deny it. `name` names a new file in the node. */
   #leave(node: Node, action: Action, call: Call, name?: string): Leave {
     const { user } = call;
     if (user.standing === "owner") return "free";

@@ -48,7 +48,7 @@ export interface User {
   readonly exports?: readonly Export[];
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];
-  /** The session is that of a token or an agent, which acts for the user. */
+  /** The session belongs to a token or an agent, which acts for the user. */
   readonly isDelegated?: boolean;
   /** The node's own observer, which reads everybody's errors despite its scopes. No client can claim this. */
   readonly isObserver?: boolean;
@@ -186,7 +186,7 @@ export interface FileServer<N = unknown, H = unknown> {
    */
   readonly hasGlobalQids?: boolean;
 
-  /** At once and from memory: the node's qid. The version may be that of the last look. */
+  /** At once and from memory: the node's qid. The version may date from the last stat. */
   qid(node: N): Qid;
   /** At once and from memory: the node's last known name; `/` for a root. */
   name(node: N): string;

@@ -69,7 +69,7 @@ interface ViewPlace {
   readonly path: string;
 }
 
-/** The place in the tree that a node stands for. The members of a tree share that of its input. */
+/** The place in the tree that a node stands for. The members of a tree share its input's place. */
 interface Target {
   node: object;
   /** Reference count. The node is held while it is above 0. */

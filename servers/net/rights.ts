@@ -24,7 +24,7 @@ export interface Permit extends Endpoint {
 }
 
 /**
- * Services there trust whoever reaches them: loopback, link-local with the metadata services of clouds, and the unspecified
+ * Services there trust any client that reaches them: loopback, link-local with the metadata services of clouds, and the unspecified
  * addresses, which lead to loopback. A range includes them only if it lies inside them.
  */
 const GUARDED: readonly (readonly [string, number])[] = [

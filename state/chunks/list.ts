@@ -65,7 +65,7 @@ export class List {
     return isZero(id) ? undefined : id;
   }
 
-  /** The entries that are not holes, as contents of their own. `depth` is that of this list. */
+  /** The entries that are not holes, as contents of their own. `depth` is this list's depth. */
   parts(depth: number): (Descriptor & { readonly id: Uint8Array })[] {
     const parts = [];
     for (let i = 0; i < this.count; i++) {

@@ -30,7 +30,7 @@ export class Extents {
   /** The written ranges, sorted and disjoint. */
   readonly #written: Extent[] = [];
 
-  /** `size` is that of the last version, and `spans` came after it. */
+  /** `size` is the last version's size, and `spans` came after it. */
   constructor(size: number, spans: readonly Span[] = []) {
     this.size = this.baseEnd = size;
     for (const span of spans) {

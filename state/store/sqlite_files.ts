@@ -18,7 +18,7 @@ const WAL_MAGIC = [0x37, 0x7f, 0x06];
 const WRITE_VERSION_AT = 18;
 const WAL_VERSION = 2;
 
-/** Splits `app.db-wal` into `app.db` and `-wal`. Any other name is that of the database itself. */
+/** Splits `app.db-wal` into `app.db` and `-wal`. Any other name names the database itself. */
 export function splitCompanion(name: string): { database: string; suffix: Companion | "" } {
   const suffix = COMPANIONS.find((each) => name.length > each.length && name.endsWith(each)) ?? "";
   return { database: name.slice(0, name.length - suffix.length), suffix };

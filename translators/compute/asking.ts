@@ -8,7 +8,7 @@ import type { OpenTree } from "./trees/tree.ts";
 
 /** The longest chain of computed files. */
 const DEPTH_MAX = 16;
-/** How many inputs are opened for one computed file, those of what it is made from included. */
+/** How many inputs are opened for one computed file, including the inputs of its inputs. */
 const INPUTS_MAX = 10_000;
 /** Of short inputs that are kept in memory for one computed file. */
 const PINNED_BYTES_MAX = 16 * 1024 * 1024;

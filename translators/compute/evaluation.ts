@@ -42,7 +42,7 @@ export class Evaluation {
   #failure: { readonly thrown: unknown } | undefined;
   /** The run that is under way for it; held. */
   #run: SharedRun | undefined;
-  /** Its output is that of the whole pipeline, and can be read as it comes. */
+  /** Its output is the whole pipeline's output, and can be read as it comes. */
   #isLast = false;
   #isWanted = true;
   #waiting: PromiseWithResolvers<void> | undefined;

@@ -223,7 +223,7 @@ export class WasmEngine {
   }
 }
 
-/** js runs code of whoever may read `/x`. */
+/** js runs code from any user who may read `/x`. */
 function isTrustedBuiltIn(module: ModuleSource): boolean {
   return "path" in module && TRUSTED.has(module.path);
 }

@@ -85,7 +85,7 @@ function isFolder({ attr }: Pick<Copied, "attr">): boolean {
   return (attr.mode & S.IFMT) === S.IFDIR;
 }
 
-/** Removes what a failed move has made in a directory, and nothing else. The paths are those of the source. */
+/** Removes only the files that a failed move has made in a directory. The paths are the source's. */
 async function removeCopies(
   source: Place,
   { side, path: top }: Place,

@@ -61,7 +61,7 @@ export function remoteSide(tree: Tree): CopySide {
       const stored: number[] = [Errno.ENODATA, Errno.EOPNOTSUPP, Errno.EACCES];
       return await file.getxattr(EXPLAIN_XATTR, signal).then(() => true, (thrown) => {
         if (signal?.aborted || tree.client.end) throw thrown;
-        // Any other error is that of a recipe which does not work.
+        // Any other error comes from a broken recipe.
         return !stored.includes(errnoOf(thrown));
       });
     },

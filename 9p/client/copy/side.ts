@@ -17,7 +17,7 @@ export interface CopyAttr {
   readonly rdev: number;
   /** How many names the file has. */
   readonly nlink: number;
-  /** Which file it is among those of its side, as far as that side knows. */
+  /** Identifies the file on its side, as far as that side knows. */
   readonly id: U64;
   /** Changes with the contents; 0 for a file that is generated on reading. */
   readonly version: number;

@@ -27,7 +27,7 @@ export function checkNewName(name: string): void {
   }
 }
 
-/** Throws unless `name` can be that of an extended attribute. A list of them ends each by a NUL, as strings of C do. */
+/** Throws unless `name` is valid for an extended attribute. In a list, a NUL ends each name. */
 export function checkXattrName(name: string): void {
   if (!name.includes("\0")) return;
   throw new NineError(

@@ -34,7 +34,7 @@ const SLEEPS = 2;
  * 1. The connection's own read is never pending while this polls: polling is synchronous, within `read`.
  * 2. After READS_IN_A_ROW_MAX or ROW_MS_MAX of polled reads the event loop sleeps once, and sees to everybody.
  * 3. Nobody polls while another socket of the service was active within ALONE_MS.
- * 4. Sent bytes stay in order: whoever calls `write` waits for its end before the next, and what the kernel did not
+ * 4. Sent bytes stay in order: the caller awaits each `write` before the next, and the part that the kernel did not
  *    take is the caller's to write again.
  */
 export class EagerSocket implements Duplex {

@@ -4,7 +4,7 @@ import { Errno } from "../../../os/mod.ts";
 const NOT_TRIED: readonly number[] = [Errno.ENAMETOOLONG, Errno.EMFILE, Errno.ENFILE, Errno.ENOMEM];
 
 /**
- * Whether somebody listens on the unix socket at that path, also from another network namespace, as that of a container.
+ * Whether somebody listens on the unix socket at that path, also from another network namespace, such as a container's.
  * Only connecting tells: /proc/net/unix lists the sockets of one namespace, by the paths that they were bound to.
  */
 export function isListenedOn(path: string): boolean {

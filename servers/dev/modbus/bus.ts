@@ -17,7 +17,7 @@ export class Bus {
   /** By id: why the last request did not reach the device. */
   readonly #unreached = new Map<number, string>();
 
-  /** `id` is that of registers which name none. `onChange` is called whenever `trouble` may have changed. */
+  /** `id` is the default for registers that name none. `onChange` is called whenever `trouble` may have changed. */
   constructor(readonly line: Line, readonly id: number, readonly onChange: () => void) {}
 
   get trouble(): string | undefined {

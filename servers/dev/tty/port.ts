@@ -17,7 +17,7 @@ export class Port implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
 
-  /** The first attempt is made at once. `settings` are those of each open. */
+  /** The first attempt is made at once. `settings` apply at each open. */
   constructor(readonly path: string, public settings: LineSettings, listener: PortListener) {
     this.#running = this.#run(listener);
   }

@@ -22,7 +22,7 @@ class Listing {
   unnamed: readonly string[] = [];
   /** Given up to save memory, or because the directory has changed: go on from the cookie. */
   dead = false;
-  /** How many of its entries are counted as those of a handle. */
+  /** How many of its entries are charged to a handle. */
   reserved = 0;
   /** The directory's time of change when the reading began. No program can set it, and every other change shows in it. */
   readonly #ctimeSec = stat.ctimeSec;
@@ -113,7 +113,7 @@ export class Listings {
 
 /**
  * The entries after `cookie`. Without attributes they may come from the cache, are then shared (not to be changed), and
- * their qid.version is that of when the directory was read; all else about them is current. With attributes, everything
+ * their qid.version dates from when the directory was read; all else about them is current. With attributes, everything
  * is current.
  */
 export function list(

@@ -134,7 +134,7 @@ export function filesAt(past: PastReader, names: readonly string[]): Map<number,
 }
 
 /**
- * Whether the row is that of a new, still empty file. It depends on timing whether the index ever had such a
+ * Whether the row describes a new, still empty file. It depends on timing whether the index ever had such a
  * row, so it counts as a version only if nothing was written later.
  */
 function isUnwritten({ size, btime, mtime }: NodeRow): boolean {

@@ -37,7 +37,7 @@ export class OpenBatch {
   #records: Changes[] = [];
   readonly #changed = new Set<DocId>();
 
-  /** `number` is that of the first record. */
+  /** `number` is the first record's number. */
   constructor(documents: Documents, author: Author, number: number) {
     this.#documents = documents;
     this.#author = author;
