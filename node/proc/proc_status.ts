@@ -1,10 +1,7 @@
 import { children } from "../../lib/supervisor/mod.ts";
 import type { PageCounts } from "../../lib/supervisor/pages/mod.ts";
 import { procDetails, procJobs } from "./proc_details.ts";
-
-export interface Services {
-  states(): { readonly name: string; readonly state: string }[];
-}
+import type { Services } from "../service/declaration.ts";
 
 /** `/proc/NAME/status.json`, and a row of `lux9 ps`. */
 export interface ProcStatus {

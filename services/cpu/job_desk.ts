@@ -14,10 +14,10 @@ import {
   type Refusal,
 } from "./server/mod.ts";
 import { principalOf } from "../../node/config/mod.ts";
-import { procJobs } from "../proc/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { nearData } from "./near_data.ts";
 import type { Offers } from "./offers.ts";
+import { procJobs } from "../../node/proc/proc_details.ts";
 
 /** The defaults of the key `cpu`. */
 const JOBS = 32;

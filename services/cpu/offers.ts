@@ -5,10 +5,10 @@ import { Serial } from "../../lib/async/serial.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { joinPath, removeQuietly } from "../../os/mod.ts";
 import { type FilesAnswer, JsonLines, type Refusal } from "./server/mod.ts";
-import { procJobs } from "../proc/mod.ts";
 import { type CpuHost, type Served, servedFromTree } from "./cpu_host.ts";
 import { jobEnd } from "./job_end.ts";
 import { offeredFolder } from "./offered_folder.ts";
+import { procJobs } from "../../node/proc/proc_details.ts";
 
 const OFFERS_MAX = 1024;
 /** Connections to one offer. A job has one, and old ones linger after a break. */

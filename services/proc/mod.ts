@@ -3,6 +3,5 @@
  *
  * @module
  */
-export { procJobs } from "../../node/proc/proc_details.ts";
 export { procFiles, procJson } from "./proc_files.ts";
 export type { ProcStatus } from "../../node/proc/proc_status.ts";

@@ -5,6 +5,7 @@ import type { Dispatcher } from "../scheduler/mod.ts";
 import { type Declared, withDeclared } from "./declared.ts";
 import { type Limits, readLimits, withSettings, writeLimits } from "./limits.ts";
 import { type Kind, type Setting, type Unit, UNITS, type Value } from "./settings.ts";
+import { Serial } from "../../lib/async/serial.ts";
 
 /** How long a volume without limits is still counted after a query. */
 const LINGER_MS = 30_000;
@@ -27,7 +28,7 @@ export class Quotas {
   #declared: Declared;
   #limits: Limits;
   readonly #usages = new Map<string, Usage>();
-  #changing: Promise<unknown> = Promise.resolve();
+  readonly #changing = new Serial();
   #counting = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -99,15 +100,13 @@ export class Quotas {
   }
 
   #change(change: () => unknown): Promise<void> {
-    const done = this.#changing.then(async () => {
+    return this.#changing.run(async () => {
       await change();
       this.#limits = withDeclared(this.#stored, this.#declared);
       this.dispatcher.setTerms(this.#limits.users);
       await this.#enforceAll();
       this.#stopLater();
     });
-    this.#changing = done.catch(() => {});
-    return done;
   }
 
   #isLimited(volume: string): boolean {

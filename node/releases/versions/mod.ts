@@ -6,5 +6,5 @@
 export { Keeper } from "./keeper.ts";
 export { KeeperLink } from "./keeper_link.ts";
 export { launchCommand } from "./launch_command.ts";
-export { type Outcome, rollbackRefusal, type Trial, type Version } from "./state.ts";
+export { rollbackRefusal, type Trial } from "./state.ts";
 export { VersionsFolder } from "./versions_folder.ts";

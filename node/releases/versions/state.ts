@@ -44,9 +44,7 @@ export const STATE = z.looseObject({
   last: OUTCOME.optional(),
 });
 
-export type Version = z.infer<typeof VERSION>;
 export type Trial = z.infer<typeof TRIAL>;
-export type Outcome = z.infer<typeof OUTCOME>;
 export type VersionsState = z.infer<typeof STATE>;
 
 export type TrialEnd =

@@ -3,6 +3,7 @@ import { escapeText } from "../../../lib/text/escape.ts";
 import { replaceFile } from "../../../os/mod.ts";
 import type { Versions } from "../../../lib/supervisor/swap_step.ts";
 import { CODE, Version } from "./version.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 
 const STEPS_MAX = 500;
 
@@ -28,7 +29,7 @@ export interface Remembered extends Versions<Version> {
 export class History {
   /** The oldest first. */
   readonly steps: Step[] = [];
-  #written: Promise<unknown> = Promise.resolve();
+  readonly #writing = new Serial();
 
   constructor(readonly file: string) {}
 
@@ -63,13 +64,11 @@ export class History {
       abandoned: versions.abandoned?.code,
       steps: this.steps,
     });
-    const writing = this.#written.then(() => replaceFile(this.file, text));
-    this.#written = writing.catch(() => {});
-    return writing;
+    return this.#writing.run(() => replaceFile(this.file, text));
   }
 
   async close(): Promise<void> {
-    await this.#written;
+    await this.#writing.idle;
   }
 }
 
