@@ -5,7 +5,7 @@ import { missingTool } from "../../translators/sdk/_missing_tool.ts";
 /** Each language has translators of its own on the page. */
 const NEEDS: readonly Need[] = [
   { pattern: /./, missing: () => WASMTIME.isThere() ? undefined : WASMTIME.reason },
-  { pattern: /shout/, missing: () => missingTool("rust") },
+  { pattern: /--lang rust/, missing: () => missingTool("rust") },
   { pattern: /redact/, missing: () => missingTool("go") },
   { pattern: /numbered/, missing: () => missingTool("c") },
 ];
