@@ -4,7 +4,7 @@ export { concatenate } from "../lib/concatenate.ts";
 export { escapeJson, escapeLines, escapeText } from "../lib/text/escape.ts";
 export { evictOldest } from "../lib/evict_oldest.ts";
 export { ioBuffer } from "../lib/io/io_buffer.ts";
-export { nap } from "../lib/time/nap.ts";
+export { nap } from "../lib/async/nap.ts";
 export { orAborted } from "../lib/async/or_aborted.ts";
 export { mapConcurrently, Slots } from "../lib/async/slots.ts";
 export { TimeBudget } from "../lib/time/time_budget.ts";

@@ -22,7 +22,7 @@ import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { print, visible, warn } from "../output.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
-import { packageFolder } from "../../services/packages/pins.ts";
+import { packageFolder } from "../../node/config/schema/package_pins.ts";
 
 interface Options extends HomeOptions {
   readonly yes?: boolean;

@@ -7,7 +7,7 @@ import { Exit } from "../exit.ts";
 import { print, printJson, printTable, visible, warn } from "../output.ts";
 import { fingerprintOf } from "../signing/mod.ts";
 import { type HomeOptions, Registries, withHomeOption } from "./registries.ts";
-import { REGISTRY_NAME } from "../../services/packages/pins.ts";
+import { REGISTRY_NAME } from "../../node/config/schema/package_pins.ts";
 
 export function defineSearch(command: Command): void {
   withHomeOption(command)

@@ -12,7 +12,7 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import { reach } from "../reach.ts";
 import { type RepositoryKind, sourceAt } from "../signing/mod.ts";
 import { progress } from "../terminal/mod.ts";
-import { type Pin, pinIn } from "../../services/packages/pins.ts";
+import { type Pin, pinIn } from "../../node/config/schema/package_pins.ts";
 
 export const REGISTRY: RepositoryKind = { command: "registry", volume: "registry" };
 /** The name of the volume `registry`, which needs no `lux9 registry add`. */

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers";
-import { nap } from "../time/nap.ts";
+import { nap } from "./nap.ts";
 
 /** How long pieces of work follow each other before the event loop sleeps, ms. */
 const AWAKE_MS = 1;

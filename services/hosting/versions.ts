@@ -11,7 +11,7 @@ import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, type WantedServer } from "../../node/config/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { foldersOf } from "./server_home.ts";
-import { packageFolder, pinIn } from "../packages/pins.ts";
+import { packageFolder, pinIn } from "../../node/config/schema/package_pins.ts";
 
 export interface Version {
   readonly digest: string;

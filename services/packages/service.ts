@@ -2,7 +2,7 @@ import { exists } from "../../os/mod.ts";
 import { type Change, refusal } from "../../node/config/mod.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
-import { PACKAGE_KEYS, pinIn } from "./pins.ts";
+import { PACKAGE_KEYS, pinIn } from "../../node/config/schema/package_pins.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -3,7 +3,7 @@ import { readdir, rm } from "node:fs/promises";
 import { exists, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
 import { differences, FILE_LIST, sha256 } from "../../node/releases/manifest/mod.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
-import { PIN_FILE, pinIn } from "./pins.ts";
+import { PIN_FILE, pinIn } from "../../node/config/schema/package_pins.ts";
 
 /** The manifest first: without a module it has no effect. */
 const FILES = ["manifest.yaml", "module.wasm"];

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers";
 import type { Account, Accounts, Gate, GateClient, GateQueue, Job } from "../../9p/mod.ts";
-import { nap } from "../../lib/time/nap.ts";
+import { nap } from "../../lib/async/nap.ts";
 import { PRIORITIES, type Priority } from "../../lib/async/precedence.ts";
 import type { Lane, Payment } from "./lane.ts";
 import { ACTIVE_MS, Pace, WINDOW_MS } from "./pace.ts";

@@ -2,7 +2,7 @@ import type { Principal } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { LeftFile } from "../operation/mod.ts";
-import type { Frame } from "./copies/exchange_port.ts";
+import type { Frame } from "./exchange_port.ts";
 import type { Question } from "./reports.ts";
 
 /** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */

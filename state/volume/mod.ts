@@ -16,7 +16,7 @@ export {
   type Frame,
   FrameReader,
   packFrame,
-} from "./copies/exchange_port.ts";
+} from "./exchange_port.ts";
 export {
   COPY_DAYS,
   type FromWorker,

@@ -6,7 +6,7 @@ import type { Log } from "../log/mod.ts";
 import type { LeftFile, Logged, Operation } from "../operation/mod.ts";
 import { type IndexReader, isPartName } from "../store/mod.ts";
 import { CollectionScheduler } from "./space/collection_scheduler.ts";
-import type { ExchangePort } from "./copies/exchange_port.ts";
+import type { ExchangePort } from "./exchange_port.ts";
 import { IndexProgress } from "./index/index_progress.ts";
 import { ChangeGate } from "./change_gate.ts";
 import { GroupCommit } from "./group_commit.ts";

@@ -16,7 +16,7 @@ import { removeTree } from "../../tree_paths.ts";
 import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
-import { PIN_FILE } from "../../../services/packages/pins.ts";
+import { PIN_FILE } from "../../../node/config/schema/package_pins.ts";
 
 /**
  * Checks before installing that the engine can run the module, and that its manifest is valid under the new name. Returns

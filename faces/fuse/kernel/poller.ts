@@ -1,6 +1,6 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
-import { nap } from "../../../lib/time/nap.ts";
+import { nap } from "../../../lib/async/nap.ts";
 import { c, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 
 export const POLLOUT = 4;

@@ -1,6 +1,6 @@
 import type { Log } from "../../log/mod.ts";
 import { NineError } from "../../../os/mod.ts";
-import { ExchangePort } from "./exchange_port.ts";
+import { ExchangePort } from "../exchange_port.ts";
 import type { IndexProgress } from "../index/index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../supervision/state_worker.ts";

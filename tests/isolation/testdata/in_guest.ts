@@ -1,5 +1,5 @@
 /** Runs hog.c under each limit, and prints what came of it. */
-import { startConfined } from "/lux9/supervisor/confine/mod.ts";
+import { startConfined } from "/lux9/lib/supervisor/confine/mod.ts";
 
 const home = Deno.makeTempDirSync();
 const stateFolder = `${home}/state`;

@@ -1,5 +1,5 @@
-import { FrameReader as AnyFrameReader } from "../../../lib/io/frame_reader.ts";
-import { NineError } from "../../../os/mod.ts";
+import { FrameReader as AnyFrameReader } from "../../lib/io/frame_reader.ts";
+import { NineError } from "../../os/mod.ts";
 
 export const FRAME = {
   /** A message between the two replicas. */
