@@ -1,10 +1,11 @@
-import { errnoName, errnoOf, reasonOf, surviveAbandonedPromises } from "../os/mod.ts";
+import { surviveAbandonedPromises } from "../os/mod.ts";
 import { Exit, EXITS } from "./exit.ts";
 import { adviseIfFull } from "./full_disk.ts";
 import { warn } from "./output.ts";
 import { plainCall } from "./command_line/plain_call.ts";
 import { readArguments } from "./command_line/raw_arguments.ts";
 import { progress } from "./terminal/mod.ts";
+import { withErrnoName } from "./on_path.ts";
 
 const loadDispatch = (): Promise<typeof import("./dispatch.ts")> =>
   import(import.meta.resolve("./dispatch.ts"));
@@ -22,8 +23,7 @@ async function main(typed: readonly string[]): Promise<number> {
       if (thrown.message !== "") warn(thrown.message);
       return thrown.code;
     }
-    const errno = errnoOf(thrown);
-    warn(`${reasonOf(thrown)} (${errnoName(errno)})`);
+    warn(withErrnoName(thrown));
     adviseIfFull(thrown);
     return EXITS.failed.code;
   } finally {

@@ -16,6 +16,7 @@ import { adminSocketOf, socketOf, versionsFolder } from "../node/home/folder.ts"
 import { processClaim } from "../node/users/process_user.ts";
 import { withUserFolder } from "../node/users/user_folder.ts";
 import { machinePrincipals } from "../node/users/users.ts";
+import { explainErrors } from "./on_path.ts";
 
 /** Which node a command is for. */
 export interface Where {
@@ -76,6 +77,7 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
       Tree.dial(address, { ...processClaim(), aname: where.aname, principals: machinePrincipals(), signal });
     const tree = await dial().catch((thrown) => awaitSuccessor(where, dial, signal, thrown));
     await joinBorrows(tree, signal);
+    explainErrors(tree);
     return tree;
   } catch (thrown) {
     stop?.throwIfAborted();

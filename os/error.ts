@@ -40,7 +40,16 @@ export function errnoOf(thrown: unknown): number {
 /** The message of anything thrown. Where closing a file failed after another error, that first error counts. */
 export function reasonOf(thrown: unknown): string {
   if (thrown instanceof SuppressedError) return reasonOf(thrown.suppressed);
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  if (thrown instanceof NineError) return thrown.message;
+  if (!(thrown instanceof Error)) return String(thrown);
+  const message = String(thrown.message).replace(/ \(os error \d+\)/g, "");
+  if (message !== "fetch failed" || !(thrown.cause instanceof Error)) return message;
+  // Only the cause tells why. Its URL may hold a secret, so the host stands for it.
+  const cause = reasonOf(thrown.cause).replace(
+    /\bhttps?:\/\/\S+(?=\))|\bhttps?:\/\/\S+/g,
+    (url) => URL.parse(url)?.host ?? "",
+  );
+  return `${message}: ${cause}`;
 }
 
 /** The promise's value, or undefined if it fails with one of these errors. */

@@ -74,6 +74,8 @@ export class Client implements AsyncDisposable {
   /** The memory that is shared with the server, once that has agreed to use it. */
   pages: Pages | undefined;
   #lastSent = 0;
+  /** Runs before a request's error is thrown, and may add to its message. */
+  amendError?: (error: NineError, request: TName, signal?: AbortSignal) => Promise<void>;
   /** Each error has its count as `replyNumber`, by which a Lux9 node finds its reason. */
   #errorReplies = 0;
   #lastAnswered = 0;
@@ -252,8 +254,12 @@ export class Client implements AsyncDisposable {
     take: (reply: Message<ReplyOf<K>>) => T,
     signal?: AbortSignal,
   ): Promise<T> {
-    if (this.isReady) return this.#call(name, body, take, signal);
-    return this.ready(signal).then(() => this.call(name, body, take, signal));
+    if (!this.isReady) return this.ready(signal).then(() => this.call(name, body, take, signal));
+    const reply = this.#call(name, body, take, signal);
+    return this.amendError === undefined ? reply : reply.catch(async (thrown) => {
+      if (thrown instanceof NineError) await this.amendError?.(thrown, name, signal);
+      throw thrown;
+    });
   }
 
   #call<K extends TName, T>(
@@ -425,7 +431,7 @@ export class Client implements AsyncDisposable {
     if (waiting.owed) return;
     if (reply.kind === waiting.expected) waiting.take(reply);
     else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
-      const error = Object.assign(errorOf(reply, waiting, reason), { replyNumber: this.#errorReplies });
+      const error = Object.assign(errorOf(reply, reason), { replyNumber: this.#errorReplies });
       waiting.fail(waiting.cancelled?.reason === RECALLED && error.errno === Errno.EINTR ? RECALLED : error);
     } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
   }
@@ -518,18 +524,16 @@ function ownReply<K extends TName>(reply: Message<ReplyOf<K>>): Message<ReplyOf<
 /** .L and .u carry a number; in 9P2000, and where a .u server left it 0, the phrase has to do. */
 function errorOf(
   reply: Message<"Rerror"> | Message<"Rlerror">,
-  { expected }: Waiting,
   reason?: string,
 ): NineError {
-  const asked = `T${expected.slice(1)}`;
   if (reply.kind === "Rlerror") {
     if (reason) return withoutStack(reply.ecode, escapeText(reason.slice(0, 1000)));
     // Its phrase for 9P2000 would claim that the file is missing.
     const text = reply.ecode === Errno.ESTALE ? "Stale file handle" : phraseOf(reply.ecode);
-    return withoutStack(reply.ecode, `${text} (the server's answer to ${asked})`);
+    return withoutStack(reply.ecode, text);
   }
   const errno = reply.errno !== 0 ? reply.errno : errnoOfPhrase(reply.ename);
-  return new NineError(errno, `${printable(reply.ename)} (the server's answer to ${asked})`);
+  return new NineError(errno, printable(reply.ename));
 }
 
 /** A server's text, fit for a terminal and a log. */

@@ -6,7 +6,7 @@ import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
 import { checkUsage, parseTtl } from "../agreed/lease_options.ts";
 import { OpenBorrow } from "./open_borrow.ts";
 import { secondsOf, waitSecondsOf } from "../command_line/option_values.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
@@ -80,7 +80,7 @@ async function borrow(given: string | undefined, words: string[], options: Optio
   checkUsage(given !== "", "The path is empty: is a variable not set?");
   checkUsage(words.length > 0, "Give a path and a command, or --list");
   checkUsage(!given!.includes("\n"), "A path with a newline cannot be borrowed: borrow its folder");
-  const { paths: [path], where } = await locate([given!], options);
+  const { paths: [path], where } = await locate([given!], options, { prefersHere: true });
   const key = crypto.randomUUID();
   const keys = [...borrowKeysIn(Deno.env.get(BORROW_VARIABLE)), key].join(" ");
   // For the keeper, in which a mount finds the keys of a command that has emptied its environment.

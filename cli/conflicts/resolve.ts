@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -24,7 +24,7 @@ Examples:
 }
 
 async function resolve(given: readonly string[], { keep, ...options }: Options): Promise<void> {
-  const { paths, where } = await locate(given, options);
+  const { paths, where } = await locate(given, options, { prefersHere: true, changes: true });
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { temporaryFolder } from "../machine_paths.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
 import { findTool } from "../system_tools.ts";
@@ -20,7 +20,7 @@ export function defineShow(command: Command): void {
 }
 
 async function show(given: string, options: Where): Promise<void> {
-  const { paths: [path], where } = await locate([given], options);
+  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
   await using tree = await reach(where);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
   print(`${visible(path)} lost its ${lost} to ${visible(of)}`);

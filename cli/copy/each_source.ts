@@ -1,4 +1,4 @@
-import { errnoName, errnoOf, reasonOf } from "../../os/mod.ts";
+import { withErrnoName } from "../on_path.ts";
 import { Exit, EXITS } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 
@@ -53,7 +53,7 @@ export async function eachSource(
       taken.set(nameOf(source), source);
     } catch (thrown) {
       hasFailed = true;
-      if (!(thrown instanceof Exit)) warn(`${reasonOf(thrown)} (${errnoName(errnoOf(thrown))})`);
+      if (!(thrown instanceof Exit)) warn(withErrnoName(thrown));
       else if (thrown.code === EXITS.interrupted.code) throw thrown;
       else if (thrown.message !== "") warn(thrown.message);
     }

@@ -4,11 +4,11 @@ import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tre
 import { type Ends, streamTree } from "./stream_tree.ts";
 import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
-import { print, visible, warn } from "../output.ts";
+import { note, print, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
-import { noteIfVague } from "./vague_error.ts";
+import { loggedReason } from "../on_path.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -110,7 +110,10 @@ export async function transferWithReason(
         source: last.path,
         target: posix.join(target.path, last.path.slice(source.path.length)),
       };
-      for (const side of inTree) await noteIfVague(tree, paths[side], last.thrown);
+      for (const side of inTree) {
+        const reason = await loggedReason(tree, paths[side], last.thrown);
+        if (reason !== undefined) note(`    ${reason}`);
+      }
     }
   }
 }

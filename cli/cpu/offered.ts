@@ -1,9 +1,10 @@
 import { isWithin, joinPath, NineError, resolvePath, statIfThere } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { homePath } from "../home.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
+import { inMount } from "../paths/in_mount.ts";
 
 export interface OfferOptions {
   readonly folder?: readonly string[];
@@ -77,7 +78,9 @@ async function folderOffer({ source, target, write }: Parsed, where: Where): Pro
   const path = realOf(source);
   const info = statIfThere(path);
   if (!info?.isDirectory) throw new NineError("ENOTDIR", `${visible(source)} is no folder of this machine`);
-  const [inTree] = (await locate([path], where)).paths;
+  const inTree = (await inMount(path))?.isOwnMount
+    ? (await locate([path], where, { prefersHere: true })).paths[0]
+    : path;
   return { path: inTree, target: target ?? path, write, ...inTree === path && { inode: info.ino! } };
 }
 

@@ -8,6 +8,7 @@ import { attend, FAILED } from "./attend.ts";
 import { type Offered, offeredBy, type OfferOptions } from "./offered.ts";
 import { jobNumberOf, RemoteJob, type Target } from "./remote_job.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
+import { treePath } from "../paths/locate.ts";
 
 export interface CpuOptions extends Where, OfferOptions {
   readonly near?: string;
@@ -67,7 +68,9 @@ async function start(
     directory: offered.directory,
     terminal: hasTerminal ? terminalSize() : undefined,
   };
-  const targets: Target[] = near === undefined ? [{ node }] : await (await loadNear()).nodesNear(tree, near);
+  const targets: Target[] = near === undefined
+    ? [{ node }]
+    : await (await loadNear()).nodesNear(tree, await treePath(near, options));
   const job = await startOnFirst(tree, targets, request, offered);
   if (!detach) return await attend(job, { hasTerminal, readsInput: stdin });
   if (!hasTerminal) await job.order("eof");

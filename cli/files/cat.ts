@@ -1,15 +1,15 @@
 import type { Command } from "../command_line/command.ts";
 import { pieces, type Tree } from "../../9p/client_only.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { checkOutput } from "../copy/standard_streams.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { versionInstead } from "../copy/source_path.ts";
 import { Exit } from "../exit.ts";
-import { locate } from "../mount/mounted_paths.ts";
-import { printBytes, visible, warn } from "../output.ts";
+import { locate } from "../paths/locate.ts";
+import { printBytes, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
-import { noteIfVague } from "../copy/vague_error.ts";
+import { failureOn } from "../on_path.ts";
 
 const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));
@@ -28,7 +28,7 @@ Examples:
 }
 
 async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
-  const { paths, where } = await locate(given, options);
+  const { paths, where } = await locate(given, options, { prefersHere: true });
   const agreed = options.final ? await loadAgreed() : undefined;
   for (const path of paths) agreed?.belowAgreed(cleanPath(path), "--final");
   await using tree = await reach(where);
@@ -38,8 +38,7 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
       await (options.final ? printFinal : printVersion)(tree, path);
     } catch (thrown) {
       failed++;
-      warn(`${visible(path)}: ${reasonOf(thrown)}`);
-      await noteIfVague(tree, path, thrown);
+      warn(await failureOn(path, thrown));
     }
   }
   if (failed > 0) throw new Exit("failed", "");

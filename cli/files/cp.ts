@@ -7,6 +7,7 @@ import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
+import { locate } from "../paths/locate.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -27,9 +28,11 @@ Examples:
     .action(cp);
 }
 
-async function cp(paths: string[], options: Where & TransferOptions): Promise<void> {
+async function cp(given: string[], options: Where & TransferOptions): Promise<void> {
+  const { sources } = operandsOf(given);
+  const { paths, where } = await locate(given, options, (i) => ({ changes: i === sources.length }));
   const operands = operandsOf(paths);
-  await using tree = await reach(options);
+  await using tree = await reach(where);
   const side = remoteSide(tree);
   const target = { side, path: cleanPath(operands.target) };
   const isInto = () => isDirectory(tree, target.path);

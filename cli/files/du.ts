@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../state/volume/mod.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { note, plural, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -25,7 +25,7 @@ Examples:
 }
 
 async function du(given: string[], { json, ...options }: WhereAndJson): Promise<void> {
-  const { paths, where } = await locate(given, options);
+  const { paths, where } = await locate(given, options, { prefersHere: true, needsVolume: true });
   await using tree = await reach(where);
   const volumes = await volumesOf(tree);
   const asked = paths.length > 0

@@ -10,6 +10,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
 import { baseName } from "../tree_paths.ts";
 import { printFile } from "./cat.ts";
+import { locate } from "../paths/locate.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -31,8 +32,10 @@ Examples:
 }
 
 async function get(paths: string[], options: Where & TransferOptions): Promise<void> {
-  const operands = operandsOf(paths.length === 1 ? [...paths, "."] : paths);
-  await using tree = await reach(options);
+  const given = operandsOf(paths.length === 1 ? [...paths, "."] : paths);
+  const { paths: sources, where } = await locate(given.sources, options);
+  const operands = { ...given, sources };
+  await using tree = await reach(where);
   if (operands.target === "-") {
     for (const path of operands.sources) {
       await onPath(path, async () => printFile(tree, await sourcePath(tree, path)));

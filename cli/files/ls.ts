@@ -9,7 +9,8 @@ import { shortSize } from "../../lib/text/bytes_text.ts";
 import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { noteIfVague } from "../copy/vague_error.ts";
+import { failureOn } from "../on_path.ts";
+import { locate } from "../paths/locate.ts";
 
 interface Options extends Where {
   long?: boolean;
@@ -58,8 +59,9 @@ interface Listed {
   readonly target?: string;
 }
 
-async function ls(paths: string[], options: Options): Promise<void> {
-  await using tree = await reach(options);
+async function ls(given: string[], options: Options): Promise<void> {
+  const { paths, where } = await locate(given, options);
+  await using tree = await reach(where);
   const json: unknown[] = [];
   const withTitles = (paths.length > 1 || options.recursive === true) && !options.directory;
   let failed = 0;
@@ -77,8 +79,8 @@ async function ls(paths: string[], options: Options): Promise<void> {
       if (!options.recursive || options.directory) continue;
       for (const one of listed.filter(isFolderBelow).reverse()) left.push(one.path);
     } catch (thrown) {
-      fail(path, thrown);
-      await noteIfVague(tree, path, thrown);
+      failed++;
+      warn(await failureOn(path, thrown));
     }
   }
   if (options.json) printJson(json);

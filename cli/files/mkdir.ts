@@ -5,6 +5,7 @@ import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { isDirectory } from "../tree_paths.ts";
+import { locate } from "../paths/locate.ts";
 
 interface Options extends Where {
   parents?: boolean;
@@ -23,13 +24,14 @@ Examples:
     .action(mkdir);
 }
 
-async function mkdir(paths: string[], options: Options): Promise<void> {
+async function mkdir(given: string[], options: Options): Promise<void> {
   const { mode: text } = options;
   if (text !== undefined && !/^[0-7]{1,4}$/.test(text)) {
     throw new Exit("usage", `--mode ${text}: write permissions in octal, as 755`);
   }
   const mode = text === undefined ? defaultMode() : parseInt(text, 8);
-  await using tree = await reach(options);
+  const { paths, where } = await locate(given, options, { changes: true });
+  await using tree = await reach(where);
   for (const path of paths) {
     await onPath(path, () => options.parents ? mkdirs(tree, namesOf(path), mode) : tree.mkdir(path, mode));
   }

@@ -7,6 +7,7 @@ import { visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
+import { machinePathRefusals } from "../paths/tree_only.ts";
 
 export function define(command: Command): void {
   withCopyFlags(withWhere(command))
@@ -27,11 +28,21 @@ Examples:
 
 async function mv(paths: string[], options: Where & CopyFlags): Promise<void> {
   const operands = operandsOf(paths);
+  const refusals = await machinePathRefusals(paths, options);
+  if (refusals.has(operands.target)) {
+    throw new Exit(
+      "failed",
+      Array.from(refusals.values(), ({ message }) => message).join("\n"),
+    );
+  }
   await using tree = await reach(options);
   await eachSource(operands, {
     isDirectory: (target) => isDirectory(tree, cleanPath(target)),
     nameOf: baseName,
-    copy: (source) => move(tree, source, operands.target, options),
+    copy: (source) =>
+      refusals.has(source)
+        ? Promise.reject(refusals.get(source))
+        : move(tree, source, operands.target, options),
   });
 }
 

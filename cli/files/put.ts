@@ -22,6 +22,7 @@ import {
   withTransferFlags,
 } from "../copy/transfer.ts";
 import { cleanPath, isDirectory } from "../tree_paths.ts";
+import { locate } from "../paths/locate.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -58,16 +59,19 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   if (waits && (isTree || options.preserve)) {
     throw new Exit("usage", "--final, --if-version and --fence are for single files, without -r and -p");
   }
-  await using tree = await reach(options);
+  const { paths: [path], where } = await locate([operands.target], options, { changes: true });
+  await using tree = await reach(where);
   // The progress line would overwrite the user's typing.
   if (isInput && Deno.stdin.isTerminal()) progress.end();
   using machine = machineSide();
-  const target = { side: remoteSide(tree), path: cleanPath(operands.target) };
+  const target = { side: remoteSide(tree), path: cleanPath(path) };
   const isOneChange = waits || !isTree && !options.preserve && await isAgreed(tree, target.path);
   if (isOneChange && clobber === false) {
     throw new Exit("usage", "In /agreed, write --if-version 0 instead of -n: all nodes then decide alike");
   }
   await using remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
+  // The remarks include the reason.
+  if (remarks) tree.client.amendError = undefined;
   if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
   if (isInput) {
     return await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, {
@@ -87,7 +91,6 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
       const source = await onPath(file, () => machineSource(machine, resolve(file), isTree));
       const to = await into(target, nameOf(file), isInto);
       const how = { ...options, ends: { tree, machine } };
-      // The remarks include the reason.
       await (remarks ? transfer(source, to, how) : transferWithReason(tree, ["target"], source, to, how));
     },
   });
@@ -99,8 +102,8 @@ async function putInput(tree: Tree, input: Place, target: Place, options: Transf
   try {
     await transfer(input, target, { ...options, onFailure: (thrown) => failure = thrown });
   } catch (thrown) {
-    const reason = failure && await reasonOnPath(tree, target.path, failure);
-    if (reason && reason !== reasonOf(failure)) note(`    ${reason}`);
+    const reason = failure ? await reasonOnPath(tree, target.path, failure) : undefined;
+    if (reason && !reasonOf(failure).includes(reason)) note(`    ${reason}`);
     throw thrown;
   }
 }

@@ -5,6 +5,8 @@ import { Exit } from "../exit.ts";
 import { print, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath, removeTree } from "../tree_paths.ts";
+import { failureOn } from "../on_path.ts";
+import { machinePathRefusals } from "../paths/tree_only.ts";
 
 interface Options extends Where {
   recursive?: boolean;
@@ -26,6 +28,7 @@ Examples:
 }
 
 async function rm(paths: string[], options: Options): Promise<void> {
+  const ofMachine = await machinePathRefusals(paths.filter((path) => !refusalOf(path)), options);
   await using tree = await reach(options);
   let failed = 0;
   const fail = (path: string, thrown: unknown) => {
@@ -38,6 +41,11 @@ async function rm(paths: string[], options: Options): Promise<void> {
       if (given !== "" || !options.force) fail(given || '""', new Exit("failed", refusal));
       continue;
     }
+    if (ofMachine.has(given)) {
+      warn(ofMachine.get(given)!.message);
+      if (!options.force) failed++;
+      continue;
+    }
     const path = cleanPath(given);
     try {
       if (options.recursive) {
@@ -48,7 +56,8 @@ async function rm(paths: string[], options: Options): Promise<void> {
       if (options.verbose) print(`removed ${visible(path)}`);
     } catch (thrown) {
       if (options.force && errnoOf(thrown) === Errno.ENOENT) continue;
-      fail(path, thrown);
+      failed++;
+      warn(await failureOn(path, thrown));
     }
   }
   if (failed > 0) throw new Exit("failed", "");

@@ -3,7 +3,7 @@ import { S } from "../../9p/client_only.ts";
 import type { RemoteAttr } from "../../9p/mod.ts";
 import { sourcePath } from "../copy/source_path.ts";
 import { describe, modeText, typeName } from "../text/file_text.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { printJson, printTable, visible } from "../output.ts";
 import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -27,7 +27,7 @@ Examples:
 }
 
 async function stat(given: string[], { follow, json, ...options }: Options): Promise<void> {
-  const { paths, where } = await locate(given, options);
+  const { paths, where } = await locate(given, options, { prefersHere: true });
   await using tree = await reach(where);
   const all: Record<string, unknown>[] = [];
   for (const path of paths) {

@@ -6,6 +6,7 @@ import { printBytes, visible, warn } from "../output.ts";
 import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
+import { locate } from "../paths/locate.ts";
 
 interface Options extends Where {
   lines: string;
@@ -33,12 +34,13 @@ Examples:
     .action(tail);
 }
 
-async function tail(path: string, options: Options): Promise<void> {
+async function tail(given: string, options: Options): Promise<void> {
   const lines = Number(options.lines);
   if (!Number.isInteger(lines) || lines < 0) {
     throw new Exit("usage", `--lines ${options.lines}: write a whole number, as 10`);
   }
-  await using tree = await reach(options);
+  const { paths: [path], where } = await locate([given], options);
+  await using tree = await reach(where);
   await using file = await onPath(path, () => tree.open(path, O.RDONLY));
   await onPath(path, () => checkOutput(file));
   progress.end();

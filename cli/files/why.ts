@@ -5,7 +5,7 @@ import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts"
 import { escapeText } from "../../lib/text/escape.ts";
 import { explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -31,7 +31,7 @@ async function why(
   given: string,
   { json, level, ...options }: WhereAndJson & { level: Level },
 ): Promise<void> {
-  const { paths: [path], where } = await locate([given], options);
+  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
   await using tree = await reach(where);
   const clean = cleanPath(path);
   const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));

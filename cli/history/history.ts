@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { momentText } from "../text/field_text.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printTable, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
@@ -23,7 +23,7 @@ Where the volume has other copies, each line ends with the node that wrote the v
 }
 
 async function history(given: string, { json, ...options }: WhereAndJson): Promise<void> {
-  const { paths: [path], where } = await locate([given], options);
+  const { paths: [path], where } = await locate([given], options, { prefersHere: true, needsVolume: true });
   await using tree = await reach(where);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path));
   if (json) return printJson(versions);

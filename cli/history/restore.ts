@@ -1,11 +1,16 @@
 import type { Command } from "../command_line/command.ts";
+import type { Tree } from "../../9p/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
-import { restoreSnapshot, volumeOf } from "../../faces/client/control/mod.ts";
+import { restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
 import { print, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
+import { treePath } from "../paths/locate.ts";
+import { inVolume } from "../volumes/volume_path.ts";
+import { cleanPath } from "../tree_paths.ts";
+import { confirmed } from "../terminal/confirmed.ts";
 
 export function defineRestore(command: Command): void {
   withWhere(command)
@@ -30,11 +35,12 @@ Examples:
     .action(restore);
 }
 
-async function restore(volume: string, name: string, path: string | undefined, where: Where): Promise<void> {
-  if (path === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
+async function restore(volume: string, name: string, given: string | undefined, where: Where): Promise<void> {
+  if (given === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, volume);
   const moment = await findMoment(tree, volume, name, snapshots);
+  const path = given && await pathIn(tree, volume, moment, given, where);
   const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
   const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);
   const source = snapshots.some((one) => one.name === name)
@@ -50,4 +56,30 @@ async function restore(volume: string, name: string, path: string | undefined, w
   const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(shellWord).join(" ");
   print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
   print(`That also takes back later changes of ${inside === "" ? "the whole volume" : what}`);
+}
+
+/** A path that the snapshot has is one of the volume. Any other may be one of this machine. */
+async function pathIn(
+  tree: Tree,
+  volume: string,
+  moment: string,
+  given: string,
+  where: Where,
+): Promise<string> {
+  const isOfVolume = await tree.stat(`/snap/${volume}/${moment}/${given}`).then(() => true, () => false);
+  if (isOfVolume && !Deno.stdin.isTerminal()) return given;
+  const path = await treePath(given, where, { changes: true, needsVolume: true });
+  if (path === given) return given;
+  const volumes = await volumesOf(tree);
+  if (isOfVolume) {
+    const meant = cleanPath(`${volumes.find(({ name }) => name === volume)?.at[0] ?? ""}/${given}`);
+    confirmed(
+      visible(`${given} means ${meant} here, and not ${path}. Go on?`),
+      meant === path,
+      "Nothing was restored",
+    );
+    return given;
+  }
+  if (inVolume(volumes, path).volume.name === volume) return path;
+  throw new Exit("failed", visible(`${given} is ${path}, outside the volume ${volume}: use lux9 restore`));
 }

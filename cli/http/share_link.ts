@@ -9,6 +9,7 @@ import { note, print, printJson, printLines, table, visible } from "../output.ts
 import { reach } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ofPresentUsers } from "./present_users.ts";
+import { treePath } from "../paths/locate.ts";
 
 interface Options {
   readonly home?: string;
@@ -40,7 +41,8 @@ Examples:
     .action(revoke);
 }
 
-async function create(path: string, options: Options): Promise<void> {
+async function create(given: string, options: Options): Promise<void> {
+  const path = await treePath(given, options, { changes: true });
   await using tree = await reach(options);
   const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
   // Only a listener with TLS can be reached from another machine.

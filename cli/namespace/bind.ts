@@ -2,6 +2,7 @@ import { orderFlags, type OrderOptions } from "./order_flags.ts";
 import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { type Where, withWhere } from "../reach.ts";
+import { treePath } from "../paths/locate.ts";
 
 export function define(command: Command): void {
   // As in Plan 9, -a is "after" here.
@@ -22,5 +23,5 @@ Examples:
 }
 
 async function bind(old: string, place: string, options: Where & OrderOptions): Promise<void> {
-  await control(["bind", ...orderFlags(options), old, place], options);
+  await control(["bind", ...orderFlags(options), await treePath(old, options), place], options);
 }

@@ -3,7 +3,7 @@ import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, printTable } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "./ask.ts";
 import { subcommand } from "../command_line/subcommands.ts";
@@ -55,7 +55,7 @@ function withDrafts(command: Command, argument: string): Command {
 }
 
 async function explain(who: string, may: string, given: string, options: Options): Promise<void> {
-  const { paths: [path], where } = await locate([given], options);
+  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
   const answer = await ask<Explanation>({ explain: { who, may, path: cleanPath(path) } }, where);
   if (options.json) return printJson(answer);
   print(`${answer.effect}: ${escapeText(answer.rule)}`);

@@ -7,6 +7,7 @@ import { note, print, printJson, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
+import { treePath } from "../paths/locate.ts";
 
 interface Options extends WhereAndJson {
   readonly in?: string;
@@ -62,9 +63,10 @@ async function run(words: readonly string[], options: Options): Promise<void> {
 /** Asks until the index has caught up. Hits are printed as they come, so an index that is nearly current answers at once. */
 async function searchAll(tree: Tree, words: string, options: Options): Promise<Hits> {
   const limit = limitOf(options.limit ?? `${USUAL_LIMIT}`);
+  const path = options.in && cleanPath(await treePath(options.in, options));
   const printed = new Set<string>();
   for (;; await pause(POLL_MS)) {
-    const found = await search(tree, { words, limit, path: options.in && cleanPath(options.in) });
+    const found = await search(tree, { words, limit, path });
     for (const hit of options.json ? [] : found.hits) {
       if (printed.size === limit || printed.has(hit.path)) continue;
       printed.add(hit.path);

@@ -4,7 +4,7 @@ import { printDependents, printSources } from "./graph/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate, treePath } from "../paths/locate.ts";
 import { plural, print, printJson, printTable, table, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
@@ -55,11 +55,13 @@ async function explain(
 ): Promise<void> {
   if (svg && json) throw new Exit("usage", "--svg and --json are two formats: choose one");
   if (top !== undefined && !dependents) throw new Exit("usage", "--in is for --dependents");
-  const { paths: [path], where } = await locate([given], options);
+  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
   await using tree = await reach(where);
   const clean = cleanPath(path);
   const form = json ? "json" : svg ? "svg" : graph ? "text" : "list";
-  if (dependents) return await printDependents(tree, clean, cleanPath(top ?? "/"), form);
+  if (dependents) {
+    return await printDependents(tree, clean, cleanPath(await treePath(top ?? "/", where)), form);
+  }
   if (graph || svg) return await printSources(tree, clean, form);
   const found = await explanationOf(tree, clean);
   if (json) {

@@ -3,7 +3,7 @@ import { whereWords } from "../command_line/where_words.ts";
 import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
 import type { PurgeReport } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
-import { locate } from "../mount/mounted_paths.ts";
+import { locate } from "../paths/locate.ts";
 import { plural, print, printJson, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -31,7 +31,11 @@ Examples:
 }
 
 async function purge(given: string, { yes, json, ...options }: Options): Promise<void> {
-  const { paths: [located], where } = await locate([given], options);
+  const { paths: [located], where } = await locate([given], options, {
+    prefersHere: true,
+    changes: true,
+    needsVolume: true,
+  });
   await using tree = await reach(where);
   const { volume, path, inside } = inVolume(await volumesOf(tree), located);
   const report = await purgeOf(tree, volume.name, inside);

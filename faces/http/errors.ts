@@ -64,9 +64,9 @@ export function errorResponse(thrown: unknown): Response {
   const isOurs = thrown instanceof NineError;
   const isHonos = !isOurs && thrown instanceof Error && "status" in thrown;
   const code = isHonos ? "EINVAL" : errnoName(errnoOf(thrown));
-  let message = reasonOf(thrown).replace(/ \(the server's answer to T\w+\)$/, "");
+  let message = reasonOf(thrown);
   // A reply of 9P carries only the number.
-  if (code === "ENOSPC" && message !== reasonOf(thrown)) {
+  if (code === "ENOSPC" && !message.includes("lux9 ")) {
     message += "; if a volume's disk is full, lux9 volume purge PATH or lux9 volume gc NAME frees space";
   }
   if (!isOurs && !isHonos && code !== "EINTR") {
