@@ -54,6 +54,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   "Volumes and history": [
     ["volume", "make, inspect, check and copy volumes", "./volumes/volume.ts"],
     ["history", "list the versions of a file", "./history/history.ts"],
+    ["restore", "bring back a deleted file or an earlier version", "./restore/restore.ts"],
     ["snapshot", "make, compare and restore snapshots of volumes", "./history/snapshot.ts"],
     ["folder", "keep an ordinary folder in sync with a volume", "./folders/folder.ts"],
     ["sync", "synchronize the copies of volumes", "./sync/sync.ts"],

@@ -39,18 +39,18 @@ export function explainErrors(tree: Tree): void {
 }
 
 /** Runs an action, and words its error as `failureOn` does. */
-export async function onPath<T>(path: string, action: () => Promise<T>): Promise<T> {
+export async function onPath<T>(path: string, action: () => Promise<T>, shown = path): Promise<T> {
   try {
     return await action();
   } catch (thrown) {
     if (!(thrown instanceof NineError)) throw thrown;
-    throw new NineError(thrown.errno, await failureOn(path, thrown));
+    throw new NineError(thrown.errno, await failureOn(path, thrown, shown));
   }
 }
 
 /** `PATH: phrase`, and the reason or a next step. */
-export async function failureOn(path: string, thrown: unknown): Promise<string> {
-  const text = `${visible(path)}: ${reasonOf(thrown)}`;
+export async function failureOn(path: string, thrown: unknown, shown = path): Promise<string> {
+  const text = `${visible(shown)}: ${reasonOf(thrown)}`;
   const tree = trees.get(thrown as object);
   if (tree === undefined) return text;
   const reason = await loggedReason(tree, path, thrown);

@@ -7,12 +7,14 @@ import { conflictAt, discard, isThere, replaceWith } from "../../faces/client/co
 
 interface Options extends Where {
   keep?: boolean;
+  dryRun?: boolean;
 }
 
 export function defineResolve(command: Command): void {
   withWhere(command)
     .argument("<path...>", "conflict files")
     .option("--keep", "replace the version that won with the conflict file")
+    .option("--dry-run", "show the changes without making them")
     .details(`
 Without --keep, the conflict file is removed and the version that won stays. The version that is removed or replaced
 stays in the file's history. An SQLite database is removed or moved together with its -wal, -shm and -journal.
@@ -23,12 +25,13 @@ Examples:
     .action(resolve);
 }
 
-async function resolve(given: readonly string[], { keep, ...options }: Options): Promise<void> {
+async function resolve(given: readonly string[], { keep, dryRun, ...options }: Options): Promise<void> {
   const { paths, where } = await locate(given, options, { prefersHere: true, changes: true });
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));
-    if (keep) {
+    if (dryRun) print(`Would ${keep ? `replace ${visible(of)} with` : "remove"} ${visible(path)}`);
+    else if (keep) {
       await onPath(path, () => replaceWith(tree, path, of));
       print(`Replaced ${visible(of)} with ${visible(path)}`);
     } else {

@@ -9,6 +9,7 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
+import { previewCopy } from "./preview.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -17,6 +18,7 @@ export interface CopyFlags {
   /** False with `-n`. */
   readonly clobber?: boolean;
   readonly verbose?: boolean;
+  readonly dryRun?: boolean;
 }
 
 export interface TransferOptions extends CopyFlags {
@@ -33,11 +35,12 @@ export interface TransferOptions extends CopyFlags {
   onFailure?(thrown: unknown, path: string): void;
 }
 
-/** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
+/** Adds `-n` and `-v`, as cp(1) and mv(1) have them, and `--dry-run`. */
 export function withCopyFlags(command: Command): Command {
   return command
     .option("-n, --no-clobber", "leave existing files as they are")
-    .option("-v, --verbose", "name each file when it is done");
+    .option("-v, --verbose", "name each file when it is done")
+    .option("--dry-run", "show the changes without making them");
 }
 
 /** Adds those, and the flags that cp, get and put share. */
@@ -68,6 +71,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       `${visible(source.path)} is a directory: add -r to copy it with everything in it`,
     );
   }
+  if (options.dryRun) return await previewCopy(source, target, { ...options, recursive });
   await shown(async (common) => {
     const how = {
       ...common,

@@ -6,6 +6,7 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import type { Image } from "./oci/mod.ts";
 import { lastWords, runSandboxed } from "./run_sandboxed.ts";
 import { parseBind } from "./tree_bind.ts";
+import { treePath } from "../paths/locate.ts";
 
 interface Options {
   readonly home?: string;
@@ -47,6 +48,13 @@ Examples:
 async function exec(words: string[], options: Options): Promise<void> {
   const { home, user, memory, processes, cpu } = options;
   const treeBinds = asUsage(() => (options.bind ?? []).map(parseBind));
+  for (const [i, bind] of treeBinds.entries()) {
+    // Parsed again, since a mount point may stand for the tree's root.
+    const path = await treePath(bind.path, { home }, { changes: !bind.readOnly });
+    if (path !== bind.path) {
+      treeBinds[i] = asUsage(() => parseBind(`${path}:${bind.target}:${bind.readOnly ? "ro" : "rw"}`));
+    }
+  }
   const limits = LIMITS.safeParse({ memory, processes, cpu });
   if (!limits.success) {
     const [{ path, message }] = limits.error.issues;

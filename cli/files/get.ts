@@ -11,6 +11,7 @@ import { into, type TransferOptions, transferWithReason, withTransferFlags } fro
 import { baseName } from "../tree_paths.ts";
 import { printFile } from "./cat.ts";
 import { locate } from "../paths/locate.ts";
+import { print, visible } from "../output.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -38,7 +39,10 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
   await using tree = await reach(where);
   if (operands.target === "-") {
     for (const path of operands.sources) {
-      await onPath(path, async () => printFile(tree, await sourcePath(tree, path)));
+      const from = await onPath(path, () => sourcePath(tree, path));
+      // Reading a queue would take its message.
+      if (options.dryRun) print(`Would print ${visible(from)}`);
+      else await onPath(path, () => printFile(tree, from));
     }
     return;
   }

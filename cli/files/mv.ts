@@ -3,7 +3,7 @@ import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "..
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
-import { visible } from "../output.ts";
+import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
@@ -50,7 +50,7 @@ async function move(
   tree: Tree,
   source: string,
   target: string,
-  { clobber, verbose }: CopyFlags,
+  { clobber, verbose, dryRun }: CopyFlags,
 ): Promise<void> {
   const from = cleanPath(source);
   const asked = cleanPath(target);
@@ -63,8 +63,13 @@ async function move(
   if (areBothThere && (await isSamePlace(...places) || await isLinkTo(...places))) {
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
+  // A missing source is reported under its own path.
+  await onPath(from, () => tree.stat(from));
+  if (dryRun) {
+    return print(`Would move ${visible(from)} to ${visible(to)}${areBothThere ? ", and replace it" : ""}`);
+  }
   try {
-    await onPath(`${from} to ${to}`, () => tree.rename(from, to));
+    await onPath(to, () => tree.rename(from, to), `${from} to ${to}`);
   } catch (thrown) {
     if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
     await moveByCopy(...places);

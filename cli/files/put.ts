@@ -23,6 +23,7 @@ import {
 } from "../copy/transfer.ts";
 import { cleanPath, isDirectory } from "../tree_paths.ts";
 import { locate } from "../paths/locate.ts";
+import { previewWrite } from "../copy/preview.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -69,7 +70,8 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   if (isOneChange && clobber === false) {
     throw new Exit("usage", "In /agreed, write --if-version 0 instead of -n: all nodes then decide alike");
   }
-  await using remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
+  if (isInput && options.dryRun) return await previewWrite(target, clobber);
+  await using remarks = isOneChange || options.dryRun ? undefined : await nodeRemarks(tree, target.path);
   // The remarks include the reason.
   if (remarks) tree.client.amendError = undefined;
   if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
@@ -85,7 +87,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
     isDirectory: isInto,
     nameOf,
     async copy(file) {
-      if (isOneChange) {
+      if (isOneChange && !options.dryRun) {
         return await putAgreed(tree, file, (await into(target, nameOf(file), isInto)).path, options);
       }
       const source = await onPath(file, () => machineSource(machine, resolve(file), isTree));

@@ -12,6 +12,7 @@ interface Options extends Where {
   recursive?: boolean;
   force?: boolean;
   verbose?: boolean;
+  dryRun?: boolean;
 }
 
 export function define(command: Command): void {
@@ -20,6 +21,7 @@ export function define(command: Command): void {
     .option("-r, --recursive", "remove directories with everything in them")
     .option("-f, --force", "ignore files that do not exist")
     .option("-v, --verbose", "name each path when it is removed")
+    .option("--dry-run", "show the changes without making them")
     .details(`
 Examples:
   lux9 rm /data/old.txt
@@ -48,11 +50,16 @@ async function rm(paths: string[], options: Options): Promise<void> {
     }
     const path = cleanPath(given);
     try {
-      if (options.recursive) {
-        if (!await removeTree(tree, path, fail)) continue;
-      } else if ((await tree.stat(path)).qid.type & Qt.DIR) {
+      const isDirectory = (await tree.stat(path)).qid.type & Qt.DIR;
+      if (isDirectory && !options.recursive) {
         throw new Exit("failed", "It is a directory: add -r to remove it with everything in it");
-      } else await tree.remove(path);
+      }
+      if (options.dryRun) {
+        print(`Would remove ${visible(path)}${isDirectory ? " with everything in it" : ""}`);
+        continue;
+      }
+      if (!isDirectory) await tree.remove(path);
+      else if (!await removeTree(tree, path, fail)) continue;
       if (options.verbose) print(`removed ${visible(path)}`);
     } catch (thrown) {
       if (options.force && errnoOf(thrown) === Errno.ENOENT) continue;

@@ -1,4 +1,5 @@
 import type { Command } from "../command_line/command.ts";
+import type { Tree } from "../../9p/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { print, printJson, visible } from "../output.ts";
@@ -36,12 +37,10 @@ async function diff(volume: string, a: string, b: string | undefined, options: W
   const { snapshots } = await volumeOf(tree, volume);
   const from = await findMoment(tree, volume, a, snapshots);
   const to = b === undefined ? "@now" : await findMoment(tree, volume, b, snapshots);
-  const text = await tree.readFile(`/snap/${volume}/@diff/${from}/${to}`, TEXT_BYTES_MAX).catch((thrown) => {
+  const found = await differencesOf(tree, volume, from, to).catch((thrown) => {
     if (b === undefined || errnoOf(thrown) !== Errno.EINVAL) throw thrown;
     throw new Exit("failed", `${visible(a)} is later than ${visible(b)}: name the earlier one first`);
   });
-  const lines = new TextDecoder().decode(text).split("\n").filter((line) => line !== "");
-  const found: Difference[] = lines.map((line) => JSON.parse(line));
   if (json) return printJson(found);
   if (found.length === 0) {
     return print(`No changes between ${visible(a)} and ${b === undefined ? "now" : visible(b)}`);
@@ -49,7 +48,18 @@ async function diff(volume: string, a: string, b: string | undefined, options: W
   for (const one of found) print(lineOf(one));
 }
 
-function lineOf(one: Difference): string {
+export async function differencesOf(
+  tree: Tree,
+  volume: string,
+  from: string,
+  to: string,
+): Promise<Difference[]> {
+  const text = await tree.readFile(`/snap/${volume}/@diff/${from}/${to}`, TEXT_BYTES_MAX);
+  const lines = new TextDecoder().decode(text).split("\n").filter((line) => line !== "");
+  return lines.map((line) => JSON.parse(line));
+}
+
+export function lineOf(one: Difference): string {
   switch (one.kind) {
     case "added":
       return `+ ${visible(one.path)}`;

@@ -1,16 +1,19 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
-import { restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
-import { print, shellWord, visible } from "../output.ts";
+import { plural, print, printLines, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
 import { inVolume } from "../volumes/volume_path.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { confirmed } from "../terminal/confirmed.ts";
+import { differencesOf, lineOf } from "./diff.ts";
+import { onPath } from "../on_path.ts";
+import { isWithin } from "../../os/mod.ts";
 
 export function defineRestore(command: Command): void {
   withWhere(command)
@@ -20,6 +23,7 @@ export function defineRestore(command: Command): void {
       "[path]",
       "a file or a folder: its path in the volume or in the node's tree (default: the whole volume)",
     )
+    .option("--dry-run", "show the changes without making them")
     .details(`
 The restore is atomic, also in a crash. Removed files come back with contents, modes, owners, times and attributes.
 Files made since the snapshot are removed. Open files stay open. The state before the restore is saved as a snapshot,
@@ -35,12 +39,30 @@ Examples:
     .action(restore);
 }
 
-async function restore(volume: string, name: string, given: string | undefined, where: Where): Promise<void> {
+async function restore(
+  volume: string,
+  name: string,
+  given: string | undefined,
+  where: Where & { dryRun?: boolean },
+): Promise<void> {
   if (given === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
   await using tree = await reach(where);
-  const { snapshots } = await volumeOf(tree, volume);
+  const { at, snapshots } = await volumeOf(tree, volume);
   const moment = await findMoment(tree, volume, name, snapshots);
   const path = given && await pathIn(tree, volume, moment, given, where);
+  if (where.dryRun) {
+    const inside = `/${insideOf(path ?? "", at)}`;
+    await onPath(`/snap/${volume}/${moment}${inside}`, () => tree.stat(`/snap/${volume}/${moment}${inside}`));
+    const later = (await differencesOf(tree, volume, moment, "@now")).filter((one) =>
+      isWithin(one.path, inside) || one.kind === "moved" && isWithin(one.from, inside)
+    );
+    print(
+      visible(
+        `Would restore ${inside} of ${volume} from ${name}, and take back ${plural(later.length, "change")}`,
+      ),
+    );
+    return printLines(later.map(lineOf));
+  }
   const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
   const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);
   const source = snapshots.some((one) => one.name === name)

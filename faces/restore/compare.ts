@@ -21,6 +21,19 @@ export async function compare(
   toRoot: string,
   signal?: AbortSignal,
 ): Promise<Difference[]> {
+  const roots = await Promise.all([files.stat(fromRoot), files.stat(toRoot)]);
+  const file = roots.find(({ type }) => type !== "directory");
+  if (file) throw new NineError("ENOTDIR", `${file.path} is not a folder`);
+  return (await compareEntries(files, ...roots, signal)).filter(({ path }) => path !== "");
+}
+
+/** The same for two entries of any type, of which one may be absent. Their own difference has an empty path. */
+export async function compareEntries(
+  files: Files,
+  from?: FileInfo,
+  to?: FileInfo,
+  signal?: AbortSignal,
+): Promise<Difference[]> {
   const differences: Difference[] = [];
   let count = 0;
 
@@ -50,10 +63,8 @@ export async function compare(
     }
   }
 
-  const roots = await Promise.all([files.stat(fromRoot), files.stat(toRoot)]);
-  const file = roots.find(({ type }) => type !== "directory");
-  if (file) throw new NineError("ENOTDIR", `${file.path} is not a folder`);
-  if (fromRoot !== toRoot) await descend("", ...roots);
+  if (!from || !to || !await isEqual(files, from, to, signal)) differences.push({ path: "", from, to });
+  if (from?.path !== to?.path) await descend("", from, to);
   return differences;
 }
 
@@ -62,7 +73,12 @@ export function isSameVersion(a: FileInfo, b: FileInfo): boolean {
   return a.size === b.size && a.modified === b.modified && a.etag?.split("-")[1] === b.etag?.split("-")[1];
 }
 
-async function isEqual({ tree }: Files, a: FileInfo, b: FileInfo, signal?: AbortSignal): Promise<boolean> {
+export async function isEqual(
+  { tree }: Files,
+  a: FileInfo,
+  b: FileInfo,
+  signal?: AbortSignal,
+): Promise<boolean> {
   if (a.type !== b.type || a.mode !== b.mode || a.target !== b.target) return false;
   if (a.type !== "file" || isSameVersion(a, b)) return true;
   if (a.size !== b.size) return false;

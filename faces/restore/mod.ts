@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { compare } from "./compare.ts";
-export { restore } from "./restore.ts";
+export { compare, compareEntries, isEqual, isSameVersion } from "./compare.ts";
+export { checkNoJournal, restore } from "./restore.ts";

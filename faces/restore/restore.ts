@@ -41,7 +41,7 @@ export async function restore(files: Files, { path, source, base: given }: Resto
 }
 
 /** SQLite would apply the present journal or WAL to the restored database. */
-async function checkNoJournal(files: Files, path: string): Promise<void> {
+export async function checkNoJournal(files: Files, path: string): Promise<void> {
   for (const journal of COMPANIONS.map((suffix) => path + suffix)) {
     // The name may be too long, or out of the caller's reach.
     if ((await files.find(journal).catch(() => undefined))?.type !== "file") continue;

@@ -73,6 +73,7 @@ export const WORDINGS: Readonly<Record<string, Wording>> = {
   },
   "snapshot restore VOLUME": RESTORING,
   "cp -a EARLIER": RESTORING,
+  "restore RESTORED": RESTORING,
   "snapshot rm VOLUME": {
     needs: "remove unwanted, snapshot",
     also: `${REMOVING.also} old`,

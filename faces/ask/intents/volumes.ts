@@ -28,6 +28,19 @@ export const VOLUMES: readonly Intent[] = [{
   destroys: true,
   ...RESTORING,
 }, {
+  run: "restore",
+  says: "List the files that were removed or replaced lately",
+  cues: "=deleted|=removed|=overwritten =lately|=recently !@path ++, asks =deleted|=overwritten file !@path",
+  examples: "which files were deleted lately | list recently removed files | what was overwritten recently",
+}, {
+  run: "restore RESTORED",
+  says: "Bring back RESTORED, or the files that were removed from it",
+  needs: "volume",
+  undo: { snapshot: "RESTORED" },
+  destroys: true,
+  cues: "restore =deleted|=removed|=missing =files @path !@time !@snapshot +++",
+  examples: "restore the deleted files of FOLDER | recover the missing files of FOLDER",
+}, {
   run: "history PATH",
   says: "List the versions of PATH",
   needs: "volume",

@@ -27,7 +27,7 @@ export async function restoreSnapshot(
 }
 
 /** Strips the volume's mount point from a path that begins with it. */
-function insideOf(path: string, at: readonly string[]): string {
+export function insideOf(path: string, at: readonly string[]): string {
   const mount = at.find((mount) => path === mount || path.startsWith(`${mount}/`));
   return path.slice(mount?.length ?? 0).split("/").filter((name) => name !== "" && name !== ".").join("/");
 }

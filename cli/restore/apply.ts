@@ -1,0 +1,49 @@
+import { order } from "../../faces/client/control/mod.ts";
+import type { Files } from "../../faces/files/mod.ts";
+import { restore } from "../../faces/restore/mod.ts";
+import { joinPath } from "../../os/mod.ts";
+import { onPath } from "../on_path.ts";
+import { visible } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import type { Past } from "./past.ts";
+import type { Change } from "./plan.ts";
+
+/** Makes the changes. `before` is the name of the snapshot that undoes them. */
+export async function applyChanges(
+  files: Files,
+  past: Past,
+  changes: readonly Change[],
+  { isExact, before, signal }: { isExact: boolean; before: string; signal: AbortSignal },
+): Promise<void> {
+  const { tree } = files;
+  const [{ action, below, source }] = changes;
+  // The node restores atomically and copies no contents. It insists on a snapshot of its own each time.
+  const restoreInNode = async (moment: string, below: string) => {
+    const inside = (past.inside + below).slice(1);
+    await order(tree, [
+      "snapshot",
+      "restore",
+      past.volume,
+      moment,
+      `${before}.step`,
+      ...inside ? [inside] : [],
+    ], "/ctl");
+    await order(tree, ["snapshot", "rm", past.volume, `${before}.step`], "/ctl");
+  };
+  if (source.moment === undefined) {
+    await files.mkdir(joinPath(past.path, ".."), { parents: true });
+    return void await onPath(past.path, () => restore(files, { path: past.path, source: source.path }));
+  }
+  const isRemoval = action === "remove" && below === "";
+  if (isExact && !isRemoval) return await restoreInNode(source.moment, "");
+  for (const { action, below, source } of isRemoval ? changes.toReversed() : changes) {
+    signal.throwIfAborted();
+    const path = past.path + below;
+    progress.tell(visible(path));
+    if (action === "remove") await onPath(path, () => tree.remove(path));
+    // A file may have come back with its folder.
+    else if (action === "replace" || !await files.find(path, { follow: false })) {
+      await restoreInNode(source.moment!, below);
+    }
+  }
+}

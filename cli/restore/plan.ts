@@ -1,0 +1,182 @@
+import { volumeOf } from "../../faces/client/control/mod.ts";
+import { historyOf, versionPath } from "../../faces/client/history/mod.ts";
+import type { FileInfo, Files } from "../../faces/files/mod.ts";
+import { compareEntries, isEqual, isSameVersion } from "../../faces/restore/mod.ts";
+import { Errno, errnoOf, unless } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { findMoment } from "../history/moment.ts";
+import { onPath } from "../on_path.ts";
+import { shellWord, visible, warn } from "../output.ts";
+import { type Past, pathAt, stepsOf } from "./past.ts";
+import { HEAD_BYTES, isHot, journalModeOf, splitCompanion } from "../../state/store/sqlite_files.ts";
+
+/** Removals that follow each other within this time count as one `rm -r`. */
+const REMOVAL_GAP_MS = 2000;
+
+/** A state of the path, below `/snap`. A version of a file may belong to no kept moment. */
+export interface Source {
+  readonly path: string;
+  readonly moment?: string;
+}
+
+export interface Change {
+  readonly action: "create" | "replace" | "remove";
+  /** Empty for the restored path itself, else with a slash in front. */
+  readonly below: string;
+  readonly source: Source;
+}
+
+const lstat = (files: Files, path: string): Promise<FileInfo | undefined> =>
+  files.find(path, { follow: false });
+const sourceAt = (past: Past, moment: string): Source => ({ path: pathAt(past, moment), moment });
+
+/** The state that WHEN names, or the default one. Undefined for an existing folder without WHEN, which has no single one. */
+export async function sourceOf(
+  files: Files,
+  past: Past,
+  when: string | undefined,
+): Promise<Source | undefined> {
+  const { tree } = files;
+  const { path, volume } = past;
+  const present = await lstat(files, path);
+  if (when !== undefined && !/^@\d{1,15}$/.test(when)) {
+    return sourceAt(past, await findMoment(tree, volume, when, (await volumeOf(tree, volume)).snapshots));
+  }
+  if (present?.type === "symlink") {
+    throw new Exit("failed", `${visible(path)} is a symbolic link: restore its target, or name a time`);
+  }
+  if (when !== undefined) {
+    return await withMoment(
+      files,
+      past,
+      (await onPath(path, () => versionPath(tree, path + when)))!,
+    );
+  }
+  if (present?.type === "directory") return undefined;
+  const last = present ? undefined : await lastMoment(files, past, () => true);
+  if (last && (await lstat(files, pathAt(past, last)))?.type !== "file") {
+    return sourceAt(past, await beforeRemoval(files, past, last));
+  }
+  for (const { source } of (await unless(["ENOENT"], historyOf(tree, path)))?.versions ?? []) {
+    // Saving a file unchanged makes a version too.
+    const isPresent = present &&
+      await isEqual(files, present, { ...await files.stat(source), mode: present.mode });
+    if (!isPresent) return await withMoment(files, past, source);
+  }
+  if (last) return sourceAt(past, last);
+  throw new Exit(
+    "failed",
+    `History has no earlier version of ${visible(path)}${
+      past.more ? " among its latest changes: name a time" : ""
+    }. ` +
+      "lux9 restore lists the files that were removed lately. After a lost disk, use lux9 vault restore",
+  );
+}
+
+/** A moment also has the file's owner and times, and the journal of a database. */
+async function withMoment(files: Files, past: Past, path: string): Promise<Source> {
+  const version = await files.stat(path);
+  const moment = await lastMoment(files, past, (info) => isSameVersion(info, version));
+  return moment === undefined ? { path } : sourceAt(past, moment);
+}
+
+async function lastMoment(
+  files: Files,
+  past: Past,
+  fits: (info: FileInfo) => boolean,
+): Promise<string | undefined> {
+  for (const { name } of past.moments) {
+    const info = await lstat(files, pathAt(past, name));
+    if (info && fits(info)) return name;
+  }
+}
+
+/** A folder is emptied before it is removed, so its very last state may lack most files. */
+async function beforeRemoval({ tree }: Files, past: Past, last: string): Promise<string> {
+  const moments = past.moments.slice(Math.max(0, past.moments.findIndex(({ name }) => name === last) - 1));
+  let [found, laterMs] = [last, Date.parse(moments[0].time)];
+  for await (const { before, time, differences } of stepsOf(tree, { ...past, moments })) {
+    if (laterMs - Date.parse(time) > REMOVAL_GAP_MS || differences.some(({ kind }) => kind !== "removed")) {
+      break;
+    }
+    [found, laterMs] = [before, Date.parse(time)];
+  }
+  return found;
+}
+
+/** The changes that bring the path to a state, a folder before its files. */
+export async function changesTo(
+  files: Files,
+  past: Past,
+  source: Source,
+  isExact: boolean,
+): Promise<Change[]> {
+  // The live folder may also show mounts and local folders, which have no history and must stay.
+  const base = pathAt(past, past.moments[0].name);
+  const [from, to] = [await lstat(files, source.path), await lstat(files, base)];
+  if (!from && !(to && isExact)) {
+    throw new Exit(
+      "failed",
+      visible(
+        `${past.path} did not exist then: lux9 history ${shellWord(past.path)} lists a file's versions`,
+      ),
+    );
+  }
+  const changes: Change[] = [];
+  const differences = await compareEntries(files, from, to);
+  let kept: string | undefined;
+  for (const { path: below, from, to } of differences) {
+    if (kept !== undefined && below.startsWith(`${kept}/`)) continue;
+    const wereFolders = [from, to].filter((info) => info?.type === "directory").length;
+    if (isExact) changes.push({ action: !from ? "remove" : to ? "replace" : "create", below, source });
+    else if (from && to && wereFolders === 1) {
+      const message = visible(`${past.path}${below} is a ${to.type} now, and is kept: --exact replaces it`);
+      if (below === "") throw new Exit("failed", message);
+      warn(message);
+      kept = below;
+    } else if (from && wereFolders < 2 || below !== "" && !from) {
+      // A journal goes back only together with its database.
+      const database = below === "" ? undefined : await databaseOf(files, source.path, below);
+      if (database === undefined) {
+        if (from) changes.push({ action: to ? "replace" : "create", below, source });
+      } else if (!changes.some((one) => one.below === database)) {
+        changes.push({ action: "replace", below: database, source });
+      }
+    }
+  }
+  return changes;
+}
+
+/** The files that were removed from a folder, each as it last was. Renamed ones are not among them. */
+export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
+  const changes = new Map<string, Change | undefined>();
+  for await (const { before, differences } of stepsOf(files.tree, past)) {
+    const source = sourceAt(past, before);
+    for (const { kind, path: below } of differences) {
+      if (kind !== "removed" || changes.has(below)) continue;
+      // An old journal would undo later transactions of its database.
+      const isWanted = await files.tree.stat(past.path + below).then(() =>
+        false, (thrown) =>
+        errnoOf(thrown) === Errno.ENOENT) &&
+        await databaseOf(files, source.path, below) === undefined;
+      changes.set(below, isWanted ? { action: "create", below, source } : undefined);
+    }
+  }
+  if (past.more) {
+    warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
+  }
+  return [...changes.keys()].sort().flatMap((below) => changes.get(below) ?? []);
+}
+
+/** The SQLite database to which a journal belongs; undefined for other files. */
+export async function databaseOf(files: Files, root: string, below: string): Promise<string | undefined> {
+  const { database, suffix } = splitCompanion(below);
+  if (suffix === "") return undefined;
+  const headOf = async (path: string) => {
+    if ((await lstat(files, root + path))?.type !== "file") return undefined;
+    await using file = await files.tree.open(root + path);
+    return await file.readBytes(0, HEAD_BYTES);
+  };
+  const [head, journal] = [await headOf(database), await headOf(below)];
+  return head && (journalModeOf(head) || journal && isHot(journal)) ? database : undefined;
+}

@@ -1,0 +1,65 @@
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import type { Files } from "../../faces/files/mod.ts";
+import { joinPath, unless } from "../../os/mod.ts";
+import { foldersOf } from "../folders/folder_files.ts";
+import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
+import { momentText } from "../text/field_text.ts";
+import { pastOf, pathAt, stepsOf } from "./past.ts";
+
+const SHOWN_MAX = 30;
+
+interface Loss {
+  readonly time: string;
+  readonly change: "removed" | "replaced";
+  readonly path: string;
+}
+
+/** Lists the files that were removed or replaced lately, newest first. */
+export async function listRecent(files: Files, json: boolean | undefined): Promise<void> {
+  const all: Loss[] = [];
+  for (const { at: [root] } of await volumesOf(files.tree)) {
+    if (root !== undefined) all.push(...await unless(["ENODATA", "EOPNOTSUPP"], lossesIn(files, root)) ?? []);
+  }
+  const losses = all.sort((a, b) => b.time.localeCompare(a.time)).slice(0, SHOWN_MAX);
+  if (json) printJson(losses);
+  else if (losses.length === 0) print("No file was removed or replaced lately");
+  else {
+    printTable(losses.map(({ time, change, path }) => [momentText(time), change, visible(path)]));
+    print("lux9 restore PATH brings one back");
+  }
+  for (const { folder, state } of await foldersOf(files.tree)) {
+    if (state === "held") {
+      note(visible(`A large deletion is held back: lux9 folder revert ${shellWord(folder)} undoes it`));
+    }
+  }
+}
+
+async function lossesIn(files: Files, root: string): Promise<Loss[]> {
+  const losses: Loss[] = [];
+  const seen = new Set<string>();
+  const gone = new Set<string>();
+  const past = await pastOf(files, root);
+  for await (const { before, time, differences } of stepsOf(files.tree, past)) {
+    for (const one of differences) {
+      const path = joinPath(root, one.path);
+      const isRemoved = one.kind === "removed";
+      if (seen.has(path) || !isRemoved && !(one.kind === "changed" && one.what.includes("contents"))) {
+        continue;
+      }
+      seen.add(path);
+      // A removed folder stands for its files.
+      if (gone.has(joinPath(path, ".."))) {
+        gone.add(path);
+        continue;
+      }
+      if (isRemoved === (await files.find(path, { follow: false }) !== undefined)) continue;
+      if (isRemoved) gone.add(path);
+      // A new file is empty before its first write.
+      else if ((await files.find(pathAt(past, before) + one.path))?.size === 0) continue;
+      if (losses.push({ time, change: isRemoved ? "removed" : "replaced", path }) === SHOWN_MAX) {
+        return losses;
+      }
+    }
+  }
+  return losses;
+}

@@ -1,0 +1,214 @@
+import { namesOf, remoteSide } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { Files } from "../../faces/files/mod.ts";
+import { checkNoJournal } from "../../faces/restore/mod.ts";
+import { isWithin, resolvePath, unless } from "../../os/mod.ts";
+import { COMPANIONS } from "../../state/store/sqlite_files.ts";
+import type { Command } from "../command_line/command.ts";
+import { whereWords } from "../command_line/where_words.ts";
+import { machineSide } from "../copy/machine_side.ts";
+import { transfer } from "../copy/transfer.ts";
+import { Exit } from "../exit.ts";
+import { TIMES_HELP } from "../history/moment.ts";
+import { interruptible } from "../interrupt.ts";
+import { note, plural, print, printJson, printLines, shellWord, visible } from "../output.ts";
+import { locate, treePath } from "../paths/locate.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { confirmed } from "../terminal/confirmed.ts";
+import { cleanPath } from "../tree_paths.ts";
+import { applyChanges } from "./apply.ts";
+import { awaitFolders } from "./await_folders.ts";
+import { type Past, pastOf } from "./past.ts";
+import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
+import { listRecent } from "./recent.ts";
+import { historyOf } from "../../faces/client/history/mod.ts";
+
+interface Options extends WhereAndJson {
+  readonly to?: string;
+  readonly exact?: boolean;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** The output of `--json`. */
+interface Report {
+  readonly path: string;
+  readonly changes: readonly { readonly action: Change["action"]; readonly path: string }[];
+  readonly undo?: string;
+}
+
+const USE = { changes: true, isStrict: true, needsVolume: true };
+const WORDS = {
+  create: ["Brought back", "Would bring back"],
+  replace: ["Replaced", "Would replace"],
+  remove: ["Removed", "Would remove"],
+};
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument(
+      "[path]",
+      "a file or folder, also a removed one (default: list the files that were removed or replaced lately)",
+    )
+    .argument("[when]", "a time, a snapshot, or @VERSION of lux9 history")
+    .option("--to <new>", "write a copy there instead")
+    .option("--exact", "also remove the files that were made since WHEN")
+    .option("-y, --yes", "do not ask before replacing several files")
+    .option("--dry-run", "show the changes without making them")
+    .option("--json", "as JSON")
+    .details(`
+Without WHEN, a deleted file or folder comes back as it last was, a file goes back one version, and a folder that exists gets
+its deleted files. Nothing outside the path changes.
+
+${TIMES_HELP}
+
+For a held deletion use lux9 folder revert, for a lost disk lux9 vault restore, and for a setting lux9 rollback.
+
+Examples:
+  lux9 restore
+  lux9 restore ~/Documents/plan.md
+  lux9 restore ~/Documents yesterday --dry-run
+  lux9 restore plan.md @1042 --to old-plan.md`)
+    .action(run);
+}
+
+async function run(given: string | undefined, when: string | undefined, typed: Options): Promise<void> {
+  const { to, exact } = typed;
+  if ([given, when, to].includes("")) throw new Exit("usage", "An argument is empty: is a variable not set?");
+  if (exact && when === undefined) throw new Exit("usage", "--exact needs a path, and a time or a snapshot");
+  if (to !== undefined && given === undefined) throw new Exit("usage", "--to needs the path to restore");
+  const { paths: [located], where } = await locate(given === undefined ? [] : [given], typed, USE);
+  const options = { ...typed, ...where };
+  await using tree = await reach(where);
+  const files = new Files(tree);
+  if (located === undefined) return await listRecent(files, options.json);
+
+  let path = cleanPath(located);
+  const versioned = when === undefined && /^(.*[^/])(@\d+)$/s.exec(path);
+  if (versioned && !await unless(["ENOENT", "EOPNOTSUPP"], historyOf(tree, path))) [, path, when] = versioned;
+  await awaitFolders(tree, path, "Nothing was restored").catch((thrown) => {
+    if (to === undefined) throw thrown;
+  });
+  const past = await unless(["EOPNOTSUPP"], pastOf(files, path));
+  if (past === undefined) {
+    throw new Exit(
+      "failed",
+      `${visible(given!)} has no history: only volumes, synced folders and links have one. ` +
+        "For a setting use lux9 rollback, and for a lost disk lux9 vault restore",
+    );
+  }
+  const source = await sourceOf(files, past, when);
+  const report = to === undefined
+    ? await inPlace(files, past, source, options)
+    : await asCopy(files, past, source, to, options);
+  try {
+    if (!options.dryRun) await awaitFolders(tree, report.path, "Only the volume is restored");
+  } finally {
+    show(report, options);
+  }
+  if (!options.dryRun && report.changes.length > 0) await noteLinks(files, report.path);
+}
+
+async function inPlace(
+  files: Files,
+  past: Past,
+  source: Source | undefined,
+  options: Options,
+): Promise<Report> {
+  const { path, volume } = past;
+  const isExact = options.exact === true;
+  const planned = source ? await changesTo(files, past, source, isExact) : await removedFrom(files, past);
+  const changes = planned.map(({ action, below }) => ({ action, path: path + below }));
+  const lost = changes.filter(({ action }) => action !== "create");
+  for (const one of lost) await checkNoJournal(files, one.path);
+  if (options.dryRun || changes.length === 0) return { path, changes };
+  if (lost.length > 1) {
+    const effect = `${isExact ? "replaces or removes" : "replaces"} ${plural(lost.length, "file")} in ${
+      visible(path)
+    }`;
+    confirmed(`This ${effect}. Go on?`, options.yes, `Nothing was restored, as it ${effect}`);
+    // The user may have saved a file while the question was open.
+    if (!options.yes) await awaitFolders(files.tree, path, "Nothing was restored");
+  }
+  const before = `before-restore-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
+  await order(files.tree, ["snapshot", "create", volume, before], "/ctl");
+  const isClear = await treePath(path, options, USE).then((found) => found === path, () => false);
+  const undo = `lux9 restore ${shellWord(isClear ? path : `/${path}`)} ${before} --exact${
+    changes.length > 1 ? " --yes" : ""
+  }${whereWords(options)}`;
+  try {
+    await interruptible(
+      () => "Stopped",
+      (signal) => applyChanges(files, past, planned, { isExact, before, signal }),
+    );
+  } catch (thrown) {
+    if (changes.length > 1) note(visible(`A part may be restored. To undo this: ${undo}`));
+    throw thrown;
+  }
+  return { path, changes, undo };
+}
+
+/** The copy goes into the tree or to this machine, and never replaces a file. */
+async function asCopy(
+  files: Files,
+  past: Past,
+  source: Source | undefined,
+  to: string,
+  options: Options,
+): Promise<Report> {
+  if (!source) {
+    throw new Exit("usage", `A copy of the folder ${visible(past.path)} needs a time or a snapshot`);
+  }
+  if (!await files.find(source.path, { follow: false })) {
+    throw new Exit("failed", `${visible(past.path)} did not exist then: name another time`);
+  }
+  const located = await treePath(to, options, USE);
+  const isOfTree = located.startsWith("/") && await files.find(`/${namesOf(located)[0] ?? ""}`) !== undefined;
+  const path = isOfTree ? cleanPath(located) : resolvePath(to);
+  if (isOfTree) await awaitFolders(files.tree, path, "Nothing was restored");
+  using machine = machineSide();
+  const remote = remoteSide(files.tree);
+  const side = isOfTree ? remote : machine;
+  const suffixes = [""];
+  for (const suffix of source.moment === undefined ? [] : COMPANIONS) {
+    const journal = source.path + suffix;
+    if (await files.find(journal).catch(() => undefined) && await databaseOf(files, "", journal)) {
+      suffixes.push(suffix);
+    }
+  }
+  for (const suffix of suffixes) {
+    if (await side.stat(path + suffix)) {
+      throw new Exit("failed", `${visible(path + suffix)} exists: give --to a new name`);
+    }
+  }
+  for (const suffix of options.dryRun ? [] : suffixes) {
+    await transfer({ side: remote, path: source.path + suffix }, { side, path: path + suffix }, {
+      recursive: true,
+      clobber: false,
+    });
+  }
+  return { path, changes: suffixes.map((suffix) => ({ action: "create", path: path + suffix })) };
+}
+
+function show(report: Report, { json, dryRun = false }: Options): void {
+  if (json) return printJson({ ...report, dryRun });
+  if (report.changes.length === 0) return print(`Nothing to restore in ${visible(report.path)}`);
+  printLines(report.changes.map(({ action, path }) => `${WORDS[action][Number(dryRun)]} ${visible(path)}`));
+  if (report.undo) print(visible(`To undo this: ${report.undo}`));
+}
+
+/** A link takes a change of its volume only after an approval. */
+async function noteLinks({ tree }: Files, path: string): Promise<void> {
+  const links: { file: string; source: string; trusted?: boolean }[] = JSON.parse(
+    await unless(["ENOENT"], tree.readText("/links.json")) ?? "[]",
+  );
+  for (const { file, source, trusted } of links) {
+    if (!trusted && (isWithin(path, source) || isWithin(source, path))) {
+      note(
+        visible(
+          `Only the volume is restored so far: lux9 link approve ${shellWord(file)} changes the linked file`,
+        ),
+      );
+    }
+  }
+}

@@ -1,0 +1,117 @@
+/** `lux9 restore`, this machine's paths, the reasons of errors and `--dry-run`, as a user types them. */
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
+
+Deno.test("commands in a synced folder", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const top = await Deno.makeTempDir({ prefix: "lux9-restore-" });
+  stack.defer(() => Deno.remove(top, { recursive: true }));
+  const cwd = `${top}/docs`;
+  Deno.mkdirSync(cwd);
+  const env = { XDG_DATA_HOME: `${top}/home`, PATH: `${PROGRAM_ROOT}:${Deno.env.get("PATH")}` };
+  const sh = async (script: string, expected = 0): Promise<string> => {
+    const { code, stdout } = await new Deno.Command("sh", {
+      args: ["-ec", `exec 2>&1; ${script}`],
+      cwd,
+      env,
+      stdin: "null",
+    }).output();
+    const text = new TextDecoder().decode(stdout);
+    assert.equal(code, expected, `${script}\n${text}`);
+    return text;
+  };
+  const undo = (output: string) => sh(/To undo this: (.*)/.exec(output)![1]);
+  await sh("cd ..; lux9 up --detach");
+  stack.defer(async () => void await sh("lux9 down"));
+  await sh(
+    "mkdir -p d/e data; for f in a other d/b d/c d/e/f data/x; do echo one > $f; done; lux9 folder add . /data/p; lux9 snapshot create data first",
+  );
+
+  await t.step("a file goes back, and the way back keeps an unsynced edit and later work", async () => {
+    const output = await sh("echo two > a; lux9 restore a");
+    assert.equal(await sh("cat a; echo later > other"), "one\n");
+    await undo(output);
+    assert.equal(await sh("cat a other"), "two\nlater\n");
+    const { version } = JSON.parse(await sh("lux9 history a --json")).at(-1);
+    await sh(`lux9 restore a @${version} --to ../copy`);
+    assert.equal(await sh("cat a ../copy"), "two\none\n");
+    assert.match(await sh("lux9 restore a --to other", 1), /exists/);
+  });
+
+  await t.step("a folder gets its removed files, but no renamed ones", async () => {
+    await sh("lux9 rm /data/p/d/b; lux9 mv /data/p/d/c /data/p/d/moved");
+    assert.match(await sh("lux9 restore"), /removed +\/data\/p\/d\/b\n/);
+    await sh("cd d; lux9 restore .");
+    assert.equal(await sh("ls d"), "b\ne\nmoved\n");
+  });
+
+  await t.step("a removed folder comes back whole, and goes again", async () => {
+    const output = await sh("rm -r d/e; lux9 restore d/e");
+    assert.equal(await sh("cat d/e/f"), "one\n");
+    await undo(output);
+    assert.equal(exists(`${cwd}/d/e`), false);
+  });
+
+  await t.step("several files need consent, and newer ones stay without --exact", async () => {
+    assert.match(await sh("lux9 restore . first", 2), /replaces 2 files.*--yes/);
+    await sh("lux9 restore d first");
+    assert.deepEqual(JSON.parse(await sh("lux9 restore d first --exact --dry-run --json")).changes, [{
+      action: "remove",
+      path: "/data/p/d/moved",
+    }]);
+    assert.equal(await sh("ls d"), "b\nc\ne\nmoved\n");
+    await sh("lux9 restore d first --exact");
+    assert.equal(await sh("ls d; cat a"), "b\nc\ne\ntwo\n");
+  });
+
+  await t.step("a database with a live journal is refused, and an old journal stays away", async () => {
+    const database = new DatabaseSync(`${top}/db`);
+    database.exec("pragma journal_mode=wal; create table t(x)");
+    await sh("lux9 put ../db /data; lux9 snapshot create data empty; lux9 put ../db-wal /data");
+    database.close();
+    assert.match(await sh("lux9 put ../db /data; lux9 restore /data/db empty", 1), /db-wal holds changes/);
+    assert.doesNotMatch(await sh("lux9 rm /data/db-wal; lux9 restore /data --dry-run"), /db-wal/);
+  });
+
+  await t.step("no path is guessed for a destructive command", async () => {
+    assert.match(await sh("lux9 restore data/x first", 2), /two meanings: \/data\/x .* \/data\/p\/data\/x/);
+    assert.match(await sh("lux9 rm a", 1), /write \/data\/p\/a\n/);
+    assert.match(await sh("lux9 mv a /data/b", 1), /write \/data\/p\/a\n/);
+    assert.match(await sh("lux9 ls data"), /^p\/$/m);
+  });
+
+  await t.step("a served folder has paths, but no history", async () => {
+    await sh("mkdir ../served; lux9 serve ../served /s; lux9 cp a ../served/a");
+    assert.equal(await sh("cat ../served/a"), "two\n");
+    assert.match(await sh("lux9 restore ../served/a", 1), /has no history/);
+  });
+
+  await t.step("--dry-run changes nothing", async () => {
+    await sh("lux9 snapshot create data dry");
+    for (
+      const words of [
+        "rm -r /data/p",
+        "mv /data/p/a /data/p/other",
+        "cp a other",
+        "put - a",
+        "get a ../copy",
+        "snapshot rm data dry",
+        "snapshot restore data first",
+      ]
+    ) {
+      assert.match(await sh(`lux9 ${words} --dry-run`), /^Would /);
+    }
+    assert.match(await sh("lux9 snapshot diff data dry; cat ../copy"), /^No changes.*\none\n$/);
+  });
+
+  await t.step("an error has its reason or a next step", async () => {
+    assert.match(await sh("lux9 mkdir /snap/data/first/new", 1), /\(EROFS\)\n {4}\S/);
+    assert.match(await sh("lux9 stat /x/feed/data/p/a", 1), /name of a translator/);
+    assert.equal(
+      await sh("lux9 cat /data/no/a", 1),
+      "lux9: /data/no/a: No such file or directory: see lux9 ls /data\n",
+    );
+    assert.match(await sh("lux9 folder pause .; lux9 restore a", 1), /Nothing was restored.*folder resume/);
+  });
+});
