@@ -1,9 +1,12 @@
 import type { Tree } from "../../9p/mod.ts";
 import { folderGap } from "../../lib/stages/mod.ts";
 import { isWithin, joinPath, unless } from "../../os/mod.ts";
+import type { LinkStatus, Review } from "../../services/links/mod.ts";
 import { Exit } from "../exit.ts";
 import { type FolderRow, foldersOf, orderFolder } from "../folders/folder_files.ts";
 import { shellWord, visible } from "../output.ts";
+import { ask } from "../../faces/client/control/mod.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
 
 /**
  * Waits until the synced folders at, above and below a path agree with the volume. Otherwise it exits with `outcome` and the
@@ -21,6 +24,19 @@ export async function awaitFolders(tree: Tree, path: string, outcome: string): P
     if (obstacle !== undefined) throw new Exit("failed", visible(`${outcome}: ${row.folder} ${obstacle}`));
   }
   if (failure) throw failure;
+}
+
+/** The same wait for links. Returns the linked files whose changes need an approval. */
+export async function scanLinks(tree: Tree, path: string): Promise<string[]> {
+  const links: LinkStatus[] = JSON.parse(
+    await unless(["ENOENT", "EACCES"], tree.readText("/links.json")) ?? "[]",
+  );
+  const waiting: string[] = [];
+  for (const { file } of links.filter(({ source }) => overlap(source, path))) {
+    const { changes }: Review = JSON.parse(await ask(tree, ["review", file], "/links.ctl"));
+    if (changes.length > 0) waiting.push(withUserFolder(file));
+  }
+  return waiting;
 }
 
 function obstacleOf(row: FolderRow, path: string): string | undefined {

@@ -2,7 +2,7 @@ import { namesOf, remoteSide } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { checkNoJournal } from "../../faces/restore/mod.ts";
-import { isWithin, resolvePath, unless } from "../../os/mod.ts";
+import { resolvePath, unless } from "../../os/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../command_line/where_words.ts";
@@ -17,7 +17,7 @@ import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { applyChanges } from "./apply.ts";
-import { awaitFolders } from "./await_folders.ts";
+import { awaitFolders, scanLinks } from "./await_folders.ts";
 import { type Past, pastOf } from "./past.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
@@ -89,6 +89,7 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   await awaitFolders(tree, path, "Nothing was restored").catch((thrown) => {
     if (to === undefined) throw thrown;
   });
+  await scanLinks(tree, path);
   const past = await unless(["EOPNOTSUPP"], pastOf(files, path));
   if (past === undefined) {
     throw new Exit(
@@ -106,7 +107,9 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   } finally {
     show(report, options);
   }
-  if (!options.dryRun && report.changes.length > 0) await noteLinks(files, report.path);
+  for (const file of options.dryRun ? [] : await scanLinks(tree, report.path)) {
+    note(visible(`The linked file waits for your approval: lux9 link approve ${shellWord(file)}`));
+  }
 }
 
 async function inPlace(
@@ -195,20 +198,4 @@ function show(report: Report, { json, dryRun = false }: Options): void {
   if (report.changes.length === 0) return print(`Nothing to restore in ${visible(report.path)}`);
   printLines(report.changes.map(({ action, path }) => `${WORDS[action][Number(dryRun)]} ${visible(path)}`));
   if (report.undo) print(visible(`To undo this: ${report.undo}`));
-}
-
-/** A link takes a change of its volume only after an approval. */
-async function noteLinks({ tree }: Files, path: string): Promise<void> {
-  const links: { file: string; source: string; trusted?: boolean }[] = JSON.parse(
-    await unless(["ENOENT"], tree.readText("/links.json")) ?? "[]",
-  );
-  for (const { file, source, trusted } of links) {
-    if (!trusted && (isWithin(path, source) || isWithin(source, path))) {
-      note(
-        visible(
-          `Only the volume is restored so far: lux9 link approve ${shellWord(file)} changes the linked file`,
-        ),
-      );
-    }
-  }
 }

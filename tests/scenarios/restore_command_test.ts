@@ -87,6 +87,13 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.match(await sh("lux9 restore ../served/a", 1), /has no history/);
   });
 
+  await t.step("a linked file goes back from its unsynced edit", async () => {
+    await sh(
+      "echo one > ../rc; lux9 link ../rc --trusted --from /data/rc; echo two > ../rc; lux9 restore ../rc",
+    );
+    assert.equal(await sh("cat ../rc"), "one\n");
+  });
+
   await t.step("--dry-run changes nothing", async () => {
     await sh("lux9 snapshot create data dry");
     for (
