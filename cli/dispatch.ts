@@ -10,7 +10,8 @@ import { subcommand } from "./command_line/subcommands.ts";
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
 export async function dispatch(typed: readonly string[]): Promise<number> {
   const named = commandNamed(typed);
-  if (named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
+  // Earlier releases ran a user's lux9-restore, so it still wins.
+  if (named === "restore" || named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
     const { runExternal }: typeof import("./command_line/external.ts") = await import(
       import.meta.resolve("./command_line/external.ts")
     );
