@@ -16,7 +16,6 @@ import { until, within } from "../slowness.ts";
 import type { Tree } from "./ledger.ts";
 import type { Answer, Call } from "./user_process.ts";
 
-const DISK_MIB = 192;
 const USER_PROCESS = fileURLToPath(new URL("./user_process.ts", import.meta.url));
 /** Longer than a mount waits for its node, and than a read waits for contents on demand. */
 const CALL_MS = 120_000;
@@ -46,12 +45,12 @@ export class Machine implements AsyncDisposable {
     this.#watch();
   }
 
-  static async start(lab: Lab, name: string, yaml: string): Promise<Machine> {
+  static async start(lab: Lab, name: string, yaml: string, diskMib: number): Promise<Machine> {
     const [home, mountPoint] = [name, `${name}-mount`].map((last) => `${lab.network.folder}/${last}`);
     await lab.network.add(name);
     for (const folder of [home, mountPoint, `${home}-folder`, `${home}-projects`]) await Deno.mkdir(folder);
     const guarded = guard(UNMOUNT, mountPoint, `${home}-folder`, `${home}-projects`, home);
-    await mustRun("mount", ["-t", "tmpfs", "-o", `size=${DISK_MIB}m,mode=700`, "tmpfs", home]);
+    await mustRun("mount", ["-t", "tmpfs", "-o", `size=${diskMib}m,mode=700`, "tmpfs", home]);
     for (const last of ["folder", "projects"]) {
       await Deno.mkdir(`${home}/${last}`);
       await mustRun("mount", ["--bind", `${home}/${last}`, `${home}-${last}`]);

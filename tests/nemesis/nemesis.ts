@@ -19,6 +19,9 @@ import { Vault } from "./vault.ts";
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
 /** History is bounded, or an hour of it would fill the disks. */
 const YAML = "retention: {bytesMax: 30000000}\n";
+const DISK_MIB = 192;
+/** Nobody resolves the conflicts of the plain folder, so it grows, and its volume too. */
+const DISK_MIB_PER_MINUTE = 8;
 /** A round is so many bursts of work and faults, each followed by a probe of `equal`. */
 const BURSTS = 3;
 const STRIKES = 4;
@@ -49,11 +52,14 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   const endMs = performance.now() + options.minutes * 60_000;
   await using lab = await Lab.start([]);
   await using cleanUp = new AsyncDisposableStack();
+  const diskMib = Math.ceil(DISK_MIB + DISK_MIB_PER_MINUTE * options.minutes);
   const machines: Machine[] = [];
-  for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
+  for (const name of Object.keys(COPIES)) {
+    machines.push(cleanUp.use(await Machine.start(lab, name, YAML, diskMib)));
+  }
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
-  const vault = cleanUp.use(await Vault.add(lab, machines.slice(0, 2)));
+  const vault = cleanUp.use(await Vault.add(lab, machines.slice(0, 2), diskMib));
   const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, vault, options.seed);
   try {
     await cleanUp.use(nemesis.projects).begin();

@@ -22,12 +22,12 @@ export class Vault implements AsyncDisposable {
     readonly guarded: AsyncDisposable,
   ) {}
 
-  static async add(lab: Lab, machines: readonly Machine[]): Promise<Vault> {
+  static async add(lab: Lab, machines: readonly Machine[], diskMib: number): Promise<Vault> {
     const disk = `${lab.network.folder}/vault-disk`;
     const rescuer = await lab.add("rescuer", { host: machines[0].name });
     await Deno.mkdir(disk);
     const vault = new Vault(disk, machines, rescuer, guard(UNMOUNT, disk));
-    await mustRun("mount", ["-t", "tmpfs", "-o", "size=192m,mode=700", "tmpfs", disk]);
+    await mustRun("mount", ["-t", "tmpfs", "-o", `size=${diskMib}m,mode=700`, "tmpfs", disk]);
     for (const machine of machines) await vault.store(machine, "data");
     return vault;
   }
