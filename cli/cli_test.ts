@@ -62,12 +62,11 @@ async function node(): Promise<Node> {
 const text = async (tree: Tree, path: string) => new TextDecoder().decode(await tree.readFile(path));
 
 Deno.test("lux9 help lists every command and the exit codes, and each command has examples", async () => {
-  const { code, out } = await lux9(["--help"]);
+  const { code, out } = await lux9(["help", "--all"]);
   assert.equal(code, 0);
   for (const { name, summary } of COMMANDS) {
     assert.match(out, new RegExp(`^  ${name} .*${summary.slice(0, 12)}`, "m"));
   }
-  assert.match(out, /\n\nStart here:\n {2}init .*\n {2}up .*\n( {2}\w.*\n){4}\n/);
   assert.doesNotMatch(out, /^Commands:/m, "every command is in a group");
   assert.match(out, /3 the node cannot be reached/);
   const { rootCommand } = await import("./dispatch.ts");
@@ -85,7 +84,7 @@ Deno.test("lux9 exits with 2 for a wrong command line and with 3 for a node that
   assert.equal((await lux9(["nonsense"])).code, 2);
   assert.equal((await lux9(["ls", "--nonsense"])).code, 2);
   assert.equal((await lux9(["ls", "-a", "no address!"])).code, 2);
-  assert.equal((await lux9(["translator"])).code, 2);
+  assert.equal((await lux9(["policy"])).code, 2);
   assert.equal((await lux9(["translator", "nonsense"])).code, 2);
   assert.equal((await lux9(["translator", "new", "x", "--lang", "cobol"])).code, 2);
   const away = await lux9(["ls", "-a", "unix!/nowhere/9p"]);

@@ -1,9 +1,11 @@
 import { type Command as Commander, CommanderError } from "commander";
 import { commandNamed, usualArguments } from "./command_line/arguments.ts";
 import { type CommandRow, COMMANDS } from "./commands.ts";
-import { EXITS, exitsText } from "./exit.ts";
+import { Exit, EXITS } from "./exit.ts";
 import { Command } from "./command_line/command.ts";
 import { progress } from "./terminal/mod.ts";
+import { guessText, helpText, SHORT_HELP } from "./help/help.ts";
+import { print } from "./output.ts";
 import { VERSION } from "./version.ts";
 import { subcommand } from "./command_line/subcommands.ts";
 
@@ -20,6 +22,13 @@ export async function dispatch(typed: readonly string[]): Promise<number> {
   }
   const root = await rootCommand(({ name }) => name === named);
   const args = usualArguments(typed, root);
+  const help = helpText(args);
+  if (help !== undefined) {
+    print(help);
+    return EXITS.done.code;
+  }
+  const guess = guessText(named);
+  if (guess !== undefined) throw new Exit("usage", guess);
   if (args.length === 0) {
     root.outputHelp();
     return EXITS.usage.code;
@@ -44,17 +53,15 @@ export async function rootCommand(whole: (row: CommandRow) => boolean): Promise<
     .hook("preAction", (_, command) => {
       // JSON is read by programs, which need no progress line.
       if (!command.opts().json) progress.begin(nameOf(command));
-    })
-    .details(`\nlux9 help COMMAND shows a command's options and examples.\n${exitsText()}`);
+    });
+  root.helpInformation = () => SHORT_HELP;
   for (const row of COMMANDS) {
     const command = subcommand(root, row.name, row.summary);
-    command.helpGroup(`${row.group}:`);
     if (!whole(row)) continue;
     const { define } = await row.load();
     define(command);
   }
-  // Joins the last group, where commander would give it a heading of its own.
-  return root.commandsGroup(`${COMMANDS.at(-1)!.group}:`).helpCommand(true);
+  return root.helpCommand(true);
 }
 
 /** `volume gc` */

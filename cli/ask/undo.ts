@@ -65,7 +65,8 @@ async function undo(number: string | undefined, options: Options): Promise<void>
     throw new Exit(
       "failed",
       runs.length === 0
-        ? "There is nothing to undo: lux9 undo takes back plans of lux9 ask"
+        ? "There is nothing to undo: lux9 undo takes back plans of lux9 ask" +
+          (Deno.stderr.isTerminal() ? ". lux9 restore PATH brings a file back" : "")
         : `There is no plan ${number}: see lux9 undo --list`,
     );
   }
@@ -97,10 +98,11 @@ async function mayMeanAnother(run: Run, tree: Tree | undefined): Promise<boolean
 
 function confirmUndo({ command, time }: Run): void {
   print(escapeText(`The last plan of lux9 ask ran at ${momentText(time)}: ${command}`));
+  print("To get back a file that was removed or replaced since, use lux9 restore PATH instead.");
   confirmed(
     "Take it back?",
     false,
-    "Nothing was undone. For a command that you typed, lux9 history PATH lists the earlier versions",
+    "Nothing was undone. For a command that you typed, lux9 restore PATH brings a file back",
   );
 }
 

@@ -11,6 +11,7 @@ export interface CommandShape {
     readonly long?: string;
     readonly required: boolean;
   }[];
+  readonly defaultName?: string;
   name(): string;
   aliases(): readonly string[];
 }
@@ -39,15 +40,18 @@ const RUNNERS = ["exec", "enter"];
 
 /** The command that has to be loaded for these arguments. */
 export function commandNamed(args: readonly string[]): string | undefined {
-  const [first, second] = args.slice(whereWordCount(args));
-  return first === "help" ? second : first;
+  const [first, ...rest] = args.slice(whereWordCount(args));
+  return first === "help" ? rest[whereWordCount(rest)] : first;
 }
 
 /** Rewrites the arguments for commander. `program` must have the definition of the `commandNamed`. */
 export function usualArguments(args: readonly string[], program: CommandShape): string[] {
   const words = args.slice(whereWordCount(args));
   if (words.length === 0) return [...args];
-  if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
+  if (words[0] === "help") {
+    const asked = withoutHome(words, program);
+    return asked.length > 2 ? [...asked.slice(1), "--help"] : asked;
+  }
   const [command, ...rest] = commandFirst(args, program);
   if (WRAPPERS.includes(command) || RUNNERS.includes(command)) {
     const shape = program.commands.find((one) => one.name() === command)!;
@@ -71,9 +75,32 @@ function commandFirst(args: readonly string[], program: CommandShape): readonly 
     [command, rest] = [inner, rest.slice(at + 1)];
   }
   if (names.length === 0) return args.slice(whereWordCount(args));
+  const list = listOf(command);
+  const options = rest.filter((word) => word !== "--json");
+  if (list !== undefined && whereWordCount(options) === options.length) {
+    return [...names, list, ...where, ...rest];
+  }
+  if (command.defaultName !== undefined && rest[0] !== "help") return [...names, ...where, ...rest];
   // With `alias lux9='lux9 --home DIR'`, commands that need no node work too.
   const needsNode = command.options.some(({ long }) => WHERE.includes(long!));
-  return [...names, ...needsNode ? where : [], ...rest];
+  return needsNode ? [...names, ...where, ...rest] : [...names, ...withoutHome(rest, command)];
+}
+
+/** The command that a bare group stands for. A bare `mcp` serves, as agents are set up that way. */
+function listOf({ commands }: CommandShape): string | undefined {
+  const names = commands.map((one) => one.name());
+  return ["ls", "list", "status"].find((name) => names.includes(name));
+}
+
+/** Drops `--home DIR` for a command that uses no home. */
+function withoutHome(args: readonly string[], { options }: CommandShape): string[] {
+  const words = [...args];
+  for (let at = 0; at < words.length && words[at] !== "--";) {
+    if (words[at].startsWith("--home=")) words.splice(at, 1);
+    else if (words[at] === "--home" && at + 1 < words.length) words.splice(at, 2);
+    else at += options.some(({ long, required }) => required && long === words[at]) ? 2 : 1;
+  }
+  return words;
 }
 
 /** Puts `--` before the program's first word, so that no option is looked for from there on. */

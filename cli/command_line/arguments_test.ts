@@ -50,7 +50,7 @@ Deno.test("usualArguments: where a node is may stand before the command", () => 
   assert.equal(usual("--home /h"), "--home /h");
   assert.equal(usual("--home /h volume ls --json"), "volume ls --home /h --json");
   assert.equal(usual("volume --home /h info data"), "volume info --home /h data");
-  assert.equal(usual("volume"), "volume");
+  assert.equal(usual("volume"), "volume ls");
 });
 
 Deno.test("usualArguments: --home may stand before every command", () => {

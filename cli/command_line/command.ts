@@ -1,12 +1,17 @@
-import { Command as Commander } from "commander";
+import { Command as Commander, type Option } from "commander";
 import process from "node:process";
 import { styled, styledError } from "../terminal/style.ts";
 
 const COLUMNS_MAX = 80;
 
+/** Letters that also stand for other options in some commands. The help shows them only with this meaning. */
+const MEANINGS: Readonly<Record<string, string>> = { "-a": "--addr", "-n": "--no-clobber" };
+
 /** A command whose help fits a terminal, and has colours there. */
 export class Command extends Commander {
   declare readonly commands: readonly Command[];
+  /** The command below this one that runs if none is named. */
+  defaultName?: string;
 
   constructor(name?: string) {
     super(name);
@@ -20,17 +25,25 @@ export class Command extends Commander {
       getErrHasColors: () => true,
       outputError: (text, write) => write(text.replace(/^error:/, styledError("red", "error:"))),
     });
-    this.configureHelp({ minWidthToWrap: 20, styleTitle: (title) => styled("bold", title) });
+    this.configureHelp({ minWidthToWrap: 20, styleTitle: (title) => styled("bold", title), optionTerm });
   }
 
   override createCommand(name?: string): Command {
     return new Command(name);
   }
 
+  override createOption(flags: string, description?: string): Option {
+    return super.createOption(flags === "--yes" ? "-y, --yes" : flags, description);
+  }
+
   /** The explanation and the examples below the options. */
   details(text: string | (() => string)): this {
     return this.addHelpText("after", () => fitted(typeof text === "function" ? text() : text));
   }
+}
+
+function optionTerm({ short = "", long, flags }: Option): string {
+  return (MEANINGS[short] ?? long) === long ? flags : flags.replace(`${short}, `, "");
 }
 
 /**

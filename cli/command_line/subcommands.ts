@@ -10,6 +10,7 @@ export function subcommand(
   summary: string,
   options?: CommandOptions,
 ): Command {
+  if (options?.isDefault) parent.defaultName = name;
   return parent.command(name, options).summary(summary).description(
     summary[0].toUpperCase() + summary.slice(1),
   );

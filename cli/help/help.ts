@@ -1,0 +1,112 @@
+/** The help above single commands: the first screen, topics, and pointers for guessed words. */
+import { fitted } from "../command_line/command.ts";
+import { COMMANDS } from "../commands.ts";
+import { exitsText } from "../exit.ts";
+import { findTool } from "../system_tools.ts";
+import { styled } from "../terminal/style.ts";
+
+export const TOPICS: readonly string[] = [...new Set(COMMANDS.map(({ group }) => group))];
+
+export const SHORT_HELP: string = fitted(`Usage: lux9 COMMAND [options]
+One tree of files across your machines, in which a file can be a function.
+
+  init, up, down    set up, start and stop this node
+  status            is all in sync and backed up? If not, what to do
+${styled("bold", "Mount the tree")}
+  mount, open       the tree as a folder, or in the browser
+  ls, cat, put      the same without a mount
+  serve, folder     show a folder in the tree, or keep it in sync
+  history, restore  earlier versions, and getting them back
+  vault             encrypted backups
+${styled("bold", "Run nodes in a mesh")}
+  mesh init         found a mesh
+  invite, join      add a machine to it
+  share, subscribe  keep a folder (--sync) or a volume on several machines
+${styled("bold", "Write translators")}
+  translator, run   write files that are computed, and try them
+  server            write programs that serve files
+
+lux9 help TOPIC: ${TOPICS.join(", ")}, plugins
+`) + "lux9 help COMMAND has examples, help --all lists all, ask takes plain words.\n";
+
+const WAYS = `Serve, sync, mount or link?
+  lux9 serve DIR PATH  shows a folder in the tree as it is: no copy, no history
+  lux9 folder add DIR  syncs it with a volume: history, backups, other machines
+  lux9 mount DIR       shows the whole tree as a folder, while the node runs
+  lux9 link FILE       keeps single dotfiles the same on your machines`;
+
+export const FLAG_RULES =
+  "--home DIR chooses the node, anywhere before a child command's words. -y is --yes. Reports take --json. " +
+  "--dry-run shows what would be removed or replaced. A bare group, as lux9 volume, lists.";
+
+/** Words of other tools, and the commands for them. */
+export const GUESSES: readonly (readonly [words: readonly string[], commands: readonly string[]])[] = [
+  [["backup", "backups"], ["vault add", "vault ls"]],
+  [["stop", "quit", "shutdown"], ["down"]],
+  [["start", "daemon"], ["up --detach"]],
+  [["restart"], ["down", "up --detach"]],
+  [["undelete", "recover", "revert", "trash"], ["restore"]],
+  [["log", "logs"], ["tail /log", "why", "server logs"]],
+  [["setup"], ["init"]],
+  [["config", "configure"], ["plan", "apply"]],
+  [["peers", "devices", "machines"], ["mesh peers"]],
+  [["pair", "connect", "login"], ["invite", "join"]],
+  [["add"], ["folder add", "serve"]],
+  [["pause", "resume"], ["folder pause", "folder resume"]],
+  [["delete", "remove"], ["rm"]],
+  [["list", "dir"], ["ls"]],
+  [["copy", "upload", "download"], ["cp", "put", "get"]],
+  [["move", "rename"], ["mv"]],
+  [["find", "grep"], ["search"]],
+  [["versions"], ["history"]],
+  [["check", "health"], ["status", "doctor"]],
+  [["upgrade"], ["update"]],
+  [["ssh"], ["cpu"]],
+  [["gui", "web"], ["open"]],
+];
+
+/** The error for a word that is no command, if its meaning is known. */
+export function guessText(word = ""): string | undefined {
+  if (COMMANDS.some(({ name }) => name === word)) return undefined;
+  const commands = TOPICS.includes(word)
+    ? [`help ${word}`]
+    : GUESSES.find(([words]) => words.includes(word))?.[1];
+  return commands && `unknown command '${word}': try ${commands.map((one) => `lux9 ${one}`).join(", ")}`;
+}
+
+/** The answer to `help TOPIC` and `help --all`; undefined for other arguments. */
+export function helpText([first, topic]: readonly string[]): string | undefined {
+  if (first !== "help" && first !== "--help") return undefined;
+  if (topic === "--all") {
+    return [...TOPICS.map(topicText), pluginsText(), fitted(FLAG_RULES), fitted(exitsText())].join("\n\n");
+  }
+  if (topic === "plugins") return pluginsText();
+  return TOPICS.includes(topic) ? topicText(topic) : undefined;
+}
+
+function topicText(topic: string): string {
+  const rows = COMMANDS.filter(({ group }) => group === topic);
+  return [
+    styled("bold", `${topic}:`),
+    ...rows.map(({ name, summary }) => `  ${name.padEnd(11)}  ${summary}`),
+    ...topic === "files" ? ["", WAYS] : [],
+  ].join("\n");
+}
+
+function pluginsText(): string {
+  const names = (Deno.env.get("PATH") ?? "").split(":").flatMap(namesIn)
+    .filter((name) => /^lux9-\w[\w.-]*$/.test(name) && findTool(name) !== undefined);
+  return [
+    `${styled("bold", "plugins:")} lux9 NAME runs the program lux9-NAME from PATH, if NAME is no command`,
+    ...[...new Set(names)].sort().map((name) => `  ${name.slice("lux9-".length)}`),
+  ].join("\n");
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return Array.from(Deno.readDirSync(folder), ({ name }) => name);
+  } catch {
+    // PATH often names folders that are missing or closed.
+    return [];
+  }
+}
