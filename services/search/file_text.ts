@@ -74,7 +74,7 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">",
 /** Formatting may split a word, so only the ends of paragraphs and the elements for blanks part words. */
 function xmlText(xml: string): string {
   return xml.replace(/<\/\w+:[ph]>/g, "\n").replace(/<\w+:(s|tab|br|line-break)(?=[ />])/g, " $&")
-    .replace(/<[^<>]*>?/g, "")
+    .replace(/<\w+:noBreakHyphen\b/g, "-$&").replace(/<[^<>]*>?/g, "")
     .replace(
       /&(?:(amp|lt|gt|quot|apos)|#(\d{1,6}|x[0-9a-fA-F]{1,5}));/g,
       (_, name, code) => name ? ENTITIES[name] : String.fromCodePoint(Number(`0${code}`)),

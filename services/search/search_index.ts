@@ -1,6 +1,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { folded, nameWords, spaced, type Term } from "./terms.ts";
+import { asTyped, bothReadings } from "./typesetting.ts";
 
 /** How far a name is indexed. */
 export const State = {
@@ -39,7 +40,9 @@ export interface Candidates {
 }
 
 /** An index of another format is deleted and built again. */
-const FORMAT = 1;
+const FORMAT = 2;
+/** Format 1 has words as they were typeset. Emptying it in place spares the first search the Worker's restart. */
+const DROP_FORMAT_1 = "DROP TABLE files; DROP TABLE texts; DROP TABLE names; DROP TABLE words";
 const PRAGMAS = [
   "locking_mode = EXCLUSIVE",
   "journal_mode = WAL",
@@ -80,6 +83,7 @@ export class SearchIndex {
     for (const pragma of PRAGMAS) this.#db.prepare(`PRAGMA ${pragma}`).get();
     const format = this.#sql("PRAGMA user_version").get()!.user_version;
     if (format === 0) this.#db.exec(`BEGIN; ${SCHEMA}; COMMIT`);
+    else if (format === 1) this.#db.exec(`BEGIN; ${DROP_FORMAT_1}; ${SCHEMA}; COMMIT`);
     else if (format !== FORMAT) throw new ForeignIndex(`The index has format ${format}, not ${FORMAT}`);
   }
 
@@ -106,13 +110,13 @@ export class SearchIndex {
     this.#begin();
     const id = this.#sql("INSERT INTO files (dir, name, stamp, state) VALUES (?, ?, ?, ?)")
       .run(...split(path), stamp, state).lastInsertRowid;
-    const name = path.slice(path.lastIndexOf("/") + 1).toWellFormed().normalize("NFC");
-    const normal = text.normalize("NFC");
+    const name = asTyped(path.slice(path.lastIndexOf("/") + 1).toWellFormed());
+    const normal = asTyped(text);
     this.#sql("INSERT INTO names (rowid, name) VALUES (?, ?)").run(id, folded(name));
     this.#sql("INSERT INTO words (rowid, name, text) VALUES (?, ?, ?)").run(
       id,
-      nameWords(name),
-      spaced(normal),
+      nameWords(bothReadings(name)),
+      spaced(bothReadings(normal)),
     );
     if (text) this.#sql("INSERT INTO texts VALUES (?, ?)").run(id, deflateRawSync(normal, { level: 1 }));
   }

@@ -1,5 +1,6 @@
 /** The words of a query, and how they are found in a text. Pure. */
 import { NineError } from "../../os/mod.ts";
+import { asTyped, secondReading } from "./typesetting.ts";
 
 /** A word or a phrase. `plan.md` is the phrase of two words. */
 export interface Term {
@@ -27,7 +28,7 @@ const WORD_SIGN = /[\p{L}\p{N}\p{M}\p{Co}]/u;
 
 /** EINVAL for a query without a word, or with too many. */
 export function parseTerms(words: string): Term[] {
-  const terms = [...words.toWellFormed().normalize("NFC").matchAll(/"([^"]*)"?(\*?)|[^\s"]+/g)]
+  const terms = [...asTyped(words.toWellFormed()).matchAll(/"([^"]*)"?(\*?)|[^\s"]+/g)]
     .map(([all, phrase]) => ({
       text: (phrase ?? all.replace(/\*+$/, "")).replace(/\p{Cc}/gu, " "),
       isPrefix: all.endsWith("*"),
@@ -58,6 +59,11 @@ export function folded(text: string): string {
 
 /** One line from the place in the text that has most of the terms. */
 export function excerptOf(text: string, terms: readonly Term[]): Excerpt {
+  const [first, second] = [...new Set([text, secondReading(text)])].map((one) => excerptIn(one, terms));
+  return second?.marks.length > first.marks.length ? second : first;
+}
+
+function excerptIn(text: string, terms: readonly Term[]): Excerpt {
   const plain = folded(text);
   const places = terms.map((term) => placesOf(plain, term));
   const termsAt = (start: number) =>

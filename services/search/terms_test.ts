@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { type Cursor, SearchIndex, State } from "./search_index.ts";
 import { excerptOf, parseTerms } from "./terms.ts";
 
@@ -75,4 +76,37 @@ Deno.test("an excerpt is one line from where most terms meet, with its matches m
   assert.equal(shown("東京都に住む", "京都"), "東[京都]に住む");
   assert.match(shown(`${"before ".repeat(99)}x ${"after ".repeat(99)}`, "x"), /^…(before )+\[x\]( after)+…$/);
   assert.equal(shown("other", "x"), "");
+});
+
+Deno.test("words are found and marked as they are read", () => {
+  const index = new SearchIndex(":memory:");
+  index.add(
+    "/a",
+    "",
+    State.DONE,
+    "the termi-\r\n  nation of a well-\nknown o\ufb03ce, guar\u00adantee, ten\u00ad\nant, ＰＤＦ, cœur, Lux™",
+  );
+  for (
+    const words of [
+      '"the termination of"',
+      ..."well-known known office o\ufb03ce guarantee tenant pdf coeur cœur lux".split(" "),
+    ]
+  ) {
+    const terms = parseTerms(words);
+    assert.equal(index.candidates(terms, ["/"], { table: "words", below: 2 }).rows.length, 1, words);
+    assert.equal(excerptOf(index.text(1), terms).marks.length, 1, words);
+  }
+});
+
+Deno.test("an index of format 1 opens empty, so that its files are read again", () => {
+  const folder = Deno.makeTempDirSync();
+  try {
+    const old = new DatabaseSync(`${folder}/db`);
+    for (const table of ["files", "texts", "names", "words"]) old.exec(`CREATE TABLE ${table} AS SELECT 1`);
+    old.exec("PRAGMA user_version = 1");
+    old.close();
+    assert.equal(new SearchIndex(`${folder}/db`).counts().names, 0);
+  } finally {
+    Deno.removeSync(folder, { recursive: true });
+  }
 });
