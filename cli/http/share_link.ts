@@ -1,5 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { ShareLinks } from "../../faces/access/mod.ts";
+import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { subcommand } from "../command_line/subcommands.ts";
@@ -23,15 +24,16 @@ export function define(command: Command): void {
 Anybody who has a link can read its file or folder, until the link expires.
 
 Examples:
+  lux9 share-link /data/report.pdf
   lux9 share-link create /data/photos --expires 30d
   lux9 share-link ls
   lux9 share-link revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
-    subcommand(command, name, summary)
+    subcommand(command, name, summary, { isDefault: name === "create" })
       .option("--home <dir>", "the node's home")
       .option("--json", "as JSON")
       .details(`\nExamples:\n  lux9 share-link ${name} ${example}`);
-  add("create", "make a link and print it, this once", "/data/photos --expires 30d")
+  add("create", "make a link and print it, this once (the default)", "/data/photos --expires 30d")
     .argument("<path>", "a file or folder of the tree")
     .option("--expires <time>", "as 12h or 30d (default: 7d)", secondsOf)
     .action(create);
@@ -45,22 +47,27 @@ async function create(given: string, options: Options): Promise<void> {
   const path = await treePath(given, options, { changes: true });
   await using tree = await reach(options);
   const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
-  // Only a listener with TLS can be reached from another machine.
-  const site = http.find((url) => url.startsWith("https:")) ?? http[0];
+  // Older nodes have no such file.
+  const reachable = reachableSite(await tree.readText("/http.outer").then(JSON.parse).catch(() => http));
+  const site = reachable ?? http.find((url) => url.startsWith("https:")) ?? http[0];
   if (site === undefined) {
     throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
   }
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
   const link = await linksOf(options).create(tree, { path: cleanPath(path), expires });
-  if (options.json) return printJson({ ...link, url: site + link.url });
+  if (options.json) {
+    return printJson({ ...link, url: site + link.url, publicUrl: reachable && reachable + link.url });
+  }
   print(site + link.url);
+  if (reachable === undefined && Deno.stderr.isTerminal()) {
+    note(
+      "It works on this machine only. Others need a network, and a listener such as --http 0.0.0.0:8443,mesh-ca",
+    );
+  }
   if (!Deno.stdout.isTerminal()) return;
   note(
     `It is not shown again. Expires: ${minute(link.expires)}. To end it: lux9 share-link revoke ${link.id}`,
   );
-  if (site.startsWith("http:")) {
-    note("It works on this machine only: other machines need a listener with TLS");
-  }
 }
 
 async function list(options: Options): Promise<void> {

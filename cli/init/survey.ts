@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { localAddress } from "../../lib/io/reachable.ts";
 import { isPermitted } from "../../faces/certificates/mod.ts";
 import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
@@ -56,7 +57,7 @@ export async function survey(home: string): Promise<Survey> {
     folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),
     takenPaths: [...config.mounts.map(({ at }) => at), ...synced.map(({ path }) => path)],
     listeners: (config.http ?? []).map(parseHttpListen),
-    address: localAddress(),
+    address: localAddress(isPermitted),
     unit: await unitFor(home),
   };
 }
@@ -74,15 +75,6 @@ function usualFolders(): string[] {
   return [...new Set(folders)].filter((folder) =>
     folder !== resolve(user) && statIfThere(folder)?.isDirectory
   );
-}
-
-/** A private IPv4 address, preferably of the interface with the default route. */
-function localAddress(): string | undefined {
-  const routed = /^(\S+)\t00000000\t/m.exec(textOf("/proc/net/route"))?.[1];
-  const own = Deno.networkInterfaces().filter(({ name, family, address }) =>
-    family === "IPv4" && !/^(lo$|docker|br-|virbr|podman|veth)/.test(name) && isPermitted(address)
-  );
-  return (own.find(({ name }) => name === routed) ?? own[0])?.address;
 }
 
 function textOf(path: string): string {

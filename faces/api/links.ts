@@ -1,4 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
+import { reachableSite } from "../../lib/io/reachable.ts";
 import { ShareLinks } from "../access/mod.ts";
 import type { FaceNode } from "../http/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "./schemas.ts";
@@ -17,6 +18,9 @@ const Link = z.object(fields).openapi("Link");
 const NewLink = z.object({
   ...fields,
   url: z.string().describe("A path on this host. It is not shown again"),
+  publicUrl: z.string().optional().describe(
+    "The whole address for other machines. Absent if they can reach no listener",
+  ),
 })
   .openapi("NewLink");
 
@@ -57,7 +61,7 @@ const REVOKE = createRoute({
 });
 
 /** Share links. `faces/share_link` serves them. */
-export function linkRoutes(api: Api, { folder, hasUser }: FaceNode): void {
+export function linkRoutes(api: Api, { folder, hasUser, outerUrls }: FaceNode): void {
   const links = new ShareLinks(folder);
   api.openapi(CREATE, async (c) => {
     const { path, expires } = c.req.valid("json");
@@ -67,7 +71,8 @@ export function linkRoutes(api: Api, { folder, hasUser }: FaceNode): void {
       { path, expires: expires ? new Date(expires) : undefined },
       token,
     );
-    return c.json({ ...link, url: c.env.base + link.url }, 201);
+    const site = reachableSite(outerUrls());
+    return c.json({ ...link, url: c.env.base + link.url, publicUrl: site && site + link.url }, 201);
   });
   api.openapi(LIST, (c) => {
     const { path } = c.req.valid("query");

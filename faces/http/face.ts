@@ -37,6 +37,8 @@ export interface FaceNode {
   readonly parts: PartNotes;
   /** False for a removed user, whose tokens and links do not work. */
   hasUser(name: string | undefined): boolean;
+  /** Of the listeners that serve other machines. */
+  outerUrls(): readonly string[];
 }
 
 export interface Face {

@@ -6,18 +6,17 @@ import { plainPage, urlPath } from "../http/mod.ts";
 interface Listing {
   /** The link's own path on the host, without a slash at its end. */
   readonly top: string;
-  /** The name of the shared file or folder. */
+  /** The name of the shared folder. */
   readonly name: string;
   /** The names that lead from there to the folder that is shown. */
   readonly below: readonly string[];
-  readonly isFolder: boolean;
   readonly entries: readonly FileInfo[];
   readonly next?: string;
   readonly expires: string;
 }
 
 /** A page without scripts. `html` escapes the names. */
-export function listingPage({ top, name, below, isFolder, entries, next, expires }: Listing): string {
+export function listingPage({ top, name, below, entries, next, expires }: Listing): string {
   const urlOf = (names: readonly string[]) => `${top}/${urlPath(names.join("/"))}`;
   const trail = [name, ...below].map((step, depth) =>
     depth === below.length ? step : html`
@@ -35,7 +34,7 @@ export function listingPage({ top, name, below, isFolder, entries, next, expires
   // deno-fmt-ignore
   return plainPage(below.at(-1) ?? name, html`
     <h1>${trail}</h1>
-    ${isFolder && html`<p><a href="${urlOf(below)}?zip">Download all as zip</a></p>`}
+    <p><a href="${urlOf(below)}?zip">Download all as zip</a></p>
     ${rows.length > 0 ? html`<ul>${rows}</ul>` : html`<p>This folder is empty.</p>`}
     ${next && html`<p><a href="${urlOf(below)}?after=${encodeURIComponent(next)}">More files</a></p>`}
     <p>This link works until ${expires.slice(0, 16).replace("T", " ")} UTC.</p>`);

@@ -24,24 +24,22 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
   const [secret, ...below] = namesOf(treePath(c.req.url, "/link"));
   const shared = namesOf(scopes![0].path);
   const isFolder = await isPlainFolder(c, shared);
-  // A file's link ends in its name, so that a download gets that name.
-  if (!isFolder && below.length > 0 && pathOf(below) !== `/${shared.at(-1)}`) {
+  // This address lacks the file's name, so a header gives it.
+  if (!isFolder && below.length === 0) return await sendFile(c.req.raw, files, pathOf(shared), true);
+  if (!isFolder && pathOf(below) !== `/${shared.at(-1)}`) {
     throw new NineError("ENOENT", "The link has one file");
   }
   const path = pathOf(isFolder ? [...shared, ...below] : shared);
   if (below.length > 0 && !await isPlainFolder(c, namesOf(path))) {
     return await sendFile(c.req.raw, files, path, c.req.query("download") !== undefined);
   }
-  if (isFolder && c.req.query("zip") !== undefined) return await sendZip(files, path);
-  const { entries, next } = isFolder
-    ? await files.list(path, { sort: "name", cursor: c.req.query("after") })
-    : { entries: [await files.stat(path)], next: undefined };
+  if (c.req.query("zip") !== undefined) return await sendZip(files, path);
+  const { entries, next } = await files.list(path, { sort: "name", cursor: c.req.query("after") });
   return await c.html(
     listingPage({
       top: `${c.env.base}/link/${secret}`,
       name: shared.at(-1)!,
       below,
-      isFolder,
       entries: entries.filter(({ type }: FileInfo) => type === "file" || type === "directory"),
       next,
       expires: token.expires!,

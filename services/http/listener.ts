@@ -3,6 +3,7 @@ import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts"
 import type { CertificateSource } from "./certificates/mod.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
 import { pause, within } from "../../lib/async/pause.ts";
+import { isLoopback } from "../../lib/io/reachable.ts";
 import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
 
@@ -76,6 +77,15 @@ export class Listener implements Site {
     const own = this.#isLocalhost || ["0.0.0.0", "::"].includes(hostname) ? "localhost" : address;
     if (tls.by === "nobody") return `http://${own}:${this.port}`;
     return `https://${(tls.by === "mesh" ? names : this.names)[0] ?? own}:${this.port}`;
+  }
+
+  /** Its URL for `reachableSite`, whose host may stand for all addresses. Undefined if it serves this machine only. */
+  get outerUrl(): string | undefined {
+    const { tls, hostname, names } = this.wanted;
+    if (tls.by === "proxy") return this.url;
+    if (isLoopback(hostname)) return undefined;
+    const name = (tls.by === "mesh" ? names : this.names).find((one) => !isLoopback(one));
+    return `https://${name ?? (hostname.includes(":") ? `[${hostname}]` : hostname)}:${this.port}`;
   }
 
   get base(): string {

@@ -12,7 +12,12 @@ export interface Start {
 }
 
 export type Report =
-  | { readonly kind: "listening"; readonly urls: readonly string[]; readonly ports: readonly number[] }
+  | {
+    readonly kind: "listening";
+    readonly outerUrls: readonly string[];
+    readonly urls: readonly string[];
+    readonly ports: readonly number[];
+  }
   | { readonly kind: "failed"; readonly errno: number; readonly message: string }
   /** Why listeners lack a certificate or cannot renew it; sent when that changes. */
   | { readonly kind: "troubles"; readonly troubles: readonly string[] }

@@ -15,6 +15,7 @@ export const http = declareService({
   name: "http",
   needs: { listeners, users },
   keys: { http: KEYS.http },
+  paths: { "http.outer": { kind: "control" } },
   home: ["http"],
   async start({ home, config, launch, onRested }, needs) {
     let running: RunningHttp | undefined;
@@ -53,6 +54,9 @@ export const http = declareService({
     await apply(config);
     return {
       urls: () => running?.urls ?? [],
+      files: {
+        "http.outer": { isListed: false, text: () => `${JSON.stringify(running?.outerUrls ?? [])}\n` },
+      },
       status: () => ({
         ...running && { http: running.urls },
         ...running?.troubles().length && { httpTrouble: running.troubles().join("; ") },

@@ -6,6 +6,8 @@ export interface RunningHttp {
   /** One for each listener. */
   readonly urls: readonly string[];
   readonly ports: readonly number[];
+  /** Of the listeners that serve other machines. */
+  readonly outerUrls: readonly string[];
   /** Why listeners lack a certificate or cannot renew it. */
   troubles(): readonly string[];
   stop(): Promise<void>;
@@ -16,7 +18,7 @@ export interface RunningHttp {
  * called when requests have ceased.
  */
 export async function startHttp(start: Start, onRested?: () => void): Promise<RunningHttp> {
-  const listening = Promise.withResolvers<readonly string[]>();
+  const listening = Promise.withResolvers<Pick<RunningHttp, "urls" | "outerUrls">>();
   let { listens } = start;
   let troubles: readonly string[] = [];
   let hasListened = false;
@@ -29,7 +31,7 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
           // Clients know these ports, so a successor takes the same ones where any would have done.
           listens = listens.map((listen, i) => ({ ...listen, port: report.ports[i] }));
           hasListened = true;
-          listening.resolve(report.urls);
+          listening.resolve(report);
           run.ready();
         } else if (report.kind === "failed") {
           listening.reject(new NineError(report.errno, report.message));
@@ -56,10 +58,11 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
   const child = new Child({ spawn });
   child.send("start");
   try {
-    const urls = await listening.promise;
+    const { urls, outerUrls } = await listening.promise;
     child.list("http");
     return {
       urls,
+      outerUrls,
       ports: listens.map(({ port }) => port),
       troubles: () => troubles,
       stop: () => child.close(),

@@ -50,9 +50,15 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   sweep();
   const callers = new Callers(new Tokens(folder), owner.name, connect, isUser);
   const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect, isUser);
-  const gate = new Gate(FACES, { version, home, folder, parts, hasUser: isUser }, callers, visitors);
-  reportRests(gate);
   const listeners: Listener[] = [];
+  const outerUrls = () => listeners.flatMap(({ outerUrl }) => outerUrl ?? []);
+  const gate = new Gate(
+    FACES,
+    { version, home, folder, parts, hasUser: isUser, outerUrls },
+    callers,
+    visitors,
+  );
+  reportRests(gate);
   const troubles: (string | undefined)[] = [];
   for (const [i, wanted] of listens.entries()) {
     const listener = await Listener.open(wanted, gate, (reason) => {
@@ -72,6 +78,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   port.postMessage({
     kind: "listening",
     urls: listeners.map(({ url }) => url),
+    outerUrls: outerUrls(),
     ports: listeners.map(({ port }) => port),
   });
 }

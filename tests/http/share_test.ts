@@ -117,9 +117,11 @@ Deno.test("zip archives and share links", async (t) => {
   });
 
   await t.step("commands make, list and revoke links", async () => {
-    const run = (...words: string[]) => ok("share-link", ...words, "--home", rig.node.home);
-    const url = (await run("create", "/data/outside.txt", "--expires", "1h")).trim();
-    await expect(200, visit(new URL(url).pathname));
+    const run = (...words: string[]) => ok("--home", rig.node.home, "share-link", ...words);
+    const url = (await run("/data/outside.txt", "--expires", "1h")).trim();
+    const file = await visit(new URL(url).pathname);
+    assert.equal(await file.text(), "outside");
+    assert.match(file.headers.get("content-disposition")!, /outside\.txt/);
     assert.match(await run("ls"), /\(owner\) .* \/data\/outside.txt/);
     await run("revoke", url);
     await expect(404, visit(new URL(url).pathname));

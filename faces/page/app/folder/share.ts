@@ -23,7 +23,7 @@ export async function share(path: string): Promise<void> {
       h("option", { value, selected: text === "A week" }, text)
     ),
   );
-  let made: Link & { url: string } | undefined;
+  let made: Link & { url: string; publicUrl?: string } | undefined;
   await dialog(`Share ${visible(nameOf(path))}`, [
     h("p", {}, "Anybody who has the link and can reach this node can read it, without signing in."),
     field("Valid for", hours),
@@ -33,11 +33,12 @@ export async function share(path: string): Promise<void> {
       made = await post("links", { path, expires: new Date(Date.now() + Number(hours.value) * 3_600_000) }),
   });
   if (!made) return;
+  const isLocal = /^(localhost|127\.|\[::1\])/.test(location.hostname);
   await dialog("Your link", [
-    copyable(location.origin + made.url),
+    copyable(isLocal && made.publicUrl || location.origin + made.url),
     h("p", { class: "muted" }, `It is shown only now, and ends on ${timeText(made.expires)}.`),
-    /^(localhost|127\.|\[::1\])/.test(location.hostname) &&
-    note("This address works on this machine only. For others, put the node's public address in its place."),
+    isLocal && !made.publicUrl &&
+    note("This address works on this machine only. Others need a listener with TLS on the network."),
   ]);
 }
 
