@@ -29,7 +29,7 @@ interface Options {
   readonly json?: boolean;
   readonly pick?: string;
   readonly yes?: boolean;
-  readonly voice?: string;
+  readonly voice?: string | true;
   readonly embeddings: boolean;
   readonly endpoint?: string;
   readonly model: string;
@@ -47,7 +47,7 @@ export function define(command: Command): void {
     .option("--json", "print the plans as JSON, and run nothing")
     .addOption(new Option("--pick <number>", "run this plan").choices(["1", "2", "3"]).conflicts("json"))
     .addOption(new Option("--yes", "confirm the plan of --pick").conflicts(["json", "voice"]))
-    .option("--voice <file>", "take the request from a recording")
+    .option("--voice [file]", "listen to the request, or take it from a recording")
     .option("--no-embeddings", "do not use the installed embeddings")
     .addOption(
       new Option("--endpoint <url>", "also ask an OpenAI-compatible server on this machine").env(
@@ -94,7 +94,7 @@ async function ask(words: string[], options: Options): Promise<void> {
   }
   const request = voice === undefined
     ? words.join(" ")
-    : await transcribe(models, resolvePath(withUserFolder(voice)));
+    : await transcribe(models, voice === true ? undefined : resolvePath(withUserFolder(voice)));
   if (voice !== undefined) (options.json ? note : print)(`Heard: ${visible(request)}`);
   await answer(request, home, options);
 }

@@ -33,8 +33,10 @@ export async function surfaceOf(root: URL): Promise<Surface> {
 
   const addCommand = (command: Command, line: string) => {
     surface.set(`command ${line}`, [
-      ...command.options.flatMap(({ short, long, required }) =>
-        [short, long].flatMap((flag) => flag === undefined ? [] : [required ? `${flag}=` : flag])
+      ...command.options.flatMap(({ short, long, required, optional }) =>
+        [short, long].flatMap((flag) =>
+          flag === undefined ? [] : optional ? [flag, `${flag}=`] : [required ? `${flag}=` : flag]
+        )
       ),
       ...command.registeredArguments.flatMap(({ variadic }, i) =>
         variadic ? [`$${i + 1}`, `$${i + 2}`] : `$${i + 1}`

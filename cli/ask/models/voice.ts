@@ -1,17 +1,59 @@
+import process from "node:process";
 import { NineError } from "../../../os/mod.ts";
 import { findTool } from "../../system_tools.ts";
+import { interruptible } from "../../interrupt.ts";
+import { note } from "../../output.ts";
+import { progress } from "../../terminal/mod.ts";
+import { record } from "./recorder.ts";
 import type { Models } from "./runtime.ts";
 import { SAMPLES_A_SECOND, SECONDS_MAX, speechIn } from "./wav.ts";
 
 const FILE_BYTES_MAX = 50_000_000;
 /** Whisper hears words in silence. */
 const LOUDNESS_MIN = 0.002;
+/** Without a terminal, no key can end the recording. */
+const UNATTENDED_SECONDS = 8;
 
-/** The words of a recording. Formats other than WAV need ffmpeg. */
-export async function transcribe(models: Models, path: string): Promise<string> {
+/** The words of a recording, or else of the microphone. Formats other than WAV need ffmpeg. */
+export async function transcribe(models: Models, path?: string): Promise<string> {
   if (!models.has("voice")) {
     throw new NineError("ENOENT", "--voice needs a model: lux9 ask --install voice fetches it");
   }
+  const samples = path === undefined
+    ? await interruptible(() => "Nothing was planned", listen)
+    : await samplesOf(path);
+  const loudness = Math.sqrt(samples.reduce((sum, sample) => sum + sample * sample, 0) / samples.length);
+  if (!(loudness >= LOUDNESS_MIN)) {
+    throw new NineError("EINVAL", `${path ?? "The recording"} is silent: check the microphone`);
+  }
+  const text = new TextDecoder().decode(await models.run("voice", new Uint8Array(samples.buffer)));
+  return text.trim().replace(/(?<=\w),? dot (?=\w)/gi, ".");
+}
+
+/** Ends at Enter. */
+async function listen(interrupted: AbortSignal): Promise<Float32Array> {
+  const keys = Deno.stdin.isTerminal() ? process.stdin : undefined;
+  const seconds = keys ? SECONDS_MAX : UNATTENDED_SECONDS;
+  const path = await Deno.makeTempFile({ suffix: ".wav" });
+  const stop = new AbortController();
+  const end = () => stop.abort();
+  const timer = setTimeout(end, seconds * 1000);
+  keys?.once("data", end);
+  progress.end();
+  note(keys ? "Listening: speak, then press Enter" : `Listening for ${seconds} s`);
+  try {
+    await record(path, AbortSignal.any([stop.signal, interrupted]));
+    interrupted.throwIfAborted();
+    return speechIn(await Deno.readFile(path))?.slice(0, SECONDS_MAX * SAMPLES_A_SECOND) ??
+      new Float32Array();
+  } finally {
+    clearTimeout(timer);
+    keys?.off("data", end).pause();
+    await Deno.remove(path);
+  }
+}
+
+async function samplesOf(path: string): Promise<Float32Array> {
   const { size, isFile } = await Deno.stat(path);
   if (!isFile || size > FILE_BYTES_MAX) {
     throw new NineError(
@@ -23,10 +65,7 @@ export async function transcribe(models: Models, path: string): Promise<string> 
   if (samples.length > SECONDS_MAX * SAMPLES_A_SECOND) {
     throw new NineError("E2BIG", `${path} is longer than ${SECONDS_MAX} s: record only the request`);
   }
-  const loudness = Math.sqrt(samples.reduce((sum, sample) => sum + sample * sample, 0) / samples.length);
-  if (!(loudness >= LOUDNESS_MIN)) throw new NineError("EINVAL", `${path} is silent: check the microphone`);
-  const text = new TextDecoder().decode(await models.run("voice", new Uint8Array(samples.buffer)));
-  return text.trim().replace(/(?<=\w),? dot (?=\w)/gi, ".");
+  return samples;
 }
 
 async function decoded(path: string): Promise<Float32Array> {
