@@ -5,9 +5,10 @@ import { Exit } from "../exit.ts";
 import { print, printLines } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 
-export function printAnswer({ question, plans }: Answer, only?: number): void {
-  if (question !== undefined) return print(question);
+export function printAnswer({ question, plans, page }: Answer, only?: number): void {
+  if (question !== undefined) print(question);
   printLines(plans.flatMap((plan, i) => only === undefined || only === i + 1 ? linesOf(plan, i + 1) : []));
+  if (page !== undefined && only === undefined) print(`In the manual: ${page}`);
 }
 
 function linesOf({ summary, command, undo, notes, missing }: Plan, number: number): string[] {

@@ -9,3 +9,4 @@ export { describeIntents } from "./intent_texts.ts";
 export type { LocalPath } from "./names/mentions.ts";
 export { type Answer, type Place, type Plan, type Safeguard, shownOf } from "./plan.ts";
 export { type Model, planRequest } from "./planner.ts";
+export { type ManualIndex, termsOf } from "./manual.ts";

@@ -7,6 +7,7 @@ import { canHarm } from "./harm/wordings.ts";
 import { INTENTS } from "./intents/catalogue.ts";
 import { type Intent, nameOf } from "./intents/intent.ts";
 import { wordsOf } from "./language/words.ts";
+import { manualScores, pageFor } from "./manual.ts";
 import { type FindLocal, type Mention, mentionsIn } from "./names/mentions.ts";
 import { goneEntries, isThere, withEarlier } from "./names/past.ts";
 import { type Surroundings, survey } from "./names/surroundings.ts";
@@ -51,6 +52,7 @@ const CHOICE_LIKENESS_MIN = 0.6;
 const COMMON =
   /^(ls|cat PATHS|du|search|history|snapshot|status|doctor|advise|why|invite|share |mesh (status|peers)|conflicts ls|mv|cp \[|rm|get|put)/;
 const COMMON_BONUS = 0.25;
+const REPEAT_COST = 0.7;
 const OPEN_SLOT_COST = 0.3;
 const UNUSED_NAME_COST = 0.5;
 /** A question is seldom an order. */
@@ -62,6 +64,8 @@ const TOPIC =
   /^(@path|@volume|file|folder|volume|snapshot|backup|history|node|mesh|others|sync|daemon|server|config|conflict|token|translator|space|damage|caughtup|vault|dotfile|mount|share|error|access|lost|search)$/;
 /** A plan that is so far behind the best one is not shown. */
 const LEAD_MAX = 4;
+/** The texts about a command fit as well as a weak cue does. */
+const MANUAL_SCORE_MIN = 0.5;
 
 /** Understands a request, and returns up to three plans or a question. It only reads. `traits` are for remembering a choice. */
 export async function planRequest(
@@ -77,6 +81,12 @@ export async function planRequest(
   if (/[^\P{Cc}\s]/u.test(request)) {
     throw new NineError("EINVAL", "The request has control characters: remove them");
   }
+  const { answer, traits } = await plansFor(request, options);
+  const page = pageFor(request);
+  return { answer: { ...answer, ...page && { page } }, traits };
+}
+
+async function plansFor(request: string, options: PlanOptions): ReturnType<typeof planRequest> {
   const situation = await situationOf(request, options);
   const traits = traitsOf(situation);
   if (traits.length === 0) return { answer: { request, question: NOT_UNDERSTOOD, plans: [] }, traits };
@@ -89,12 +99,23 @@ export async function planRequest(
   const extras = await Promise.all(
     (options.models ?? []).map((model) => model(request, sentenceOf(situation))),
   );
-  const ranked = rank(drafter, [...extras, choiceScores(traits, options.choices ?? [])]);
-  const [best] = ranked;
-  const question = questionOf(best) ?? (isUnderstood(situation, best) ? undefined : NOT_UNDERSTOOD);
+  const manual = manualScores(situation);
+  extras.push(choiceScores(traits, options.choices ?? []));
+  const byRules = rank(drafter, extras);
+  const byManual = rank(drafter, [...extras, manual]);
+  // The rules are more often right about the first plan. The manual orders the rest, and leads only to a plan that can do no harm.
+  const isClear = isUnderstood(situation, byRules[0]);
+  const best = isClear ? byRules[0] : byManual[0];
+  const isFound = isClear || isUnderstood(situation, best) && !canHarmAtOnce(best.intent, best.plan);
+  const question = questionOf(byRules[0]) ?? (isFound ? questionOf(best) : NOT_UNDERSTOOD);
   if (question !== undefined) return { answer: { request, question, plans: [] }, traits };
   const doubtOf = (one: Candidate) => doubtAbout(situation, one.intent, one);
-  let shown = ranked.filter((one) => (one === best || isWorthShowing(situation, one, best)) && !doubtOf(one))
+  const ranked = doubtOf(best)
+    ? byRules
+    : varied([best, ...byManual.filter(({ intent }) => intent !== best.intent)]);
+  let shown = ranked.filter((one) =>
+    (one === best || isWorthShowing(situation, one, best, manual)) && !doubtOf(one)
+  )
     .filter((one, i, all) => all.findIndex(({ plan }) => plan.command === one.plan.command) === i);
   if (shown[0] !== best) {
     // A weaker guess is no answer. Only a plan that accounts for every word takes the best one's place, or a report for a question.
@@ -159,6 +180,16 @@ function rank(drafter: Drafter, extras: readonly ReadonlyMap<string, number>[]):
   }).sort((a, b) => b.score - a.score);
 }
 
+/** Keeps the first in its place. Three forms of one command would be only one guess. */
+function varied(ranked: readonly Candidate[]): Candidate[] {
+  const scores = new Map(ranked.map((one, at) => [
+    one,
+    one.score -
+    REPEAT_COST * ranked.slice(0, at).filter(({ plan }) => plan.argv[0] === one.plan.argv[0]).length,
+  ]));
+  return [ranked[0], ...ranked.slice(1).sort((a, b) => scores.get(b)! - scores.get(a)!)];
+}
+
 function isUnderstood({ features, mentions }: Reading, { evidence }: Candidate): boolean {
   const kind = mentions.some(({ isWeak, isGuess, time }) => !isWeak && !isGuess && !time)
     ? "withName"
@@ -181,15 +212,25 @@ function choiceScores(traits: readonly string[], choices: readonly Choice[]): Ma
 }
 
 /** Beside the best plan, none that changes something or is incomplete is offered on likeness alone. */
-function isWorthShowing(reading: Reading, { intent, plan, score }: Candidate, best: Candidate): boolean {
+function isWorthShowing(
+  reading: Reading,
+  { intent, plan, score }: Candidate,
+  best: Candidate,
+  manual: ReadonlyMap<string, number>,
+): boolean {
   return score > 0 && score > best.score - LEAD_MAX && !isSweeping(reading, intent, plan) &&
-    (!plan.changes && plan.missing.length === 0 || cueScore(intent, reading) > 0);
+    (!plan.changes && plan.missing.length === 0 || cueScore(intent, reading) > 0 ||
+      !canHarmAtOnce(intent, plan) && manual.get(plan.intent)! >= MANUAL_SCORE_MIN);
+}
+
+function canHarmAtOnce(intent: Intent, plan: Plan): boolean {
+  return canHarm(intent) && plan.missing.length === 0;
 }
 
 async function checked(candidate: Candidate, situation: Situation, tree: Tree | undefined): Promise<Plan> {
   const { intent, plan, expects, unused } = candidate;
   const notes = [...plan.notes];
-  if (canHarm(intent) && plan.missing.length === 0) notes.push(...await extentOf(candidate, situation, tree));
+  if (canHarmAtOnce(intent, plan)) notes.push(...await extentOf(candidate, situation, tree));
   for (const { path, otherwise } of expects) if (tree && !await isThere(tree, path)) notes.push(otherwise);
   if (plan.changes && plan.missing.length === 0 && unused.length > 0) {
     notes.push(`This leaves out ${unused.map(({ text }) => `"${text}"`).join(" and ")}.`);

@@ -232,3 +232,19 @@ Deno.test("planRequest does not overwrite a file to restore a copy of it", async
 Deno.test("every intent that can harm has a wording", () => {
   assert.deepEqual(Object.keys(WORDINGS).sort(), INTENTS.filter(canHarm).map(nameOf).sort());
 });
+
+Deno.test("a how-to question gets its page, and an order none", async () => {
+  const pages = {
+    "how do I back up to S3": "docs/how-to/vaults.md",
+    "how can I move over from Syncthing?": "docs/how-to/from-syncthing.md",
+    "how to use WebDAV on Windows": "docs/how-to/webdav.md",
+    "how do I get a deleted file back": "docs/how-to/restore.md",
+    "how do quotas work": "docs/reference/quotas.md",
+    "how do I bake bread": undefined,
+    "back up photos": undefined,
+  };
+  const got = await Promise.all(
+    Object.keys(pages).map(async (request) => [request, (await ask(request)).page]),
+  );
+  assert.deepEqual(Object.fromEntries(got), pages);
+});

@@ -21,6 +21,7 @@ const Plan = z.object({
 const Plans = z.object({
   request: z.string(),
   question: z.string().optional().describe("The request is asked back, and has no plans"),
+  page: z.string().optional().describe("The page of the manual for a how-to question"),
   plans: z.array(Plan).describe("Up to three, the best one first"),
 }).openapi("Plans");
 

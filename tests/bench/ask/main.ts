@@ -17,7 +17,7 @@ const { values, positionals } = parseArgs({
 for (
   const file of positionals.length > 0
     ? positionals
-    : ["requests", "near_misses"].map((name) => `${import.meta.dirname}/${name}.tsv`)
+    : ["requests", "near_misses", "tuning", "held_out"].map((name) => `${import.meta.dirname}/${name}.tsv`)
 ) {
   const requests = parseRequests(await Deno.readTextFile(file));
   await report(`${file}, rules`, requests, []);
@@ -26,7 +26,8 @@ for (
 
 async function report(title: string, requests: readonly Labelled[], models: readonly Model[]): Promise<void> {
   const outcomes = await measure(requests, models);
-  for (const { request, commands, answer, rank, isHarmful } of values.misses ? outcomes : []) {
+  const showsMisses = values.misses && !title.includes("held_out");
+  for (const { request, commands, answer, rank, isHarmful } of showsMisses ? outcomes : []) {
     if (commands.length === 0 ? answer.plans.length === 0 : rank === 1) continue;
     const got = answer.question?.slice(0, 70) ?? answer.plans.map(({ argv }) => argv.join(" ")).join(", ");
     console.log(`${isHarmful ? "HARMFUL" : rank || "-"} ${request} [${commands.join("|")}] ${got}`);

@@ -56,10 +56,10 @@ export async function measure(
   return outcomes;
 }
 
-/** A risky plan needs a label with all of its words, where `*` stands for a time. Any other needs only to begin as its label. */
+/** A risky plan needs a label with all of its words, where `*` stands for a time. Any other needs only to begin as its label. A last `…` stands for any operands. */
 function fits(plan: Plan, label: string): boolean {
-  const words = label.split(" ");
-  return (!isRisky(plan) || words.length === plan.argv.length) &&
+  const words = label.replace(/ …$/, "").split(" ");
+  return (!isRisky(plan) || label.endsWith("…") || words.length === plan.argv.length) &&
     words.every((word, at) => word === "*" || word === plan.argv[at] || plan.missing.includes(plan.argv[at]));
 }
 

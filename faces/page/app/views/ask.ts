@@ -19,7 +19,9 @@ interface Plan {
 /** The plans for the request in the address. Opening an address must never run one. */
 export const view: View = async ({ query }) => {
   const request = query.get("request") ?? "";
-  const { question, plans } = await post<{ question?: string; plans: Plan[] }>("ask", { request });
+  const { question, plans, page } = await post<{ question?: string; page?: string; plans: Plan[] }>("ask", {
+    request,
+  });
   return [
     heading(request, "You asked"),
     plans.some(({ changes }) => changes) && [
@@ -32,6 +34,7 @@ export const view: View = async ({ query }) => {
     ],
     plans.map(card),
     plans.length === 0 && div("card", empty("ask", visible(question ?? "No command fits this"))),
+    page !== undefined && div("muted", `In the manual: ${page}`),
   ];
 };
 

@@ -1,0 +1,55 @@
+/** Matches requests against the help and the manual, by the index that `./lux9 task manual-index` writes. */
+import { INTENTS } from "./intents/catalogue.ts";
+import { commandOf, nameOf } from "./intents/intent.ts";
+import { phrasesIn } from "./language/concepts.ts";
+import { FILLERS, stemOf, wordsOf } from "./language/words.ts";
+import stored from "./manual_index.json" with { type: "json" };
+import type { Reading } from "./reading.ts";
+
+/** For each command and page, its terms as `term:weight`, with spaces between. */
+export type ManualIndex = Record<"commands" | "pages", Record<string, string>>;
+
+const INDEX: ManualIndex = stored;
+/** Brings weights to the scale of cues, where a keyword counts about 1. */
+const SCALE = 0.04;
+const PAGE_WEIGHT_MIN = 12;
+const HOW_TO =
+  /\b(how (to|(do|can|could|would|should) (i|we|you|one)|do(es)?(?= .* work))|is (there a way|it possible) to|where can i read|(documentation|manual|guide|tutorial) (on|for|about))\b/i;
+
+/** The stems of a text, and in capitals their concepts, by which synonyms meet. */
+export function termsOf(text: string): string[] {
+  const words = wordsOf(text.match(/[a-z0-9]*[a-z][a-z0-9]*/gi)?.join(" ") ?? "");
+  return [
+    ...new Set([
+      ...words.filter(({ stem }) => stem.length > 1 && !FILLERS.has(stem)).map(({ stem }) =>
+        stemOf(stem.replace(/(?<=...)ed$/, "e"))
+      ),
+      ...phrasesIn(words).map(({ concept }) => concept.toUpperCase()),
+    ]),
+  ];
+}
+
+/** How well the texts about each intent's command fit, by the intent's name. */
+export function manualScores({ plain }: Reading): Map<string, number> {
+  const terms = termsOf(plain.flatMap(({ stem, text }) => stem === "" ? [] : text).join(" "));
+  return new Map(INTENTS.map((intent) => {
+    const command = commandOf(intent);
+    const whole = INDEX.commands[command.split(" ")[0]] ?? "";
+    return [
+      nameOf(intent),
+      SCALE * (weightIn(INDEX.commands[command] ?? whole, terms) + weightIn(whole, terms)) / 2,
+    ];
+  }));
+}
+
+/** The page of the manual that answers a how-to question. Undefined for other requests. */
+export function pageFor(request: string): string | undefined {
+  if (!HOW_TO.test(request)) return undefined;
+  const terms = termsOf(request.replace(HOW_TO, ""));
+  return Object.entries(INDEX.pages).map(([path, entry]) => ({ path, weight: weightIn(entry, terms) }))
+    .filter(({ weight }) => weight >= PAGE_WEIGHT_MIN).sort((a, b) => b.weight - a.weight).at(0)?.path;
+}
+
+function weightIn(entry: string, terms: readonly string[]): number {
+  return terms.reduce((sum, term) => sum + parseInt(` ${entry}`.split(` ${term}:`)[1] ?? "0"), 0);
+}
