@@ -23,6 +23,8 @@ export interface Where {
   readonly addr?: string;
   readonly home?: string;
   readonly aname?: string;
+  /** Nothing may change there, so no node is started for the command either. */
+  readonly dryRun?: boolean;
 }
 
 /** The options of a command whose only flag of its own is `--json`. */

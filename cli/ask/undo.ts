@@ -12,10 +12,12 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import { plural, print, printJson, printLines, printTable } from "../output.ts";
 import { reach } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;
   readonly list?: boolean;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
   readonly force?: boolean;
   readonly forget?: boolean;
@@ -29,6 +31,7 @@ export function define(command: Command): void {
     .option("--force", "also take back what was changed there since")
     .option("--forget", "undo nothing, and remove the list with its snapshots")
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option(...DRY_RUN)
     .details(`
 Takes back the last plan that lux9 ask ran. Repeating it goes further back, up
 to ten plans. It refuses if the same files or the configuration have changed
@@ -56,6 +59,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
   const needsNode = chosen.some(({ places, generation }) => places.length > 0 || generation !== undefined);
   await using tree = needsNode ? await reach({ home }) : undefined;
   if (options.forget) {
+    if (options.dryRun) return would(chosen.map(({ command }) => `forget the plan ${command}`));
     for (const run of chosen) await journal.remove(run, tree);
     return print(`Forgot ${plural(runs.length, "plan")}`);
   }
@@ -74,6 +78,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
     throw new Exit("failed", `${run.command}\n${run.undo} lux9 undo --list shows the other plans`);
   }
   if (!options.force) await refuseIfChanged(run, tree);
+  if (options.dryRun) return would(run.steps.map((step) => `run lux9 ${step.map(shellWord).join(" ")}`));
   if (number === undefined && !options.force && await mayMeanAnother(run, tree)) confirmUndo(run);
   print(escapeText(`Taking back: ${run.command}`));
   for (const step of run.steps) {

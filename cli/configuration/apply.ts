@@ -5,6 +5,8 @@ import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
 import { type Where, withWhere } from "../reach.ts";
+import { DRY_RUN } from "../command_line/dry_run.ts";
+import { plan } from "./plan.ts";
 
 interface Options extends Where {
   try?: number;
@@ -22,6 +24,7 @@ export function define(command: Command): void {
     )
     .option("--confirm", "keep the configuration that is on trial")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Changes only what differs, all or nothing, while the node runs. Every volume
 gets a snapshot first. Volumes and subscriptions that the file does not name
@@ -45,6 +48,10 @@ async function apply(
       "usage",
       "--confirm keeps the configuration that is on trial: give it no file and no --try",
     );
+  }
+  if (where.dryRun) {
+    if (confirm) throw new Exit("usage", "--confirm replaces nothing: leave out --dry-run");
+    return await plan(file, { json, ...where });
   }
   const answer = await request(
     where,

@@ -18,7 +18,7 @@ Examples:
     .action(plan);
 }
 
-async function plan(file: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
+export async function plan(file: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
   const answer = await request(where, ["plan"], file);
   const { changes: { length }, isRunning } = answer;
   printAnswer(answer, json, [

@@ -11,6 +11,7 @@ import {
   type ListedGeneration,
   listGenerations,
 } from "../../services/configuration/descriptions.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends Where {
   list?: boolean;
@@ -22,6 +23,7 @@ export function define(command: Command): void {
     .argument("[generation]", "its number in --list (default: the one before the current one)")
     .option("--list", "list the generations")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Applies an earlier lux9.yaml, as a new generation. Repeating it goes further
 back. It restores settings, not files: lux9 snapshot restore does that.
@@ -40,6 +42,16 @@ async function rollback(number: string | undefined, { list, json, ...where }: Op
   if (list) {
     const generations = await generationsOf(where);
     return json ? printJson(generations) : printLines(generationLines(generations));
+  }
+  if (where.dryRun) {
+    const all = await generationsOf(where);
+    const current = all.find(({ isCurrent }) => isCurrent);
+    if (number === undefined && current?.isOnTrial) {
+      return would(["end the trial, and put the earlier lux9.yaml back"], json);
+    }
+    const target = all.find((one) => one.number === Number(number ?? current?.parent)) ??
+      refuse("There is no such earlier generation: see lux9 rollback --list");
+    return would([`replace lux9.yaml by generation ${target.number} (${target.reason})`], json);
   }
   const answer = await request(where, ["rollback", ...number === undefined ? [] : [number]]);
   printAnswer(answer, json, summaryOf(answer));

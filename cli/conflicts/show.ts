@@ -3,9 +3,9 @@ import type { Tree } from "../../9p/mod.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
-import { print, visible } from "../output.ts";
+import { print, printJson, visible } from "../output.ts";
 import { findTool } from "../system_tools.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
 
@@ -15,14 +15,16 @@ const COMPARED_BYTES_MAX = 1024 * 1024;
 export function defineShow(command: Command): void {
   withWhere(command)
     .argument("<path>", "the conflict file")
+    .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 conflicts show /data/plan.md.conflict-Qm4-1c2d3e4f")
     .action(show);
 }
 
-async function show(given: string, options: Where): Promise<void> {
+async function show(given: string, options: WhereAndJson): Promise<void> {
   const { paths: [path], where } = await locate([given], options, { prefersHere: true });
   await using tree = await reach(where);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
+  if (options.json) return printJson({ path, of, lost, by, node, ofNode, sec, size });
   print(`${visible(path)} lost its ${lost} to ${visible(of)}`);
   print(`written ${new Date(sec * 1000).toISOString()} by ${by}, ${bytesText(size)}`);
   if (node !== undefined) print(`the conflict file was written on ${visible(node)}`);

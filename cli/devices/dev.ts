@@ -5,6 +5,7 @@ import { print, printJson, printLines, table, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { defineAdd } from "./add.ts";
 import type { DeviceRow } from "../../services/hosting/mod.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 export function define(command: Command): void {
   command.details(`
@@ -42,9 +43,17 @@ function defineList(command: Command): void {
 function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name>", "its name in /dev")
+    .option(...DRY_RUN)
     .details("\nIt also takes the device from all who were allowed it.\n\nExamples:\n  lux9 dev rm gps")
     .action(async (name: string, where: Where) => {
       await using tree = await reach(where);
+      if (where.dryRun) {
+        const devices = await askServers<DeviceRow[]>(tree, ["dev-ls"]);
+        if (!devices.some((one) => one.name === name)) {
+          refuse(`There is no device ${name}: lux9 dev ls lists them`);
+        }
+        return would([`remove /dev/${name}`]);
+      }
       await askServers(tree, ["dev-rm", name]);
       print(`Removed /dev/${visible(name)}`);
     });

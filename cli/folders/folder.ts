@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { resolvePath } from "../../os/mod.ts";
+import { LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
@@ -9,12 +9,23 @@ import { realFolder } from "../mount/mounts.ts";
 import { print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import type { Tree } from "../../9p/mod.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { basename } from "node:path";
+import { runAttached } from "../command_line/attached.ts";
+import { freePath, meshSyncWords } from "./default_place.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
   sendOnly?: boolean;
   wait: boolean;
 }
+
+/** The commands that remove or replace, for their dry runs. */
+const EFFECTS: Readonly<Record<string, string>> = {
+  rm: "end the sync",
+  confirm: "carry out any held deletion",
+  revert: "undo any held deletion and changes against the direction",
+};
 
 const COMMANDS: readonly SubcommandRow[] = [
   ["add", "keep a folder in sync with a path of a volume", defineAdd],
@@ -65,7 +76,7 @@ A synced folder stays an ordinary folder, and gains history, merging and the
 mesh. A file .lux9ignore leaves out names, as .gitignore does.
 
 Examples:
-  lux9 folder add ~/notes /data/notes
+  lux9 folder add ~/notes
   lux9 folder ls
   lux9 folder pause ~/notes`);
   addSubcommands(command, COMMANDS);
@@ -74,7 +85,7 @@ Examples:
 function defineAdd(command: Command): void {
   withWhere(command)
     .argument("<folder>", "a folder of this machine")
-    .argument("<path>", "a directory in a volume")
+    .argument("[path]", "a directory in a volume (default: /data/NAME; in a mesh, the shared volume NAME)")
     .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
     .option("--send-only", "nothing is written to the folder")
     .option("--no-wait", "return before the folder is in sync")
@@ -91,17 +102,39 @@ Examples:
 
 async function add(
   given: string,
-  path: string,
+  path: string | undefined,
   { receiveOnly, sendOnly, wait, ...where }: AddOptions,
 ): Promise<void> {
-  if (!path.startsWith("/")) {
+  if (path !== undefined && !path.startsWith("/")) {
     throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
   }
   const direction = receiveOnly ? "receive-only" : sendOnly ? "send-only" : "both";
   await using tree = await reach(where);
   const folder = await folderOf(tree, given);
+  if (path === undefined) {
+    const synced = await foldersOf(tree);
+    path = synced.find((one) => one.folder === folder)?.path;
+    const mesh = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+    if (path === undefined && mesh !== undefined && JSON.parse(mesh).mesh) {
+      return await addInMesh(await meshSyncWords(tree, folder), direction, { wait, ...where });
+    }
+    const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
+    path ??= freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
+  }
   if (wait) await syncFolder(tree, folder, resolvePath(path), direction);
   else await orderFolder(tree, ["add", folder, resolvePath(path), direction]);
+}
+
+async function addInMesh(words: string[], direction: string, { wait, ...where }: AddOptions): Promise<void> {
+  if (!wait || direction === (words[0] === "share" ? "receive-only" : "send-only")) {
+    throw new Exit(
+      "usage",
+      `Without PATH this runs lux9 ${words[0]}, which has no --${wait ? direction : "no-wait"}: give a PATH`,
+    );
+  }
+  const flags = Object.entries(where).map(([name, value]) => `--${name}=${value}`);
+  if (direction !== "both") flags.push(`--${direction}`);
+  if (await runAttached("/bin/sh", [LAUNCHER, ...words, ...flags]) !== 0) throw new Exit("failed", "");
 }
 
 function defineList(command: Command): void {
@@ -161,12 +194,21 @@ function orderOf(verb: string, help: string): (command: Command) => void {
 
 function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) => Promise<unknown>) {
   return (command: Command): void => {
+    if (verb in EFFECTS) command.option(...DRY_RUN);
     withWhere(command)
       .argument("<folder>", "a synced folder")
       .details(`${help && `\n${help}\n`}\nExamples:\n  lux9 folder ${verb} ~/notes`)
       .action(async (given: string, where: Where) => {
         await using tree = await reach(where);
-        await act(tree, await folderOf(tree, given));
+        const folder = await folderOf(tree, given);
+        if (!where.dryRun) return void await act(tree, folder);
+        const row = (await foldersOf(tree)).find((one) => one.folder === folder) ??
+          refuse(`${folder} is not synced: see lux9 folder ls`);
+        would([
+          `${EFFECTS[verb]} between ${folder} and ${row.path}. It is ${row.state}${
+            row.reason ? `: ${row.reason}` : ""
+          }`,
+        ]);
       });
   };
 }

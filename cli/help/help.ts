@@ -46,7 +46,7 @@ export const GUESSES: readonly (readonly [words: readonly string[], commands: re
   [["start", "daemon"], ["up --detach"]],
   [["restart"], ["down", "up --detach"]],
   [["undelete", "recover", "revert", "trash"], ["restore"]],
-  [["log", "logs"], ["tail /log", "why", "server logs"]],
+  [["log", "logs"], ["tail /log/events", "why", "server logs"]],
   [["setup"], ["init"]],
   [["config", "configure"], ["plan", "apply"]],
   [["peers", "devices", "machines"], ["mesh peers"]],

@@ -4,12 +4,14 @@ import { askServers } from "../../faces/client/control/mod.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<server>", "its name")
     .option("--purge", "also delete its state folder, for good")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Without --purge its state folder stays, and a server that is added under the same name finds it.
 
@@ -21,6 +23,10 @@ Examples:
 
 async function remove(name: string, { purge, json, ...where }: Options & { purge?: boolean }): Promise<void> {
   await using tree = await reach(where);
+  if (where.dryRun) {
+    await askServers(tree, ["check-rm", name, ...purge ? ["purge"] : []]);
+    return would([`remove the server ${name}${purge ? ", and delete its state folder" : ""}`], json);
+  }
   const answer = await askServers<{ keptState?: string }>(tree, ["rm", name, ...purge ? ["purge"] : []]);
   if (json) return printJson(answer);
   const kept = `. Its state stays in ${answer.keptState}: lux9 server rm --purge ${name}${

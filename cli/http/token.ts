@@ -9,9 +9,11 @@ import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
 }
 
@@ -59,6 +61,7 @@ Examples:
   );
   add("revoke", "end tokens and their sessions at once", "3f9c01b2d4e6")
     .argument("<id...>", "an id from lux9 token ls, or the token itself")
+    .option(...DRY_RUN)
     .action(revoke);
 }
 
@@ -110,6 +113,14 @@ async function list(options: Options): Promise<void> {
 }
 
 async function revoke(ids: readonly string[], options: Options): Promise<void> {
+  if (options.dryRun) {
+    const known = tokensOf(options).list().map(({ id }) => id);
+    return would(
+      ids.map((id) => TOKEN_TEXT.exec(id)?.[1] ?? id).map((id) =>
+        known.includes(id) ? `revoke the token ${id}` : refuse(`No token has the id ${id}: see lux9 token ls`)
+      ),
+    );
+  }
   // A mistyped id must not leave the other tokens in force.
   const ends = await Promise.allSettled(
     ids.map((id) => tokensOf(options).revoke(TOKEN_TEXT.exec(id)?.[1] ?? id)),

@@ -4,7 +4,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { httpAddedIn } from "../../node/config/mod.ts";
 import { exists, LAUNCHER } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { freePath, meshSyncWords } from "../folders/default_place.ts";
 import { writeOutput } from "../output.ts";
 import { reach } from "../reach.ts";
 import { printPhoneLink } from "./phone.ts";
@@ -80,7 +80,7 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
     if (found.isInMesh || mesh) {
       add(
         `Keep ${shortPath(folder)} in sync with the mesh's volume ${name}`,
-        () => syncInMesh(home, folder, name),
+        () => syncInMesh(home, folder),
       );
     } else {
       const at = freePath(`/data/${name}`, paths);
@@ -91,14 +91,6 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
     add("Show the QR code for the phone", () => printPhoneLink(home, `https://${address}:${phonePort}`));
   }
   return steps;
-}
-
-/** Notes the path in `taken`. */
-function freePath(wanted: string, taken: string[]): string {
-  let path = wanted;
-  for (let i = 2; taken.includes(path); i++) path = `${wanted}-${i}`;
-  taken.push(path);
-  return path;
 }
 
 function freePort(hostname: string, first: number): number {
@@ -134,11 +126,9 @@ async function isStarted(tree: Awaited<ReturnType<typeof reach>>): Promise<boole
   return rows.every(({ kind, state }) => kind !== "service" || state === "running");
 }
 
-/** On a second machine the volume exists already. */
-async function syncInMesh(home: string, folder: string, name: string): Promise<void> {
+async function syncInMesh(home: string, folder: string): Promise<void> {
   await using tree = await reach({ home });
-  const isShared = (await meshStatusOf(tree)).volumes.some((volume) => volume.name === name);
-  await lux9(home, isShared ? ["subscribe", name, "--sync", folder] : ["share", folder, "--sync"]);
+  await lux9(home, await meshSyncWords(tree, folder));
 }
 
 /** Its errors and its progress line go to the terminal. */

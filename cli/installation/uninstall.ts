@@ -13,6 +13,7 @@ import { print, shellWord, table, visible } from "../output.ts";
 import { findTool, run } from "../system_tools.ts";
 import { reach } from "../reach.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 /** A path and its description. */
 type Item = readonly [path: string, what: string];
@@ -33,6 +34,7 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option("--yes", "remove it; without this, the command only prints what it would do")
+    .option(...DRY_RUN)
     .details(`
 Your files always stay. Only Lux9 reads volumes: copy what you need with
 lux9 get -a or lux9 volume export first.
@@ -43,12 +45,17 @@ Examples:
     .action(uninstall);
 }
 
-async function uninstall({ home: option, yes }: { home?: string; yes?: boolean }): Promise<void> {
+async function uninstall(
+  { home: option, yes, dryRun }: { home?: string; yes?: boolean; dryRun?: boolean },
+): Promise<void> {
   const home = homePath(option);
   const removed = installed();
   const left = leftBehind(home);
   const obstacles = await obstaclesTo(home, removed);
-  if (yes && obstacles.length > 0) throw new Exit("failed", `Nothing was removed. ${obstacles.join(". ")}`);
+  if ((yes || dryRun) && obstacles.length > 0) {
+    throw new Exit("failed", `Nothing was removed. ${obstacles.join(". ")}`);
+  }
+  if (dryRun) return would(removed.map(([path]) => `remove ${path}`));
   if (yes) { for (const [path] of removed) await remove(path); }
   show(yes ? "Removed:" : "lux9 uninstall --yes removes:", removed);
   show("It leaves:", [...left, [

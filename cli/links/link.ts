@@ -14,6 +14,7 @@ import { note, plural, print, printJson, printLines, printTable, visible } from 
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
   readonly from?: string;
@@ -169,11 +170,23 @@ async function approve(files: string[], options: Options): Promise<void> {
 }
 
 function defineRemove(command: Command): void {
-  common(command.argument("<files...>", "linked files or folders"), "lux9 link rm ~/.bashrc").action(remove);
+  common(command.argument("<files...>", "linked files or folders"), "lux9 link rm ~/.bashrc").option(
+    ...DRY_RUN,
+  )
+    .action(remove);
 }
 
 async function remove(files: string[], options: Options): Promise<void> {
   await using tree = await reach(options);
+  if (options.dryRun) {
+    const linked = (await statusesOf(tree)).map(({ file }) => pathOf(file, options));
+    return would(
+      files.map((file) => pathOf(file, options)).map((file) =>
+        linked.includes(file) ? `unlink ${file}` : refuse(`${file} is not linked: see lux9 link ls`)
+      ),
+      options.json,
+    );
+  }
   const removed: { file: string }[] = [];
   for (const given of files) {
     const { file } = await askLinks<{ file: string }>(tree, ["rm", pathOf(given, options)]);

@@ -10,9 +10,11 @@ import { progress } from "../terminal/mod.ts";
 import { VERSION } from "../version.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { Connection } from "./connection.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
   readonly scope?: readonly Scope[];
 }
@@ -47,8 +49,10 @@ Examples:
     .action(takeBack);
   add("forget", "delete a session's record and undo data; its changes stay", "3f9c01b2d4e6")
     .argument("<session>", "an id")
+    .option(...DRY_RUN)
     .action((id: string, options: Options) => {
       using journal = journalOf(options);
+      if (options.dryRun) return would([`delete the record of the session ${sessionOf(journal, id).id}`]);
       journal.forget(sessionOf(journal, id).id);
     });
 }

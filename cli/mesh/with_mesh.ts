@@ -28,7 +28,7 @@ export async function withNode<T>(
   await using stack = new AsyncDisposableStack();
   const tree = await reach(where).then((tree) => stack.use(tree), async (thrown) => {
     const isDown = thrown instanceof Exit && where.addr === undefined && mayStart(homeOf(where.home));
-    if (!isDown) throw thrown;
+    if (!isDown || where.dryRun) throw thrown;
     return await startTemporary(homeOf(where.home), stack).catch((failure) => {
       // A node has taken the home meanwhile.
       if (errnoOf(failure) === Errno.EBUSY) return reach(where).then((tree) => stack.use(tree));

@@ -8,6 +8,7 @@ import { print, printJson, printTable, visible, warn } from "../output.ts";
 import { fingerprintOf } from "../signing/mod.ts";
 import { type HomeOptions, Registries, withHomeOption } from "./registries.ts";
 import { REGISTRY_NAME } from "../../node/config/schema/package_pins.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineSearch(command: Command): void {
   withHomeOption(command)
@@ -70,12 +71,17 @@ export function defineList(command: Command): void {
 export function defineRemove(command: Command): void {
   withHomeOption(command)
     .argument("<package>", "an installed package")
+    .option(...DRY_RUN)
     .details("\nA server's state is kept.\n\nExamples:\n  lux9 registry rm weather")
     .action(async (name: string, options: HomeOptions) => {
       await using node = await Registries.reach(options);
       const found = node.installed.find((one) => one.name === name);
       if (!found) {
         throw new Exit("failed", `${visible(name)} is no installed package: lux9 registry ls lists them`);
+      }
+      if (options.dryRun) {
+        if (found.server) await askServers(node.tree, ["check-rm", name]);
+        return would([`remove the package ${name}`]);
       }
       await (found.server ? askServers(node.tree, ["rm", name]) : node.order("translator", name));
       print(`Removed ${name}`);
@@ -110,6 +116,7 @@ export function defineAdd(command: Command): void {
 export function defineForget(command: Command): void {
   withHomeOption(command)
     .argument("<name>", "a registry")
+    .option(...DRY_RUN)
     .details("\nExamples:\n  lux9 registry forget lab")
     .action(async (name: string, options: HomeOptions) => {
       await using node = await Registries.reach(options);
@@ -118,6 +125,7 @@ export function defineForget(command: Command): void {
       if (used) {
         throw new Exit("failed", `${used.name} is from ${name}: run lux9 registry rm ${used.name} first`);
       }
+      if (options.dryRun) return would([`forget the registry ${name}`]);
       await node.order("source", name);
       await rm(`${node.home}/registry/trust/${name}`, { recursive: true, force: true });
       print(`Forgot the registry ${name}`);

@@ -22,6 +22,7 @@ const LOOK_MS = 200;
 
 export interface HomeOptions {
   readonly home?: string;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
 }
 

@@ -9,11 +9,13 @@ import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 export function define(command: Command): void {
   withWhere(command)
     .argument("<volume>", "a shared volume")
     .option("--restore", "after share --in-place: make the folder a plain one, with the volume's files")
+    .option(...DRY_RUN)
     .details(
       "\nAll copies stay where they are, and are on their own from then on.\n\nExamples:\n  lux9 unshare notes\n  lux9 unshare Documents --restore",
     )
@@ -30,11 +32,16 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
       const home = homeOf(where.home);
       const { placement, shared } = await placementToRestore(tree, home, volume);
       if (shared !== undefined) await checkMayUnshare(tree, shared);
+      if (where.dryRun) return would([`make ${placement.folder} a plain folder, and stop sharing it`]);
       await restoreFolder(tree, home, placement);
       if (shared === undefined) return;
       name = shared.name;
     }
     const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
+    if (where.dryRun) {
+      await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));
+      return would([`stop sharing the volume ${name}; all copies stay`]);
+    }
     await orderMesh(tree, ["unshare", name]);
     print(`The volume ${visible(name)} is not shared any more`);
     warnOfMissing(before, `share it again, and run lux9 subscribe ${name} --contents whole`);

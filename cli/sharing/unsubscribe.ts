@@ -7,6 +7,7 @@ import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends Where {
   drop?: boolean;
@@ -20,6 +21,7 @@ export function define(command: Command): void {
     .option("--drop", "delete the copy, with its history and snapshots")
     .option("--yes", "with --drop: also if no connected node has all changes and contents")
     .option("--restore", "after --in-place: make the folder a plain one, with the volume's files")
+    .option(...DRY_RUN)
     .details(`
 The copy stays unless --drop is given, and no longer changes with the others.
 --drop also removes a folder that shows the volume, unless --restore is given.
@@ -40,11 +42,20 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
     let name = volume;
     if (restore) {
       const { placement, shared } = await placementToRestore(tree, home!, volume);
-      await restoreFolder(tree, home!, placement);
+      if (where.dryRun) would([`make ${placement.folder} a plain folder`]);
+      else await restoreFolder(tree, home!, placement);
       if (shared === undefined && !drop) return;
       name = shared?.name ?? volume;
     }
     const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
+    if (where.dryRun) {
+      if (!shared?.here) refuse(`This node has no copy of a shared volume ${name}: see lux9 mesh status`);
+      const shown = drop && !restore ? placementOf(home, shared.volume) : undefined;
+      return would([
+        `${drop ? "delete" : "stop syncing"} the copy of ${name} here`,
+        ...shown ? [`remove the folder ${shown.folder}`] : [],
+      ]);
+    }
     const words = ["unsubscribe", name, ...drop ? ["drop"] : []];
     if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the copy permanently");
     else await orderMesh(tree, words);

@@ -4,10 +4,12 @@ import { reasonOf } from "../../os/mod.ts";
 import { uninstall } from "./modules/installed.ts";
 import { print, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name...>", "which")
+    .option(...DRY_RUN)
     .details(`
 Modules that come with lux9 cannot be removed.
 
@@ -25,7 +27,8 @@ async function remove(names: string[], where: Where): Promise<void> {
   let failed = 0;
   for (const name of names) {
     try {
-      if (await uninstall(tree, name)) print(`Removed ${name}; the built-in ${name} is used again`);
+      if (await uninstall(tree, name, where)) print(`Removed ${name}; the built-in ${name} is used again`);
+      if (where.dryRun) would([`remove the translator ${name}`]);
     } catch (thrown) {
       failed++;
       warn(reasonOf(thrown));

@@ -3,7 +3,8 @@ import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { askVaults, vaultArgument } from "./client.ts";
+import { askVaults, vaultArgument, vaultsOf } from "./client.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
   drop?: boolean;
@@ -17,6 +18,7 @@ export function defineRemove(command: Command): void {
     .option("--drop", "also delete the volume from the vault")
     .option("--yes", "do not ask before --drop")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Without --drop the encrypted copy stays as it is, and other nodes go on using it.
 
@@ -31,6 +33,15 @@ async function remove(
   name: string,
   { drop = false, yes, json, ...where }: Options,
 ): Promise<void> {
+  if (where.dryRun) {
+    const { vaults } = await withNode(where, vaultsOf);
+    if (
+      !vaults.some((one) => one.volume === volume && [name, vaultArgument(name).path].includes(one.vault))
+    ) {
+      refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
+    }
+    return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
+  }
   if (drop && !yes) {
     throw new Exit(
       "usage",

@@ -4,10 +4,12 @@ import { print } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineGc(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
+    .option(...DRY_RUN)
     .details(`
 Deletes history that the retention rule does not keep, and then the contents that no file, version or snapshot uses.
 Snapshots are kept. It works on a full disk. The node also does this by itself.
@@ -24,6 +26,9 @@ async function gc(name: string, where: Where): Promise<void> {
     return (await volumeOf(tree, name)).packBytes;
   };
   const before = await bytes();
+  if (where.dryRun) {
+    return would([`delete the history of ${name} beyond its retention rule, and unused contents`]);
+  }
   await control(["volume", "gc", name], where);
   const after = await bytes();
   print(`${name}: ${bytesText(before)} of contents before, ${bytesText(after)} after`);

@@ -8,6 +8,7 @@ import { plural, print, printJson, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "./volume_path.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -19,6 +20,7 @@ export function definePurge(command: Command): void {
     .argument("<path>", "a file or a folder in a volume, usually a removed one")
     .option("--yes", "also delete contents that nothing else on this node has")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
 disk. It works on a full disk. It leaves current files, snapshots and other copies alone, and says which of them
@@ -41,6 +43,12 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   const report = await purgeOf(tree, volume.name, inside);
   const { isKnown, versions, bytes } = report;
   const what = `${plural(versions, "version")} of ${visible(path)}`;
+  if (options.dryRun) {
+    if (!isKnown && !report.isBehind) {
+      refuse(`${path} is not in the volume ${volume.name}, nor in its history`);
+    }
+    return would([`purge ${plural(versions, "version")} of ${path}: ${bytesText(bytes)}`], json);
+  }
   if ((bytes > 0 || report.isBehind) && !yes) {
     const others = volume.copies.length > 1 ? ", and other copies may not have them" : "";
     throw new Exit(

@@ -2,9 +2,11 @@ import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
-import { checkVolumeName, removeVolume, takeHome } from "../../node/home/mod.ts";
+import { checkVolumeName, removeVolume, takeHome, volumesIn } from "../../node/home/mod.ts";
 import { print } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -14,6 +16,7 @@ export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name>", "the volume's name")
     .option("--yes", "confirm that its files, history and snapshots are deleted permanently")
+    .option(...DRY_RUN)
     .details(`
 A volume in use cannot be deleted: unmount it first, or stop the node. Its entry under "volumes" in lux9.yaml goes too.
 One that "mounts" there names is created again, empty, at the next start or lux9 apply.
@@ -25,6 +28,7 @@ Examples:
 
 async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   checkVolumeName(name);
+  if (where.dryRun) return await preview(name, where);
   if (!yes) {
     throw new Exit(
       "usage",
@@ -34,6 +38,22 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   if (where.addr !== undefined) await control(["volume", "rm", name], where);
   else await removeHere(name, where);
   print(`Deleted the volume ${name}`);
+}
+
+async function preview(name: string, where: Where): Promise<void> {
+  if (where.addr === undefined) checkHome(homeOf(where.home));
+  await using tree = await reach(where).catch((thrown) => {
+    if (where.addr !== undefined) throw thrown;
+    return undefined;
+  });
+  const open = tree && (await volumesOf(tree)).find((one) => one.name === name);
+  if (open?.at.length) {
+    refuse(`The volume ${name} is busy, mounted at ${open.at.join(" and ")}: unmount it first`);
+  }
+  if (!open && (where.addr !== undefined || !volumesIn(homeOf(where.home)).includes(name))) {
+    refuse(`There is no volume ${name}: see lux9 volume ls`);
+  }
+  would([`delete the volume ${name}, with all its files, history and snapshots`]);
 }
 
 /** Removes the volume through the running node, or directly if none runs. */

@@ -43,6 +43,9 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       const swapped = await obeySwap(server, servers.node, verb === "swap" ? source : "previous", probation);
       return { ...rowOf(server), ...swapped };
     }
+    case "check-rm":
+      await checkRemovable(servers, name, rest === "purge");
+      return {};
     case "rm":
       if (rest === "" || rest === "purge") return await remove(servers, name, rest === "purge");
       break;
@@ -131,18 +134,26 @@ async function add(servers: HostedServers, name: string, json: string) {
 }
 
 /** Keeps the server's state, unless it is to be purged. That also works for a server that was removed earlier. */
-async function remove(servers: HostedServers, name: string, purges: boolean) {
-  const { configuration, config, home } = servers.node;
-  const { top, state, history } = foldersOf(home, checked(SERVER_NAME, name, "The server's name"));
+async function checkRemovable(servers: HostedServers, name: string, purges: boolean): Promise<void> {
+  const { config, home } = servers.node;
+  const { top } = foldersOf(home, checked(SERVER_NAME, name, "The server's name"));
   if (config.servers?.[name] !== undefined) {
     const needing = [...servers.all.values()].find(({ entry }) => entry.needs?.includes(name));
     if (needing) throw new NineError("EBUSY", `The server ${needing.name} needs ${name}: remove that first`);
-    await configuration.edit(`server rm ${name}`, (text) => serverRemovedIn(text, name));
   } else if (servers.all.has(name)) {
     const { part } = servers.required(name).entry;
     const advice = part?.startsWith("/dev/") ? "use lux9 dev rm" : "remove it there, and run lux9 apply";
     throw new NineError("EINVAL", `${name} serves ${part ?? "a mount"} of lux9.yaml: ${advice}`);
   } else if (!purges || !await Deno.stat(top).catch(() => false)) servers.required(name);
+}
+
+async function remove(servers: HostedServers, name: string, purges: boolean) {
+  await checkRemovable(servers, name, purges);
+  const { configuration, config, home } = servers.node;
+  const { top, state, history } = foldersOf(home, name);
+  if (config.servers?.[name] !== undefined) {
+    await configuration.edit(`server rm ${name}`, (text) => serverRemovedIn(text, name));
+  }
   await rm(purges ? top : history, { recursive: true, force: true });
   // Only an empty folder goes.
   await Deno.remove(state).catch(() => {});

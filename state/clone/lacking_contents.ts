@@ -11,6 +11,7 @@ import {
   nodesIn,
   SqliteTreeIndex,
 } from "../store/mod.ts";
+import { S } from "../../9p/qid.ts";
 
 /** The most paths that a report lists. */
 const NAMED_MAX = 20;
@@ -45,6 +46,15 @@ export interface LackingFiles {
 export function lackingIn(folder: string): LackingFiles {
   using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   return lackingFiles(db, readingDisk(folder));
+}
+
+/** How many files a closed volume has, without directories. */
+export function fileCountIn(folder: string): number {
+  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  return nodesIn(db).reduce(
+    (count, { mode, nlink }) => count + Number(nlink > 0 && (mode & S.IFMT) !== S.IFDIR),
+    0,
+  );
 }
 
 export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {

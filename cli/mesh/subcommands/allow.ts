@@ -176,16 +176,39 @@ export function defineAllowed(command: Command): void {
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 mesh allowed")
     .action(async ({ json, ...where }: WhereAndJson) => {
-      const nodes: AllowedNode[] = JSON.parse(
-        await withMesh(where, async (tree) => {
-          await requireGrants(tree);
-          return await readMesh(tree, "allowed.json");
-        }),
-      );
+      const nodes: AllowedNode[] = await withMesh(where, async (tree) => {
+        await requireGrants(tree);
+        const nodes = JSON.parse(await readMesh(tree, "allowed.json"));
+        await noteClosedServers(tree, nodes);
+        return nodes;
+      });
       if (json) printJson(nodes);
       else if (nodes.length > 0) printLines(nodes.flatMap(sentences));
       else print("No other node may use anything of this one: lux9 mesh allow changes that");
     });
+}
+
+/** An export gives nothing of a hosted server that is not open to peers. */
+async function noteClosedServers(tree: Tree, nodes: readonly AllowedNode[]): Promise<void> {
+  const mounts: { path: string; members: { label: string }[] }[] = JSON.parse(
+    await unless(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
+  );
+  for (const path of new Set(nodes.flatMap(({ paths }) => paths.map(({ path }) => path)))) {
+    const [inner] = mounts.filter((one) => isWithin(path, one.path)).sort((a, b) =>
+      b.path.length - a.path.length
+    );
+    for (const mount of mounts.filter((one) => one === inner || isWithin(one.path, path))) {
+      // These are not opened by `openTo`.
+      if (/^\/(srv|dev|net|cpu)(\/|$)/.test(mount.path)) continue;
+      const server = /^srv:(\S+)$/.exec(mount.members[0]?.label)?.[1];
+      if (server === undefined) continue;
+      note(
+        visible(
+          `The server ${server} at ${mount.path} is closed to peers, although ${path} is allowed: add "openTo: [peers]" to its entry in lux9.yaml`,
+        ),
+      );
+    }
+  }
 }
 
 /** A node that was started before an upgrade would answer with its list of known lines. */

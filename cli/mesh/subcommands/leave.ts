@@ -4,6 +4,7 @@ import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
+import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -12,6 +13,7 @@ interface Options extends Where {
 export function defineLeave(command: Command): void {
   withWhere(command)
     .option("--yes", "confirm that this node leaves")
+    .option(...DRY_RUN)
     .details(`
 Its copies of shared volumes stay, and are on their own from then on. To come
 back it needs an invitation.
@@ -24,6 +26,7 @@ Examples:
 async function leave({ yes, ...where }: Options): Promise<void> {
   await withMesh(where, async (tree) => {
     const { mesh, members } = await meshStatusOf(tree);
+    if (where.dryRun) return would([`take this node out of the mesh ${mesh}`]);
     if (!yes) {
       const last = members.length === 1 ? ", which then has no node left" : "";
       throw new Exit("usage", `This takes the node out of the mesh ${mesh}${last}: confirm with --yes`);

@@ -3,11 +3,12 @@ import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
-import { print, visible } from "../../output.ts";
+import { print, printJsonLine, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 
 interface Options extends Where {
   count: number;
+  json?: boolean;
 }
 
 const COUNT = 3;
@@ -16,11 +17,12 @@ export function definePing(command: Command): void {
   withWhere(command)
     .argument("<node>", "a node of the mesh")
     .option("-c, --count <number>", "how often", countOf, COUNT)
+    .option("--json", "a line of JSON for each answer")
     .details("\nExamples:\n  lux9 mesh ping beta\n  lux9 mesh ping beta -c 1")
     .action(ping);
 }
 
-async function ping(node: string, { count, ...where }: Options): Promise<void> {
+async function ping(node: string, { count, json, ...where }: Options): Promise<void> {
   await withMesh(where, async (tree) => {
     const { members } = await meshStatusOf(tree);
     if (!members.some(({ name }) => name === node)) {
@@ -29,7 +31,8 @@ async function ping(node: string, { count, ...where }: Options): Promise<void> {
     }
     for (let i = 0; i < count; i++) {
       const latency = (await readMesh(tree, `peers/${node}/latency`)).trim();
-      print(`${visible(node)} answered after ${latency}`);
+      if (json) printJsonLine({ node, latency });
+      else print(`${visible(node)} answered after ${latency}`);
       if (i + 1 < count) await new Promise((done) => setTimeout(done, 300));
     }
   });

@@ -1,9 +1,10 @@
 import type { Command } from "../../command_line/command.ts";
-import { orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
+import { DRY_RUN, refuse, would } from "../../command_line/dry_run.ts";
 
 interface Options extends Where {
   recovery?: boolean;
@@ -13,6 +14,7 @@ export function defineRevoke(command: Command): void {
   withWhere(command)
     .argument("<node>", "the node to remove")
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
+    .option(...DRY_RUN)
     .details(`
 All nodes drop its connections at once. Copies of volumes on it cannot be
 deleted from here. Admins may do this. With the recovery key, every node can:
@@ -26,6 +28,16 @@ Examples:
 }
 
 async function revoke(node: string, { recovery, ...where }: Options): Promise<void> {
+  if (where.dryRun) {
+    const { members, role } = await withMesh(where, meshStatusOf);
+    if (!members.some(({ name }) => name === node)) {
+      refuse(`The mesh has no node ${node}: see lux9 mesh peers`);
+    }
+    if (role !== "admin" && !recovery) {
+      refuse("Only an admin may revoke a node: run this on one, or pass --recovery");
+    }
+    return would([`remove ${node} from the mesh`]);
+  }
   const words = await recoveryWords(recovery);
   await withMesh(where, (tree) => orderMesh(tree, ["revoke", node, ...words]));
   print(`${visible(node)} is removed from the mesh`);

@@ -72,7 +72,7 @@ async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {
 }
 
 /** Removes an installed module and its folder. Returns whether a built-in module takes its place. */
-export async function uninstall(tree: Tree, name: string): Promise<boolean> {
+export async function uninstall(tree: Tree, name: string, { dryRun = false } = {}): Promise<boolean> {
   checkName(name);
   await requireUnpinned(tree, name);
   const folder = `${TRANSLATORS}/${name}`;
@@ -83,6 +83,7 @@ export async function uninstall(tree: Tree, name: string): Promise<boolean> {
       `${name} comes with lux9 and cannot be removed: to replace it, install another module under the same name`,
     );
   }
+  if (dryRun) return false;
   try {
     // The module first: the files that the node generates beside it disappear with it.
     await tree.remove(`${folder}/${WASM}`);

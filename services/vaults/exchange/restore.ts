@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import { lackingIn } from "../../../state/clone/mod.ts";
+import { fileCountIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
 import { type Head, regression } from "../head/mod.ts";
@@ -62,7 +62,8 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
       throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
     }
     await vault.audit(job.readsAll ? Infinity : 0);
-    const { files, bytes, problems } = verify(job.into);
+    const { bytes, problems } = verify(job.into);
+    const files = fileCountIn(job.into);
     const lacking = lackingIn(job.into);
     return {
       ...{ ...describedBy(opened), files, bytes, lacking },

@@ -1,0 +1,18 @@
+import { basename } from "node:path";
+import type { Tree } from "../../9p/mod.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+
+/** Notes the path in `taken`. */
+export function freePath(wanted: string, taken: string[]): string {
+  let path = wanted;
+  for (let i = 2; taken.includes(path); i++) path = `${wanted}-${i}`;
+  taken.push(path);
+  return path;
+}
+
+/** The command that syncs a folder with the mesh's volume of its name. On a second machine the volume exists already. */
+export async function meshSyncWords(tree: Tree, folder: string): Promise<string[]> {
+  const name = basename(folder);
+  const isShared = (await meshStatusOf(tree)).volumes.some((volume) => volume.name === name);
+  return isShared ? ["subscribe", name, "--sync", folder] : ["share", folder, "--sync"];
+}
