@@ -46,7 +46,7 @@ export function define(command: Command): void {
     .argument("[request...]", "what you want, in English")
     .option("--json", "print the plans as JSON, and run nothing")
     .addOption(new Option("--pick <number>", "run this plan").choices(["1", "2", "3"]).conflicts("json"))
-    .addOption(new Option("--yes", "confirm the plan of --pick").conflicts(["json", "voice"]))
+    .addOption(new Option("-y, --yes", "confirm the plan of --pick").conflicts(["json", "voice"]))
     .option("--voice [file]", "listen to the request, or take it from a recording")
     .option("--no-embeddings", "do not use the installed embeddings")
     .addOption(

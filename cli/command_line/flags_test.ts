@@ -43,10 +43,10 @@ Deno.test("-y is --yes", () => {
 });
 
 Deno.test("every report has --json", () => {
-  // certificate prints PEM.
+  // certificate prints PEM, install is a dialogue, and test passes on the output of Deno.
   assert.deepEqual(
     lacking("--json", /^(ls|list|status|info|show|diff|ping|verify)$/, /^(list|show|check|compare|find) /),
-    ["certificate"],
+    ["certificate", "registry install", "server test"],
   );
 });
 
@@ -62,7 +62,6 @@ Deno.test("commands that remove or replace have --dry-run", () => {
     "it never replaces files, and vault check tries it": ["vault restore"],
     "it keeps files that changed since, and can itself be undone": ["mcp undo"],
     "no dry run yet": [
-      "share-link revoke",
       "release withdraw",
       "registry withdraw",
       "release rekey",

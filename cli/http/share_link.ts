@@ -11,9 +11,11 @@ import { reach } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { treePath } from "../paths/locate.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
   /** Seconds. */
   readonly expires?: number;
@@ -40,6 +42,7 @@ Examples:
   add("ls", "list the links that work", "--json").alias("list").action(list);
   add("revoke", "end links and their downloads at once", "3f9c01b2d4e6")
     .argument("<id...>", "an id from lux9 share-link ls, or the link itself")
+    .option(...DRY_RUN)
     .action(revoke);
 }
 
@@ -81,6 +84,9 @@ async function list(options: Options): Promise<void> {
 }
 
 async function revoke(ids: readonly string[], options: Options): Promise<void> {
+  if (options.dryRun) {
+    return would(ids.map((id) => `revoke the link ${linksOf(options).idOf(id)}`), options.json);
+  }
   // A mistyped id must not leave the other links in force.
   const ends = await Promise.allSettled(ids.map((id) => linksOf(options).revoke(id)));
   for (const end of ends) if (end.status === "rejected") throw end.reason;

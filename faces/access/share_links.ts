@@ -76,6 +76,11 @@ export class ShareLinks {
 
   /** Takes an id, or the link itself. */
   async revoke(idOrUrl: string, asker?: Token): Promise<void> {
+    await this.tokens.revoke(this.idOf(idOrUrl, asker));
+  }
+
+  /** ENOENT unless the asker may see the link. */
+  idOf(idOrUrl: string, asker?: Token): string {
     const id = tokenOfLink(idOrUrl)?.slice("lux9_".length).slice(0, 12) ?? idOrUrl;
     if (!this.list(asker).some((link) => link.id === id)) {
       throw new NineError(
@@ -83,7 +88,7 @@ export class ShareLinks {
         `No link has the id ${JSON.stringify(id)}: "lux9 share-link ls" lists them`,
       );
     }
-    await this.tokens.revoke(id);
+    return id;
   }
 
   #works(link: Token): boolean {

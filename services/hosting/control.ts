@@ -14,7 +14,7 @@ import { keepVersion } from "./versions.ts";
 import { DEVICE_ENTRY, DEVICE_NAME } from "./devices/settings.ts";
 
 const USAGE =
-  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME";
+  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], check-rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
