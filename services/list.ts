@@ -30,6 +30,7 @@ export { folders as "340" } from "./folders/service.ts";
 export { update as "350" } from "./update/service.ts";
 export { vaults as "360" } from "./vaults/service.ts";
 export { advice as "370" } from "./advice/service.ts";
+export { overview as "380" } from "./overview/service.ts";
 // These stay last: clients must find the whole tree.
 export { listeners as "980" } from "./listeners/service.ts";
 export { http as "990" } from "./http/service.ts";

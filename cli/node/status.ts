@@ -1,18 +1,41 @@
 import type { Command } from "../command_line/command.ts";
 import { formatAddress, type Tree } from "../../9p/client_only.ts";
 import { fieldText } from "../text/field_text.ts";
-import { plural, printJson, printTable } from "../output.ts";
+import { socketOf } from "../../node/home/folder.ts";
+import { homeOf } from "../home.ts";
+import { Exit } from "../exit.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { note, plural, print, printJson, printTable, shellWord } from "../output.ts";
 import { addressOf, reach, type WhereAndJson, withWhere } from "../reach.ts";
+
+type Options = WhereAndJson & { readonly short?: boolean; readonly check?: boolean; readonly wait?: boolean };
+
+const loadSummary = (): Promise<typeof import("./summary.ts")> => import(import.meta.resolve("./summary.ts"));
 
 export function define(command: Command): void {
   withWhere(command)
+    .option("--short", "only the summary: is all in sync and backed up?")
+    .option("--check", "the summary; exit with 1 if something needs attention")
+    .option("--wait", "the summary, once all is sent; exit with 1 if it cannot be")
     .option("--json", "as JSON")
-    .details("\nExamples:\n  lux9 status\n  lux9 status --json | jq .connections")
+    .details(
+      "\nExamples:\n  lux9 status\n  lux9 status --short\n  lux9 status --wait --check\n  lux9 status --json | jq .connections",
+    )
     .action(status);
 }
 
-async function status({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function status({ json, short, check, wait, ...where }: Options): Promise<void> {
+  const isSummary = short || check || wait;
+  await using tree = await reach(where).catch(async (thrown) => {
+    if (where.addr !== undefined || !isSummary && !Deno.stderr.isTerminal() || await isListening(where)) {
+      throw thrown;
+    }
+    throw new Exit(
+      "unreachable",
+      `Lux9 is not running: lux9 up --detach${where.home ? ` --home ${shellWord(where.home)}` : ""}`,
+    );
+  });
+  if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait });
   const fields: Record<string, unknown> = JSON.parse(await tree.readText("/status.json"));
   const address = addressOf(where);
   // The owner does not usually come by TCP, and anybody else would leave a refusal in the log.
@@ -25,6 +48,19 @@ async function status({ json, ...where }: WhereAndJson): Promise<void> {
     ...advice && { advice: `${plural(advice, "finding")}: see lux9 advise` },
   }).map(([key, value]) => [key, fieldText(key, value)]);
   printTable(rows);
+  if (!Deno.stdout.isTerminal() || address.net === "tcp") return;
+  print("");
+  await (await loadSummary()).summary(tree, {}).catch((thrown) => note(`No summary: ${reasonOf(thrown)}`));
+}
+
+/** Tells a stopped node from one that hangs, or refuses this user. */
+async function isListening(where: Options): Promise<boolean> {
+  try {
+    (await Deno.connect({ transport: "unix", path: socketOf(homeOf(where.home)) })).close();
+    return true;
+  } catch (thrown) {
+    return !(thrown instanceof Deno.errors.NotFound || thrown instanceof Deno.errors.ConnectionRefused);
+  }
 }
 
 /** Undefined for an older or idle node, and for others than the owner. */

@@ -8,6 +8,7 @@ import { conflictRoutes } from "./node/conflicts.ts";
 import { eventRoutes } from "./events/events.ts";
 import { historyRoutes } from "./node/history.ts";
 import { meshRoutes } from "./node/mesh.ts";
+import { overviewRoutes } from "./node/overview.ts";
 import { serverRoutes } from "./node/servers.ts";
 import { snapshotRoutes } from "./node/snapshots.ts";
 import { statusRoutes } from "./node/status.ts";
@@ -28,6 +29,7 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   meshRoutes,
   serverRoutes,
   statusRoutes,
+  overviewRoutes,
   adviceRoutes,
   eventRoutes,
   askRoutes,

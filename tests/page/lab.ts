@@ -22,6 +22,7 @@ export type Tour =
   | "basics"
   | "sessions"
   | "daily files"
+  | "the overview"
   | "photos"
   | "servers, advice and ask"
   | "a pinned folder";

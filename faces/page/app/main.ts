@@ -4,6 +4,7 @@ import { connection, get, hasStatus, SESSION_ENDED, startWatchdog } from "./base
 import { followChanges, poll } from "./base/changes.ts";
 import { div, fill, h, span } from "./base/dom.ts";
 import { arrive, enter } from "./base/history.ts";
+import { readOverview } from "./base/overview.ts";
 import { isWithin, link, nameOf } from "./base/paths.ts";
 import { currentSession, forgetSession, type Session, signIn, signOut } from "./session.ts";
 import { registerServiceWorker } from "./base/trusted.ts";
@@ -30,6 +31,7 @@ interface ViewRow extends Destination {
 }
 
 const VIEWS: readonly ViewRow[] = [
+  { name: "overview", title: "Overview", listedFor: "owner", load: () => import("./views/overview.ts") },
   { name: "files", title: "Files", hasPath: true, load: () => Promise.resolve(files) },
   { name: "time", title: "Time", hasPath: true, load: () => import("./views/time.ts") },
   { name: "conflicts", title: "Conflicts", load: () => import("./views/conflicts.ts") },
@@ -188,7 +190,11 @@ async function route(): Promise<void> {
   const signal = next();
   const spot = enter();
   const [, name, written, query] = /^#\/(\w+)(\/[^?]*)?(?:\?(.*))?$/.exec(location.hash) ?? [];
-  const chosen = VIEWS.find((view) => view.name === name) ?? VIEWS[0];
+  const overview = !name && session.isOwner && await readOverview(signal).catch(() => undefined);
+  if (signal.aborted) return;
+  // A node without folders, other nodes and vaults has only its verdict to show, above its files.
+  const hasStages = overview && overview.lines.some(({ kind }) => /folder|node|vault/.test(kind));
+  const chosen = VIEWS.find((view) => view.name === name) ?? VIEWS[hasStages ? 0 : 1];
   for (const open of document.querySelectorAll("dialog")) open.close();
   // The old view stays in sight until the new one is ready, but takes no more clicks.
   main.inert = true;
@@ -206,6 +212,7 @@ async function route(): Promise<void> {
       path,
       query: new URLSearchParams(query),
       user: session.user,
+      isOwner: session.isOwner,
       mayChange,
       isReturn: spot !== undefined,
       signal,
@@ -224,7 +231,11 @@ async function route(): Promise<void> {
   }
   if (signal.aborted) return;
   main.inert = false;
-  fill(main, content);
+  fill(
+    main,
+    overview && !hasStages && h("a", { class: "banner", href: link("overview") }, overview.verdict),
+    content,
+  );
   arrive(main, spot);
 }
 

@@ -1,5 +1,6 @@
 import type { Finding, Remedy } from "../../../faces/client/advice/mod.ts";
 import type { LoggedError } from "../../../faces/client/control/mod.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import type { Health } from "../health.ts";
 
 /** One kind of finding. It is pure, and silent when all is well. */
@@ -26,10 +27,7 @@ export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 
-/** `1 day`, `3 days` */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
+export { counted };
 
 /** `40 seconds`, `5 hours`, `12 days` */
 export function spanText(ms: number): string {

@@ -7,6 +7,7 @@ import { compute, conflicts, editing, files, inviting, revoking, time } from "./
 import { anotherSite, hostileFiles } from "./bad_input.ts";
 import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
 import { advice, asking, servers } from "./node_views.ts";
+import { overview } from "./overview.ts";
 import { Person } from "./person.ts";
 import { ALBUM, makeAlbum, photos, scrollThrough } from "./photos.ts";
 import {
@@ -28,6 +29,7 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : []],
   sessions: () => [offline, scopedToken],
   "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
+  "the overview": () => [overview],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking],
   "a pinned folder":

@@ -4,6 +4,7 @@ export interface Place {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly user: string;
+  readonly isOwner: boolean;
   /** False where a change is sure to be refused. The node decides in any case. */
   readonly mayChange: boolean;
   /** The person comes back to this view, and will be put where they were. */

@@ -27,6 +27,8 @@ const PATHS = {
   advice: "M9 17v-1.5a6.5 6.5 0 1 1 6 0V17zm1 4h4",
   ask: "M4 5h16v11h-9l-4 4v-4H4z",
   more: "M4 12h2m5 0h2m5 0h2",
+  overview: "M3 12h4l3-8 4 16 3-8h4",
+  alert: `${RING}M12 8v5m0 3h.01`,
   done: `${RING}M8 12l3 3 5-6`,
 };
 

@@ -6,6 +6,9 @@ import { plural, timeText, visible } from "../base/words.ts";
 import { button, copyable, empty, field, heading, toast } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
+import { meshDrawing, type NodeRoutes } from "../parts/mesh_drawing.ts";
+
+const ROUTES_MS = 15_000;
 
 interface Member {
   readonly name: string;
@@ -45,7 +48,7 @@ interface Mesh {
   readonly volumes: Volume[];
 }
 
-export const view: View = async ({ signal }) => {
+export const view: View = async ({ isOwner, signal }) => {
   const load = () => get<Mesh>("mesh", undefined, signal);
   const first = await load().catch((thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown));
   if (!first) {
@@ -64,6 +67,7 @@ export const view: View = async ({ signal }) => {
     ];
   }
   const body = div("stack");
+  let others: NodeRoutes[] = [];
   function show(mesh: Mesh): void {
     const next = div(
       "stack",
@@ -73,6 +77,7 @@ export const view: View = async ({ signal }) => {
           ? "This node is paused: lux9 mesh resume connects it again."
           : "This node was removed from the mesh.",
       ),
+      mesh.members.length > 1 && meshDrawing(mesh.members, others),
       div("members", mesh.members.map((member) => card(member, mesh, refresh))),
     );
     // A dialog returns the focus to the button that opened it.
@@ -81,6 +86,14 @@ export const view: View = async ({ signal }) => {
   const refresh = () => load().then(show, () => {});
   show(first);
   poll(signal, refresh);
+  async function askRoutes(): Promise<void> {
+    others = await get<{ nodes: NodeRoutes[] }>("mesh/routes", undefined, signal).then(
+      ({ nodes }) => nodes,
+      () => [],
+    );
+    await refresh();
+  }
+  if (isOwner) askRoutes().then(() => poll(signal, askRoutes, ROUTES_MS));
   return [
     heading(
       first.mesh,

@@ -76,7 +76,10 @@ export const view: View = async ({ path, signal }) => {
     restoreButton.disabled = back() === 0;
     await new Promise((wake) => setTimeout(wake, SLIDING_MS));
     try {
-      if (type === "directory") return fill(body, await folderChanges(source, versions[0].source, signal));
+      const restoreFile = (below: string) => restore({ path: path + below, source: source + below }, false);
+      if (type === "directory") {
+        return fill(body, await folderChanges(source, versions[0].source, restoreFile, signal));
+      }
       const both = await Promise.all([readVersion(source, signal), readVersion(path, signal)]);
       if (back() === 0 && both[1]) {
         return fill(body, div("bar-title", "This is the current version"), await preview(path, signal));
@@ -127,7 +130,12 @@ export const view: View = async ({ path, signal }) => {
   ];
 };
 
-async function folderChanges(from: string, to: string, signal: AbortSignal): Promise<Child> {
+async function folderChanges(
+  from: string,
+  to: string,
+  restoreFile: (path: string) => Promise<void>,
+  signal: AbortSignal,
+): Promise<Child> {
   const { differences } = await get<{ differences: Difference[] }>("diff", { from, to }, signal);
   if (differences.length === 0) {
     return empty("done", "The same as now", "Move the slider to go back in time.");
@@ -138,7 +146,11 @@ async function folderChanges(from: string, to: string, signal: AbortSignal): Pro
     const inside = div("");
     async function ontoggle(): Promise<void> {
       const both = await Promise.all([from, to].map((root) => readVersion(root + path, signal)));
-      fill(inside, await comparison(both, TITLES, path, signal));
+      fill(
+        inside,
+        kind !== "added" && div("change", button("Restore only this file", () => restoreFile(path))),
+        await comparison(both, TITLES, path, signal),
+      );
     }
     return h("details", { ontoggle }, h("summary", { class: "change" }, title), inside);
   });

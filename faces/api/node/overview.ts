@@ -1,0 +1,75 @@
+import { createRoute, z } from "@hono/zod-openapi";
+import { order } from "../../client/control/mod.ts";
+import { type Api, json, jsonBody } from "../schemas.ts";
+
+const tags = ["status"];
+const text = z.string();
+const level = z.enum(["attention", "working", "unknown", "ok"]);
+
+const Line = z.looseObject({
+  ...{ kind: text, name: text, level, text },
+  command: text.optional().describe("The next step"),
+  succeeded: text.optional().describe("When it was last confirmed to have all changes"),
+}).openapi("OverviewLine");
+const Overview = z.object({ level, verdict: text, lines: z.array(Line) }).openapi("Overview");
+
+const FolderOrder = z.strictObject({
+  folder: text.min(1).max(4096).refine(
+    (path) => !/\p{Cc}/u.test(path),
+    "Write it without control characters",
+  ),
+  action: z.enum(["pause", "resume", "confirm", "revert"]),
+  held: z.int().min(1).optional().describe("For confirm and revert: the number of files that you decide on"),
+}).openapi("FolderOrder");
+
+const Route = z.object({ to: text, way: text }).openapi("MeshRoute");
+const Routes = z.object({
+  nodes: z.array(z.object({ name: text, routes: z.array(Route) }).openapi("NodeRoutes")),
+})
+  .openapi("MeshRoutes");
+
+const READ = createRoute({
+  method: "get",
+  path: "/api/v1/overview",
+  operationId: "overview",
+  tags,
+  summary: "Say whether all is in sync and backed up; for the owner only",
+  responses: { 200: json(Overview, "As lux9 status --short --json") },
+});
+
+const ORDER = createRoute({
+  method: "post",
+  path: "/api/v1/overview/folder",
+  operationId: "commandFolder",
+  tags,
+  summary: "Pause or resume a synced folder, or decide on its held deletion",
+  request: { body: jsonBody(FolderOrder) },
+  responses: { 204: { description: "It is done" } },
+});
+
+const ROUTES = createRoute({
+  method: "get",
+  path: "/api/v1/mesh/routes",
+  operationId: "meshRoutes",
+  tags: ["mesh"],
+  summary: "Ask other nodes how they reach each other; for the owner only",
+  responses: { 200: json(Routes, "The nodes that have answered") },
+});
+
+export function overviewRoutes(api: Api): void {
+  api.openapi(
+    READ,
+    async (c) =>
+      c.json(Overview.parse(JSON.parse(await c.env.caller.files.tree.readText("/overview.json"))), 200),
+  );
+  api.openapi(
+    ROUTES,
+    async (c) =>
+      c.json(Routes.parse(JSON.parse(await c.env.caller.files.tree.readText("/routes.json"))), 200),
+  );
+  api.openapi(ORDER, async (c) => {
+    const { action, folder, held } = c.req.valid("json");
+    await order(c.env.caller.files.tree, [action, folder, ...held ? [String(held)] : []], "/overview.ctl");
+    return c.body(null, 204);
+  });
+}

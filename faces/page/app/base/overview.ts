@@ -1,0 +1,24 @@
+import { apiUrl, request } from "./api.ts";
+
+export interface Line {
+  readonly kind: string;
+  readonly name: string;
+  readonly level: "attention" | "working" | "unknown" | "ok";
+  readonly text: string;
+  readonly command?: string;
+  readonly succeeded?: string;
+  readonly awaySince?: string;
+  readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
+  readonly folder?: { readonly path: string; readonly state: string; readonly held: number };
+}
+
+export interface Overview {
+  readonly level: Line["level"];
+  readonly verdict: string;
+  readonly lines: Line[];
+}
+
+/** It is not kept for offline use, since an old verdict would mislead. */
+export async function readOverview(signal: AbortSignal): Promise<Overview> {
+  return await (await request(apiUrl("overview"), { signal })).json();
+}

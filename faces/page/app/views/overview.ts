@@ -1,0 +1,131 @@
+import { post } from "../base/api.ts";
+import { poll } from "../base/changes.ts";
+import { type Child, div, fill, h, span } from "../base/dom.ts";
+import { type Line, type Overview, readOverview } from "../base/overview.ts";
+import { link } from "../base/paths.ts";
+import type { View } from "../base/view.ts";
+import { plural, timeText, visible } from "../base/words.ts";
+import { button, copyable, heading, linkButton, messageOf } from "../parts/controls.ts";
+import { dialog } from "../parts/dialog.ts";
+import { icon } from "../parts/icon.ts";
+
+const ANSWER_MS = 20_000;
+const TAGS = { ok: "fine", working: "working", unknown: "unknown", attention: "needs you" };
+const SECTIONS = [
+  { title: "Folders", kinds: ["folder", "volume"], first: "lux9 folder add DIR" },
+  { title: "Nodes", kinds: ["node"], first: "lux9 invite" },
+  { title: "Vaults", kinds: ["vault"], first: "lux9 vault add VOLUME DIR" },
+  { title: "Public links", kinds: ["link"] },
+  { title: "Findings", kinds: ["conflicts", "advice", "check"] },
+];
+
+export const view: View = async ({ path, signal }) => {
+  const [verdict, body] = [h("div", { role: "status" }), div("stack")];
+  function show({ level, verdict: text, lines }: Overview, isKnown = true): void {
+    verdict.className = `verdict ${level}`;
+    if (verdict.textContent !== text) {
+      fill(verdict, icon(level === "ok" ? "done" : level === "working" ? "time" : "alert"), text);
+    }
+    const next = div("stack", isKnown && SECTIONS.map((one) => section(one, lines, refresh)));
+    // A dialog returns the focus to the button that opened it.
+    if (next.textContent !== body.textContent && !document.querySelector("dialog")) fill(body, next);
+  }
+  const refresh = (): Promise<void> =>
+    readOverview(AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)])).then(show, (thrown) => {
+      if (!signal.aborted) {
+        show({ level: "unknown", verdict: `Unknown: ${messageOf(thrown)}`, lines: [] }, false);
+      }
+    });
+  show(await readOverview(signal));
+  poll(signal, refresh);
+  return [
+    heading(
+      "Overview",
+      "Are your files safe?",
+      linkButton("time", "Restore a file", link("time", path === "/" ? "/data" : path)),
+    ),
+    verdict,
+    body,
+  ];
+};
+
+function section(
+  { title, kinds, first }: typeof SECTIONS[number],
+  all: Line[],
+  refresh: () => Promise<void>,
+): Child {
+  const lines = all.filter(({ kind }) => kinds.includes(kind));
+  return (lines.length > 0 || first) && h(
+    "section",
+    { class: "card overview", "aria-label": title },
+    h("h2", {}, title),
+    lines.length > 0
+      ? lines.map((line) => row(line, refresh))
+      : div("muted", "None yet: ", h("code", {}, first), " adds one."),
+  );
+}
+
+function row(line: Line, refresh: () => Promise<void>): Child {
+  const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
+  const hasButton = folder?.state === "paused" || folder?.state === "held";
+  return div(
+    "row",
+    div(
+      "grow",
+      h("strong", {}, visible(name)),
+      kind !== "link" && [" ", span(`tag ${level}`, TAGS[level])],
+      h("p", {}, visible(text)),
+      progress &&
+        h("progress", {
+          "aria-label": visible(name),
+          max: progress.bytesAll,
+          value: progress.bytesAll && progress.bytes,
+        }),
+      awaySince && div("muted", `Not seen since ${timeText(awaySince)}`),
+      succeeded &&
+        div(
+          "muted",
+          `Last success: ${level === "ok" && kind !== "vault" ? "just now" : timeText(succeeded)}`,
+        ),
+    ),
+    folder && div("row", folderActions(name, folder, refresh)),
+    kind === "node" && linkButton("mesh", "Routes", link("mesh")),
+    kind === "conflicts"
+      ? linkButton("conflicts", "Resolve", link("conflicts"))
+      : level === "attention" && !hasButton && command && copyable(command),
+  );
+}
+
+function folderActions(
+  folder: string,
+  { path, state, held }: NonNullable<Line["folder"]>,
+  refresh: () => Promise<void>,
+): Child {
+  const order = (action: string, held?: number) => post("overview/folder", { folder, action, held });
+  const action = (verb: string, act: () => Promise<unknown>, classes?: string) =>
+    Object.assign(button(verb, () => act().finally(refresh), classes), {
+      ariaLabel: `${verb} ${visible(folder)}`,
+    });
+  const decide = () =>
+    dialog(`Delete ${plural(held, "file")}?`, [
+      h(
+        "p",
+        {},
+        `They were deleted in ${visible(folder)} or in ${visible(path)}, and the other side still has them.`,
+      ),
+      h(
+        "p",
+        { class: "muted" },
+        "In a one-way folder, bringing them back also undoes other changes against its direction.",
+      ),
+    ], { "Bring them back": () => order("revert", held), "Delete them": () => order("confirm", held) });
+  return [
+    held > 0 && action("Decide", decide, "primary"),
+    state === "paused"
+      ? action("Resume", () => order("resume"), "primary")
+      : action("Pause", () => order("pause")),
+    Object.assign(linkButton("time", "Restore", link("time", path)), {
+      ariaLabel: `Restore in ${visible(folder)}`,
+    }),
+  ];
+}

@@ -1,0 +1,43 @@
+import { type Gap, needsAttention } from "../../lib/stages/mod.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
+
+/** The worst comes first. `working` ends by itself. */
+const LEVELS = ["attention", "working", "unknown", "ok"] as const;
+export type Level = typeof LEVELS[number];
+
+/** `/overview.json` */
+export interface Overview {
+  readonly level: Level;
+  readonly verdict: string;
+  readonly lines: readonly Line[];
+}
+
+export interface Line {
+  readonly kind: "folder" | "volume" | "node" | "vault" | "link" | "conflicts" | "advice" | "check";
+  readonly name: string;
+  readonly level: Level;
+  readonly text: string;
+  /** The next step. */
+  readonly command?: string;
+  /** When it was last confirmed to have all changes. */
+  readonly succeeded?: string;
+  /** Since when a node is away. */
+  readonly awaySince?: string;
+  /** A node that is away had all of this node's changes. */
+  readonly isSent?: boolean;
+  readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
+  /** Of a folder of lux9.yaml: its path in the tree, its state, and the number of files whose deletion is held. */
+  readonly folder?: { readonly path: string; readonly state: string; readonly held: number };
+}
+
+export function worst(levels: readonly Level[]): Level {
+  return LEVELS.find((level) => levels.includes(level)) ?? "ok";
+}
+
+export function levelOf(gap: Gap): Level {
+  return needsAttention(gap) ? "attention" : gap.state === "behind" ? "working" : "unknown";
+}
+
+export function commandOf(...words: string[]): string {
+  return ["lux9", ...words].map(shellWord).join(" ");
+}

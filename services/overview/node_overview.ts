@@ -1,0 +1,82 @@
+import { type Duplex, type Listener, NineError, Tree, type User } from "../../9p/mod.ts";
+import { ShareLinks } from "../../faces/access/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { splitWords } from "../../lib/text/words.ts";
+import { httpFolder } from "../../node/home/mod.ts";
+import { ownClient } from "../../node/service/own_client.ts";
+import type { FolderRow } from "../folders/settings.ts";
+import type { Overview } from "./line.ts";
+import { type Facts, overviewOf } from "./overview_of.ts";
+import { reportReader } from "./read_overview.ts";
+
+interface Host {
+  readonly home: string;
+  readonly owner: User;
+  serve(duplex: Duplex, who: Listener): void;
+  isInMesh(): boolean;
+  volumes(): string[];
+  vaults(): Promise<Facts["vaults"]>;
+}
+
+/** The contents of `/overview.json`, and the lines of `/overview.ctl`. The caller checks the access. */
+export class NodeOverview {
+  #succeeded = new Map<string, string | undefined>();
+
+  constructor(readonly host: Host) {}
+
+  read(): Promise<Overview> {
+    const { host } = this;
+    return this.#asOwner(async (tree) => {
+      const { read, failures } = reportReader(tree);
+      // In the order in which a change travels, so that it cannot slip between two reports.
+      const overview = overviewOf({
+        volumes: host.volumes(),
+        folders: await read("/folders.json"),
+        health: await read("/health.json"),
+        mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
+        vaults: await host.vaults(),
+        advice: await read("/advice.json"),
+        links: new ShareLinks(httpFolder(host.home)).list(),
+        succeeded: this.#succeeded,
+        failures,
+      });
+      this.#succeeded = new Map(
+        overview.lines.filter(({ folder }) => folder).map((one) => [one.name, one.succeeded]),
+      );
+      return overview;
+    });
+  }
+
+  /** The part of `/folders.ctl` that a token may use: no line makes the node sync another directory of the machine. */
+  command(line: string): Promise<void> {
+    const [verb, folder, ...rest] = splitWords(line);
+    const isDecision = verb === "confirm" || verb === "revert";
+    if (
+      !folder || !isDecision && verb !== "pause" && verb !== "resume" || rest.length !== Number(isDecision)
+    ) {
+      throw new NineError(
+        "EINVAL",
+        "The lines are: pause or resume FOLDER, and confirm or revert FOLDER COUNT",
+      );
+    }
+    return this.#asOwner(async (tree) => {
+      if (isDecision) {
+        const rows: FolderRow[] = JSON.parse(await tree.readText("/folders.json"));
+        const row = rows.find((row) => row.folder === folder);
+        // For a missing folder, `confirm` would accept any directory at its path.
+        if (row?.state !== "held" || row.deletions.folder + row.deletions.tree !== Number(rest[0])) {
+          throw new NineError(
+            "EINVAL",
+            `${folder} holds no deletion of ${rest[0]} files now: look at it again`,
+          );
+        }
+      }
+      await order(tree, [verb, folder], "/folders.ctl");
+    });
+  }
+
+  async #asOwner<T>(act: (tree: Tree) => Promise<T>): Promise<T> {
+    await using client = await ownClient(this.host, "overview", this.host.owner);
+    return await act(await Tree.attach(client, { uname: this.host.owner.name }));
+  }
+}

@@ -1,0 +1,75 @@
+/** The overview, its orders for a synced folder, and the drawing of the mesh. */
+import assert from "node:assert/strict";
+import { existsSync, mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { until } from "../../slowness.ts";
+import type { Person } from "./person.ts";
+
+export async function overview(me: Person): Promise<void> {
+  const { page, lab } = me;
+  using scratch = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  const folder = `${scratch.path}/plans`;
+  Deno.mkdirSync(`${folder}/old`, { recursive: true });
+  for (let i = 0; i < 20; i++) Deno.writeTextFileSync(`${folder}/old/${i}`, `${i}`);
+  await lab.lux9("folder", "add", folder, "/data/plans");
+  await lab.lux9("mesh", "init", "home", "--name", "desk");
+  await lab.lux9("share", "data");
+  await lab.second("join", /lux9a\w+/.exec(await lab.lux9("invite"))![0], "--name", "laptop");
+  await lab.second("subscribe", "data");
+  await lab.lux9("vault", "add", "data", `${scratch.path}/usb`);
+  assert.match(await lab.lux9("status", "--wait", "--check"), /^All is in sync and backed up\n.*laptop: data is in sync/s);
+  await page.goto(lab.url);
+  await me.sees("All is in sync and backed up");
+  await me.check("overview");
+
+  async function refused(order: object): Promise<void> {
+    const status = await page.evaluate(
+      async (body) => (await fetch("/api/v1/overview/folder", { method: "POST", headers: { "Content-Type": "application/json" }, body })).status,
+      JSON.stringify({ folder, ...order }),
+    );
+    assert.equal(status, 400);
+  }
+  await refused({ action: "add" });
+  await refused({ action: "confirm", held: 20 });
+  for (const token of [await lab.newToken("/:write"), await lab.newToken("/:write", "nobody")]) {
+    const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
+    for (const [route, body] of [["overview"], ["mesh/routes"], ["overview/folder", JSON.stringify({ folder, action: "pause" })]]) {
+      const response = await fetch(`${lab.url}/api/v1/${route}`, { method: body ? "POST" : "GET", headers, body });
+      assert.equal(response.status, 403, `${route}: ${await response.text()}`);
+    }
+  }
+
+  await me.press(`Pause ${folder}`);
+  await me.sees(/needs? attention/);
+  for (const flag of ["--check", "--wait"]) await assert.rejects(lab.lux9("status", flag));
+  Deno.removeSync(`${folder}/old`, { recursive: true });
+  await me.press(`Resume ${folder}`);
+  await me.sees("holds the deletion of 20 files");
+  await me.check("held");
+  await refused({ action: "confirm", held: 19 });
+  await me.press(`Decide ${folder}`);
+  await me.press(me.size === "phone" ? "Delete them" : "Bring them back");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await lab.lux9("status", "--wait");
+  assert.equal(await lab.read("/data/plans/old/7", "second"), me.size === "phone" ? undefined : "7");
+
+  await lab.put("/data/plans/lost.txt", "found");
+  await lab.lux9("status", "--wait");
+  await lab.lux9("rm", "/data/plans/lost.txt");
+  await until("the file is gone", () => !existsSync(`${folder}/lost.txt`));
+  await me.follow(`Restore in ${folder}`);
+  await page.getByText("lost.txt").click();
+  await me.press("Restore only this file");
+  await until("the file is back", () => existsSync(`${folder}/lost.txt`));
+
+  await me.follow("Mesh");
+  await me.find("img", "Routes. desk to laptop: direct").waitFor();
+  assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{ name: "laptop", routes: [{ to: "desk", way: "direct" }] }]);
+  await me.check("routes");
+  await me.follow("Overview");
+  await lab.second("mesh", "pause");
+  await me.sees("Not seen since");
+  await me.sees(/^away; data (is not confirmed|may lack)/);
+  await lab.stop();
+  await me.sees(/^Unknown: /);
+}
