@@ -9,6 +9,11 @@ export const NODE: readonly Intent[] = [{
     what state is the node in | give me a summary | how long has it been running | how much memory does the node use
     all good | are you there | how is it going`,
 }, {
+  run: "status --short",
+  says: "Say whether all is in sync and backed up",
+  cues: "asks =everything|=all =backed|=safe ++",
+  examples: "is everything backed up | is all in sync and backed up | is everything safe",
+}, {
   run: "up --detach",
   says: "Start the node in the background",
   undo: { run: "down" },
