@@ -38,6 +38,11 @@ export function levelOf(gap: Gap): Level {
   return needsAttention(gap) ? "attention" : gap.state === "behind" ? "working" : "unknown";
 }
 
+/** For a stage that waits behind a gap. A folder of this node asks for attention in its own line. */
+export function levelBehind(gap: Gap): Level {
+  return gap.stage === "folder" && gap.node === undefined && needsAttention(gap) ? "unknown" : levelOf(gap);
+}
+
 export function commandOf(...words: string[]): string {
   return ["lux9", ...words].map(shellWord).join(" ");
 }

@@ -2,7 +2,7 @@ import { gapText } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { MeshStatus, VolumeStatus } from "../mesh/mod.ts";
-import { type Level, levelOf, type Line, worst } from "./line.ts";
+import { type Level, levelBehind, type Line, worst } from "./line.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
@@ -94,7 +94,7 @@ function judge(copy: Copy, here: Here): [Level, string] {
   if (state === "unchecked") return ["unknown", "has not answered yet"];
   if (state === "failed") return ["attention", `cannot be synced${reason ? `: ${reason}` : ""}`];
   const gap = here.gaps?.find((gap) => (gap.node ?? node) === node && gap.state !== "behind");
-  if (gap) return [levelOf(gap), `waits, as ${gapText(gap)}`];
+  if (gap) return [levelBehind(gap), `waits, as ${gapText(gap)}`];
   if (copy.contents === "on-demand" && copy.hasSameRecords && state !== "equal" && copy.missing?.files) {
     return ["unknown", "is kept on demand there, and lacks contents"];
   }

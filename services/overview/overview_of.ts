@@ -6,7 +6,7 @@ import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { MeshStatus } from "../mesh/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
-import { commandOf, type Level, levelOf, type Line, type Overview, worst } from "./line.ts";
+import { commandOf, type Level, levelBehind, levelOf, type Line, type Overview, worst } from "./line.ts";
 import { meshLines } from "./mesh_lines.ts";
 
 /** A node's reports. */
@@ -55,7 +55,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       }
     )),
     ...mesh ? meshLines(mesh, now) : [],
-    ...vaults.map((row) => vaultLine(row, now)),
+    ...vaults.map((row) => vaultLine(row, health, now)),
   ].map((line): Line =>
     facts.isOutdated && line.level === "ok"
       ? { ...line, level: "unknown", text: "reports no problem", succeeded: undefined }
@@ -113,15 +113,13 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };
   if (held > 0) {
-    const text = `holds the deletion of ${
-      counted(held, "file")
-    }: revert brings them back, confirm deletes them`;
-    return { ...line, text, command: commandOf("folder", "revert", name) };
+    const text = `holds the deletion of ${counted(held, "file")}`;
+    return { ...line, text, command: `${commandOf("folder", "revert", name)} # or confirm, to delete them` };
   }
   return { ...line, text: stateText(gap), command: commandOf("folder", "scan", name) };
 }
 
-function vaultLine(row: VaultRow, now: Date): Line {
+function vaultLine(row: VaultRow, health: Health | undefined, now: Date): Line {
   const { volume, vault, state, reason, time, bytes, incident, gaps = [] } = row;
   const line = (level: Level, text: string): Line => ({
     ...{ kind: "vault", name: `${volume} in ${vault}`, level, text, succeeded: time },
@@ -132,7 +130,7 @@ function vaultLine(row: VaultRow, now: Date): Line {
   if (own && own.state !== "behind") return line(levelOf(own), stateText(own));
   if (gaps.length > 0) {
     return line(
-      worst(gaps.map(levelOf)),
+      worst(gaps.map(levelBehind)),
       `may lack changes, as ${gapText({ ...gaps[0], reason: undefined })}`,
     );
   }
@@ -141,6 +139,9 @@ function vaultLine(row: VaultRow, now: Date): Line {
   }
   if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {
     return { ...line("attention", incident.text), command: "lux9 vault ls" };
+  }
+  if (health?.volumes.find(({ name }) => name === volume)?.gaps?.some(({ stage }) => stage === "volume")) {
+    return line("unknown", "may lack contents, as this node fetches them on demand");
   }
   if (state === "away" || state === "paused") {
     return line("ok", `${state}, and nothing has changed since its last backup`);

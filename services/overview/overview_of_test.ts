@@ -28,6 +28,8 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
   const changes = {
     ok: [{ vaults: [] }, { vaults: [], mesh: undefined }],
     unknown: [
+      vault({ gaps: [{ stage: "folder", state: "held" }] }),
+
       { isOutdated: true },
       copy({ state: "away" }),
       copy({ state: "unchecked" }),
@@ -38,7 +40,6 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
       { volumes: ["unreadable"] },
       copy({ state: "failed" }),
       vault({ state: "away", hasChanges: true }),
-      vault({ gaps: [{ stage: "folder", state: "held" }] }),
     ],
   };
   for (const [level, all] of Object.entries(changes)) {

@@ -10,7 +10,7 @@ import { dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
 
 const ANSWER_MS = 20_000;
-const TAGS = { ok: "fine", working: "working", unknown: "unknown", attention: "needs you" };
+const TAGS = { ok: "fine", working: "working", unknown: "not confirmed", attention: "needs you" };
 const SECTIONS = [
   { title: "Folders", kinds: ["folder", "volume"], first: "lux9 folder add DIR" },
   { title: "Nodes", kinds: ["node"], first: "lux9 invite" },
