@@ -14,7 +14,8 @@ export function rate(bytes: z.ZodNumber): z.ZodType<number> {
 /** A count of `unit` that may be written as `90s`. */
 export function duration(unit: TimeUnit, count: z.ZodNumber): z.ZodType<number> {
   const rounded = count.format === "safeint" ? Math.ceil : Number;
-  return amount(count, (text) => rounded(parseDurationIn(unit, text)), "a duration, as 90s or 12h");
+  const examples = unit === "d" ? "30min, 12h or 26w" : "90s or 12h";
+  return amount(count, (text) => rounded(parseDurationIn(unit, text)), `a duration, as ${examples}`);
 }
 
 function amount(schema: z.ZodNumber, parse: (text: string) => number, kind: string): z.ZodType<number> {

@@ -36,6 +36,8 @@ export function parseDuration(text: string): number {
 
 /** A duration as a count of `unit`, for a setting in which a bare number has that unit. */
 export function parseDurationIn(unit: TimeUnit, text: string): number {
+  // In restic, 6m keeps six months. Read as minutes, it would discard that history.
+  if (unit === "d" && text.endsWith("m")) return NaN;
   return /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseDuration(text) / unitMs(unit);
 }
 

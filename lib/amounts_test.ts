@@ -45,3 +45,9 @@ Deno.test("durations keep their released values, and a bare number needs its set
     NaN,
   ]);
 });
+
+Deno.test("a setting in days refuses 6m, which may mean months", () => {
+  assert.deepEqual(["6m", "6 m", "1.5m"].map((text) => parseDurationIn("d", text)), [NaN, NaN, NaN]);
+  assert.equal(parseDurationIn("d", "720min"), 0.5);
+  assert.equal(parseDurationIn("h", "30m"), 0.5);
+});

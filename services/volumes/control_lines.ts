@@ -123,7 +123,7 @@ function boundsOf(words: readonly string[]): RetentionConfig {
       "EINVAL",
       `${
         JSON.stringify(word)
-      } is no bound: everything, hourly and daily take a number of days below 100000 or a time as 12h, and size takes none or a size as 500MB`,
+      } is no bound: everything, hourly and daily take a number of days below 100000 or a time as 30min, 12h or 26w, and size takes none or a size as 500MB`,
     );
   }));
 }
