@@ -1,8 +1,8 @@
 /** Makes a module of TypeScript or JavaScript by `deno bundle`, which fetches esbuild from the npm registry at its first use. */
-import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { exists, NineError } from "../../../os/mod.ts";
 import { scriptModule } from "../../script/mod.ts";
+import { bundlerCache } from "./bundler_cache.ts";
 import { typeOf, writeDeclarations } from "./declarations.ts";
 import { placesOf } from "./places.ts";
 
@@ -15,7 +15,7 @@ export async function bundle(folder: string, script: string, run: RunTool): Prom
     throw new NineError("ENOENT", `${join(folder, script)} is missing: build.json names it as the script`);
   }
   const parameters = await writeDeclarations(folder);
-  const cache = await bundlerCache();
+  const cache = await bundlerCache(Deno.env);
   await using work = new AsyncDisposableStack();
   const temporary = await Deno.makeTempDir({ dir: cache, prefix: "bundle-" });
   work.defer(() => Deno.remove(temporary, { recursive: true }));
@@ -50,13 +50,6 @@ export async function bundle(folder: string, script: string, run: RunTool): Prom
 
 const FIRST_BUILD = "The first build fetches esbuild (10 MB) from the npm registry: " +
   "for a proxy set HTTPS_PROXY, for a mirror NPM_CONFIG_REGISTRY";
-
-/** Apart from Lux9's own packages, whose folder may be read-only. */
-async function bundlerCache(): Promise<string> {
-  const folder = join(Deno.env.get("DENO_DIR") || join(tmpdir(), `lux9-${Deno.uid()}`), "bundler");
-  await Deno.mkdir(folder, { recursive: true });
-  return await Deno.realPath(folder);
-}
 
 /** esbuild leaves the imports of Node's modules in the bundle, each on a line of its own below its file's name. */
 function refuseImports(text: string): void {
