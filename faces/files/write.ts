@@ -271,7 +271,7 @@ async function writeInPlace(
   if (modified && !WHOLE_AT_CLOSE.test(path)) {
     await unless(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
   }
-  // A control file may go with its command, as that of a transaction does at the commit.
+  // A control file may vanish with its command, as a transaction's ctl does at the commit.
   return { info: old ? await find(tree, path, false) ?? old : await stat(tree, path, false), created: !old };
 }
 

@@ -194,7 +194,7 @@ export async function makeHome(uid?: number): Promise<string> {
   return home;
 }
 
-/** Gives a home the folder that is `/data` then. It is that of whose the home is. */
+/** Gives a home the folder that is `/data` then. It belongs to the home's owner. */
 export async function makeDataFolder(home: string): Promise<void> {
   const folder = join(home, "data");
   await Deno.mkdir(folder, { recursive: true });

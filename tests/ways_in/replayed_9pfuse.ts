@@ -1,6 +1,6 @@
 /**
  * The 9P messages that 9pfuse sends for each system call, for machines without it. They follow src/cmd/9pfuse/main.c of
- * plan9port: a name has a fid that is never opened, and each open file is a clone of that.
+ * plan9port: a name has a fid that is never opened, and each open file is a clone of this fid.
  */
 import { O, type RemoteFile, S, splitPath, Tree } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";

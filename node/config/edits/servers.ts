@@ -23,8 +23,8 @@ export function serverRemovedIn(text: string, name: string): string | undefined 
 }
 
 /**
- * The text of `next`, in which a server without a `version` has that of `running`, if both name the same source. Otherwise
- * a file that was written before a swap would bring back the code of that time.
+ * The text of `next`, in which a server without a `version` takes the version in `running`, if both name the same source. Otherwise
+ * a file that was written before a swap would bring back the old code.
  */
 export function versionsKeptIn(next: Config, running: Config): string {
   const sourceOf = ({ module, exec }: ServerEntry) => module ?? exec?.[codeIndex(exec)];

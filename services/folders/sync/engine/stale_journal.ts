@@ -31,7 +31,7 @@ export async function isLeftBehind(
   return Buffer.compare(header, pass.options.disk.head(path, DATABASE_HEADER_BYTES)) !== 0;
 }
 
-/** Whether each page of the tree's database is that of the folder's, or comes from the log. */
+/** Whether each page of the tree's database equals the folder's page, or comes from the log. */
 async function isCheckpoint(pass: Pass, { path, tree }: DatabaseFile, log: DatabaseFile): Promise<boolean> {
   const { pageBytes, frames } = await readLog(pass, log);
   if (frames.size === 0) return false;
