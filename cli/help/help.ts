@@ -11,7 +11,7 @@ export const SHORT_HELP: string = fitted(`Usage: lux9 COMMAND [options]
 One tree of files across your machines, in which a file can be a function.
 
   init, up, down    set up, start and stop this node
-  status            is all in sync and backed up? If not, what to do
+  status --short    is all in sync and backed up? If not, what to do
 ${styled("bold", "Mount the tree")}
   mount, open       the tree as a folder, or in the browser
   ls, cat, put      the same without a mount

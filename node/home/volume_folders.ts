@@ -43,7 +43,9 @@ export async function removeVolume(home: string, name: string): Promise<void> {
 
 /** Removes an incomplete clone of that name, and returns whether there was one. EBUSY while it is being made. */
 export async function removeCloning(home: string, name: string): Promise<boolean> {
-  const { cloningFolder, lockFolder } = await import("../../state/volume/mod.ts");
+  const { cloningFolder, lockFolder }: typeof import("../../state/volume/mod.ts") = await import(
+    import.meta.resolve("../../state/volume/mod.ts")
+  );
   const folder = cloningFolder(volumeFolder(home, name));
   if (!existsSync(folder)) return false;
   let lock: Deno.FsFile;

@@ -6,4 +6,10 @@ import { PROGRAMS } from "./programs.ts";
 import { VOLUMES } from "./volumes.ts";
 
 /** Of two intents that fit equally well, the earlier one wins. */
-export const INTENTS: readonly Intent[] = [...FILES, ...VOLUMES, ...NODE, ...MESH, ...PROGRAMS];
+export const INTENTS: readonly Intent[] = [
+  ...FILES,
+  ...VOLUMES,
+  ...NODE,
+  ...MESH,
+  ...PROGRAMS,
+];
