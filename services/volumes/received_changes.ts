@@ -4,10 +4,15 @@ import { Slice } from "../../lib/async/turns.ts";
 import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 
-/** The changes that other replicas made between two records, in path order. Yields now and then, so that clients are served. */
+/**
+ * The changes between two records, in path order. Yields now and then, so that clients are served.
+ *
+ * A local change can make the Worker move other names, of conflict files and of ordinary ones. The rows do not tell the two
+ * apart, so such a change is reported a second time.
+ */
 export async function receivedChanges(
   { index }: VolumeStore,
-  span: Span & { readonly isLocal?: true },
+  span: Span,
 ): Promise<Difference[]> {
   // Loaded late: a node without replicas does not need it.
   const { differences }: typeof import("../../state/store/mod.ts") = await import(
@@ -18,8 +23,7 @@ export async function receivedChanges(
   const steps = differences(index.past, index.changes, span, true);
   for (;;) {
     const { done, value } = steps.next();
-    // Local changes had their events when they were made. The conflict files that followed them had none.
-    if (done) return span.isLocal ? value.filter(({ path }) => /\.conflict-[^/]*$/.test(path)) : value;
+    if (done) return value;
     await slice.breathe();
   }
 }

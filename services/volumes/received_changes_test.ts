@@ -102,3 +102,18 @@ Deno.test("a received change is reported also if the index shows it before the W
   const changes = await Promise.all(spans.map((span) => receivedChanges(store, span)));
   assert.deepEqual(changes.flat(), [{ kind: "added", path: "/new" }]);
 });
+
+Deno.test("where the Worker has changed names after a local change, those of ordinary files are reported too", async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "lux9-received-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const volume = stack.use(await Volume.open(`${folder}/own`));
+  const { store } = volume;
+  await volume.put("here", "text");
+  await store.caughtUp();
+  const from = store.index.seq;
+  await volume.mv("here", "there");
+  await store.caughtUp();
+  const span = { from, to: store.index.seq, isLocal: true as const };
+  assert.deepEqual(await receivedChanges(store, span), [{ kind: "moved", from: "/here", path: "/there" }]);
+});

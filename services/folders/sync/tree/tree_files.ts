@@ -64,8 +64,7 @@ export class TreeFiles {
       if (!found && !mayCreate) throw new NineError("ENOENT", `${path} is not in the tree`);
       // Nothing is created outside a volume.
       if (!found) await this.access.volumeOf(node);
-      node = found?.node ??
-        await server.make!(node, name, { mode: S.IFDIR | 0o755, uid: call.user.name }, call);
+      node = found?.node ?? await this.#makeDirectory(node, name);
       if (!(server.qid(node).type & Qt.DIR)) throw new NineError("ENOTDIR", `${path} is not a directory`);
     }
     using stack = new DisposableStack();
@@ -73,6 +72,17 @@ export class TreeFiles {
     this.#root = { ...held, volume: await this.access.volumeOf(node) };
     stack.move();
     return Number(server.qid(node).path);
+  }
+
+  /** Another node's directory of this name may arrive while the change waits for a merge. */
+  async #makeDirectory(dir: object, name: string): Promise<object> {
+    const { server, call } = this;
+    try {
+      return await server.make!(dir, name, { mode: S.IFDIR | 0o755, uid: call.user.name }, call);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
+      return await server.walk(dir, name, call);
+    }
   }
 
   close(): void {
