@@ -152,20 +152,35 @@ export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
   const changes = new Map<string, Change | undefined>();
   for await (const { before, differences } of stepsOf(files.tree, past)) {
     const source = sourceAt(past, before);
-    for (const { kind, path: below } of differences) {
-      if (kind !== "removed" || changes.has(below)) continue;
+    for (const one of differences) {
+      const { kind, path: below } = one;
+      const isOtherKind = one.kind === "changed" && one.what.includes("kind");
+      if (kind !== "removed" && !isOtherKind || changes.has(below)) continue;
       // An old journal would undo later transactions of its database.
       const isWanted = await files.tree.stat(past.path + below).then(() =>
         false, (thrown) =>
         errnoOf(thrown) === Errno.ENOENT) &&
         await databaseOf(files, source.path, below) === undefined;
       changes.set(below, isWanted ? { action: "create", below, source } : undefined);
+      if (!isWanted) {
+        await warnIfNameIsTaken(files, past.path + below, source.path + below);
+      }
     }
   }
   if (past.more) {
     warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
   }
   return [...changes.keys()].sort().flatMap((below) => changes.get(below) ?? []);
+}
+
+async function warnIfNameIsTaken(files: Files, path: string, earlier: string): Promise<void> {
+  const now = await unless(["ENOTDIR"], lstat(files, path));
+  const then = now && await lstat(files, earlier);
+  if (!now || !then || now.type === then.type) return;
+  warn(visible(
+    `${path} was a ${then.type}, and is a ${now.type} now: ` +
+      `lux9 cp -r ${shellWord(earlier)} NEW copies the ${then.type}`,
+  ));
 }
 
 /** The SQLite database to which a journal belongs; undefined for other files. */

@@ -175,3 +175,20 @@ Deno.test("restore: after kill -9 at any moment all of it is there or nothing", 
   );
   await Deno.remove(home, { recursive: true });
 });
+
+Deno.test("restore names a removed file whose name a folder has taken", async () => {
+  await using node = await TestNode.start({ yaml: DATA });
+  const run = (...words: string[]) => lux9(node.home, words);
+  await node.asOwner(async (client) =>
+    await client.put(await client.walk(client.root, "data"), "tax", "old")
+  );
+  await run("snapshot create", "data", "first");
+  await run("rm", "/data/tax");
+  await run("mkdir", "/data/tax");
+  assert.match((await run("restore", "/data")).err, /\/data\/tax was a file/);
+  const { err } = await run("restore", "/data/tax");
+  const advised = /lux9 (cp .*) NEW/.exec(err);
+  assert.ok(advised, err);
+  await run(...advised[1].split(" ").map((word) => word.replaceAll("'", "")), "/data/copy");
+  assert.equal((await run("cat", "/data/copy")).out, "old");
+});
