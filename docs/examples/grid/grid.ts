@@ -5,7 +5,7 @@ import { Tree } from "../../../9p/mod.ts";
 import { Meter } from "../meter.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url)).slice(0, -1);
-const LUX9 = `${FOLDER}/../../lux9`;
+const LUX9 = fileURLToPath(new URL("../../../lux9", import.meta.url));
 const WAIT_MS = 120_000;
 
 export interface GridNode {
