@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { findFusermount, fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
-import { missingTool } from "../../translators/sdk/_missing_tool.ts";
 
 const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
   {
