@@ -4,8 +4,8 @@ import { FILES } from "./script.ts";
 
 Deno.test("complete knows commands, options and choices without a node", async () => {
   const cases = {
-    "sta": "status stat",
-    "--home /somewhere sta": "status stat",
+    "sta": "stat status",
+    "--home /somewhere sta": "stat status",
     "help volume cr": "create",
     "ls --j": "--json",
     "completions z": "zsh",

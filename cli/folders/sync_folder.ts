@@ -10,6 +10,8 @@ import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 
 const LOOK_MS = 500;
+const SETTLE_MS = 2000;
+const SETTLE_LOOK_MS = 50;
 const SHOWN_MAX = 10;
 
 /** Adds a folder, or changes its direction, and waits until it is in sync. `next` also runs if some names have failed. */
@@ -57,7 +59,12 @@ export async function orderAndReport(
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());
   });
-  const row = await rowOf();
+  let row = await rowOf();
+  // The events of the node's own writes may start one more pass.
+  for (let ms = 0; row?.state === "syncing" && ms < SETTLE_MS; ms += SETTLE_LOOK_MS) {
+    await pause(SETTLE_LOOK_MS);
+    row = await rowOf();
+  }
   if (row === undefined) return undefined;
   for (const line of noteLines(row.problems)) warn(line);
   if (row.state !== "synced" && row.state !== "syncing") {
