@@ -45,7 +45,9 @@ export function expectedAfter(program: Command, typed: readonly string[], word: 
   let command = program;
   let waiting: Option | undefined;
   let takesOptions = true;
-  for (const one of usualArguments(isHelp ? typed.slice(1) : typed, program)) {
+  const usual = usualArguments(isHelp ? typed.slice(1) : typed, program);
+  // A bare group gets its command that lists, but here the command is still to be typed.
+  for (const one of usual.filter((one) => typed.includes(one) || !/^(ls|list|status)$/.test(one))) {
     const inner = command.commands.find((inner) => [inner.name(), ...inner.aliases()].includes(one));
     if (waiting) {
       where[waiting.name()] = one;
