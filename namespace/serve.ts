@@ -77,7 +77,9 @@ export function serve(
     if (point && point.members.length > 0) {
       throw new NineError(
         "EROFS",
-        `No member of the union ${point.path} accepts new files: bind one with -c`,
+        point.path === "/"
+          ? "The root of the tree stores no files: use a folder that lux9 volume ls lists, or add one with lux9 serve"
+          : `No member of the union ${point.path} accepts new files: add one with lux9 bind --after --create`,
       );
     }
     return tree.file(member, undefined);

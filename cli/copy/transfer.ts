@@ -93,7 +93,10 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       ? await streamTree(options.ends, source, target, how)
       : undefined;
     const { failed } = streamed ?? await copyTree(source, target, how);
-    if (failed > 0) throw new Exit("failed", "");
+    if (failed === 0) return;
+    const folder = posix.dirname(target.path);
+    const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
+    throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
   });
 }
 

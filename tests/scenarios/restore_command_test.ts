@@ -119,6 +119,8 @@ Deno.test("commands in a synced folder", async (t) => {
       await sh("lux9 cat /data/no/a", 1),
       "lux9: /data/no/a: No such file or directory: see lux9 ls /data\n",
     );
+    assert.match(await sh("lux9 put a /data/no/a", 1), /no folder \/data\/no: create it/);
+    assert.match(await sh("lux9 mkdir /new", 1), /root of the tree.*lux9 volume ls/);
     assert.match(await sh("lux9 folder pause .; lux9 restore a", 1), /Nothing was restored.*folder resume/);
   });
 });
