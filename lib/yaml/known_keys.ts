@@ -18,6 +18,10 @@ function formsOf(schema: z.core.$ZodType): Def[] {
     case "default":
     case "nullable":
       return formsOf(def.innerType);
+    case "lazy":
+      return formsOf(def.getter());
+    case "pipe":
+      return [def.in, def.out].flatMap(formsOf);
     default:
       return [def];
   }

@@ -91,6 +91,10 @@ Deno.test("parseConfig: a wrong key or word is named, with what was probably mea
     ],
     ["mounts:\n  - at: /p\n    hosts: /tmp\n", '3:5: mounts.0: unknown key "hosts": did you mean host?'],
     ["mounts: [{At: /p, host: /tmp}]", '1:11: mounts.0: unknown key "At": did you mean at?'],
+    [
+      "servers: {a: {builtin: kv, limits: {memroy: 1G}}}",
+      '1:37: servers.a.limits: unknown key "memroy": did you mean memory?',
+    ],
     ["Mounts: []", '1:1: the file: unknown key "Mounts": did you mean mounts?'],
     ["mounts: [{host: /p}]", "1:10: mounts.0: at is missing"],
     [
