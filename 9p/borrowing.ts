@@ -1,4 +1,4 @@
-/** What a node and its clients agree on about borrows (docs/reference/borrow.md). All of it is ordinary 9P. */
+/** The protocol of borrows (docs/reference/borrow.md). All of it is ordinary 9P. */
 
 /** Each open of this file is one borrow. */
 export const BORROWS_CTL_PATH = "/borrows/ctl";

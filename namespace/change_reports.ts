@@ -11,7 +11,7 @@ const WRITE_EVENT_MS = 1000;
 export class ChangeReports {
   constructor(readonly tree: Tree, readonly sight: Sight, readonly events: Events) {}
 
-  /** Tells caches of a change of a file or, where a name is given, of that name in a member. */
+  /** Tells caches of a changed file or, with a name, of a changed entry in a member. */
   invalidate(node: Node, name: string | undefined, call: Call, how?: Invalidation): void {
     const { tree, events } = this;
     if (!events.isCached) return;

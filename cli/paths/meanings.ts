@@ -66,7 +66,7 @@ export async function chooseMeanings(
   return { paths, where: isNamed ? { addr, home } : { addr: other } };
 }
 
-/** The meaning on this machine, or undefined for that of the tree. */
+/** The meaning on this machine, or undefined if the path is one of the tree. */
 async function choose(
   given: string,
   use: PathUse,

@@ -3,7 +3,7 @@ import type { Gossip, Verdict } from "../net/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { ANNOUNCED_MAX, type Announcement, parseAnnouncement } from "../replica/mod.ts";
 
-/** Each is the topic of the announcements of that kind (docs/design/protocols.md). */
+/** One topic for each kind of announcement (docs/design/protocols.md). */
 const KINDS = ["blocks", "checkpoints"] as const;
 /** The items of one message. It leaves room for the envelope below the limit of gossip. */
 const ITEMS_BYTES_MAX = 127 * 1024;

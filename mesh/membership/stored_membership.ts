@@ -77,7 +77,7 @@ export class StoredMembership {
     return [...this.membership.members.values()].filter(({ removed }) => removed === undefined);
   }
 
-  /** The member of that name. Throws ENOENT with the names that exist. */
+  /** Finds a member by name. Throws ENOENT with the names that exist. */
   named(name: string): Member {
     const found = this.members.find((one) => one.name === name);
     if (found !== undefined) return found;

@@ -12,7 +12,7 @@ export interface MeshAccess {
    * closes the stream when it is done. If it fails, the stream is closed and the reason logged.
    */
   accept(word: string, serve: (duplex: Duplex, member: Member, argument: string) => Promise<unknown>): void;
-  /** Opens a stream to the member of that name. EOPNOTSUPP if its release lacks the kind. */
+  /** Opens a stream to the named member. EOPNOTSUPP if its release lacks the kind. */
   dial(node: string, kind: string, signal?: AbortSignal): Promise<Duplex>;
 }
 

@@ -58,7 +58,7 @@ export async function usageOf(tree: Tree, volume: string, path: string): Promise
   return JSON.parse(await ask(tree, ["usage", volume, path], QUERY));
 }
 
-/** The data that a purge of that path would delete and leave. */
+/** The data that purging `path` would delete and leave. */
 export async function purgeOf(tree: Tree, volume: string, path: string): Promise<PurgeReport> {
   return JSON.parse(await ask(tree, ["purge", volume, path], QUERY));
 }

@@ -1,7 +1,7 @@
 import type { Config, MountConfig } from "./config.ts";
 import type { ServerEntry } from "./server_entry.ts";
 
-/** An entry of `servers`, the server of a mount with `isolated: true`, or that of a part of the machine. */
+/** An entry of `servers`, the server of a mount with `isolated: true`, or the server of a part of the machine. */
 export type WantedServer = Omit<ServerEntry, "builtin"> & {
   /** The name of a server that comes with Lux9. */
   readonly builtin?: string;

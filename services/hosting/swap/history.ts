@@ -11,7 +11,7 @@ const VERSIONS = z.object({ current: CODE, previous: CODE.optional() });
 const STORED = VERSIONS.extend({
   /** During a probation: the versions that a death brings back. */
   before: VERSIONS.optional(),
-  /** The remaining time of that probation. */
+  /** The remaining time of the probation. */
   probationSeconds: z.number().optional(),
   abandoned: CODE.optional(),
   steps: z.array(z.object({ time: z.string(), step: z.string(), text: z.string() })),

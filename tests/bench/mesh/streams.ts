@@ -1,5 +1,5 @@
 /**
- * What 9P costs over the streams of a mesh, next to plain TCP: `deno run -A tests/bench/mesh/streams.ts`. The server, and the relay, are
+ * The cost of 9P over the streams of a mesh, next to plain TCP: `deno run -A tests/bench/mesh/streams.ts`. The server, and the relay, are
  * processes of their own. All that connects is on the loopback. Rounds are interleaved, and medians are shown.
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * What the first copy of a volume takes, next to `rsync -a` of a folder with the same files: `deno run -A tests/bench/state/clone.ts [FILES] [BYTES]`, by default 100,000 files of
+ * The time for the first copy of a volume, next to `rsync -a` of a folder with the same files: `deno run -A tests/bench/state/clone.ts [FILES] [BYTES]`, by default 100,000 files of
  * 1 KiB, and one of 1 GiB. The folders are below TMPDIR.
  */
 import { S } from "../../../9p/mod.ts";
