@@ -39,6 +39,10 @@ export class LabNode {
     return `${this.lab.network.folder}/${this.name}`;
   }
 
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
   get node(): TestNode {
     if (this.#running === undefined) throw new Error(`${this.name} does not run`);
     return this.#running;

@@ -1,11 +1,18 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
-import { statSync } from "node:fs";
 import { unless } from "../../../os/mod.ts";
 import { run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { untilIdle } from "../idle.ts";
-import { type FolderSubject, HOSTS, makeFiles, pathOfFile, pause, waitUntil } from "./subject.ts";
+import {
+  type FolderSubject,
+  HOSTS,
+  makeFiles,
+  pathOfFile,
+  pause,
+  untilArrived,
+  waitUntil,
+} from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
 
 export interface FolderOptions {
@@ -159,16 +166,7 @@ async function fill({ name, source }: Turn, count: number, bytes: number): Promi
 }
 
 async function firstCopy({ subject, name, target }: Turn, count: number, bytes: number): Promise<void> {
-  let arrived = 0;
-  const isWhole = () => {
-    while (
-      arrived < count && statSync(pathOfFile(target, arrived), { throwIfNoEntry: false })?.size === bytes
-    ) {
-      arrived++;
-    }
-    return arrived === count;
-  };
-  await Promise.all([subject.subscribe(name, target), waitUntil("the copy is whole", isWhole, 20)]);
+  await Promise.all([subject.subscribe(name, target), untilArrived(target, count, bytes)]);
 }
 
 /** syncthing removes the old file before it renames the new one. */

@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import { dirname } from "node:path";
 
 /** Two hosts, and what is to keep files on them the same. */
@@ -57,6 +58,19 @@ export async function makeFiles(name: string, at: string, count: number, bytes: 
 
 export function pathOfFile(folder: string, number: number): string {
   return `${folder}/d${Math.floor(number / FILES_A_FOLDER)}/f${number}`;
+}
+
+/** Resolves when a folder has all files of `makeFiles`, each at its full length. */
+export function untilArrived(folder: string, count: number, bytes: number): Promise<void> {
+  let arrived = 0;
+  return waitUntil("the copy is whole", () => {
+    while (
+      arrived < count && statSync(pathOfFile(folder, arrived), { throwIfNoEntry: false })?.size === bytes
+    ) {
+      arrived++;
+    }
+    return arrived === count;
+  }, 20);
 }
 
 export function pause(ms: number): Promise<void> {
