@@ -32,15 +32,16 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
 
 /** Deno loads these at their first use, in 5 to 20 ms each. The preloaded script reports a use on the standard error. */
 const LAZY_GLOBALS = ["process", "Buffer", "setTimeout", "clearTimeout", "setInterval", "clearInterval"];
-const TRAPS = `for (const name of ${JSON.stringify(LAZY_GLOBALS)}) {
+const trapsFor = (names: readonly string[]) =>
+  `for (const name of ${JSON.stringify(names)}) {
   Object.defineProperty(globalThis, name, { get() { console.error(new Error(name + " is slow to load").stack); Deno.exit(1); } });
 }`;
 
 /** The modules of ours that ran, by V8's coverage. */
-async function modulesOf(args: readonly string[]): Promise<string[]> {
+async function modulesOf(args: readonly string[], trapped = LAZY_GLOBALS): Promise<string[]> {
   const folder = await Deno.makeTempDir();
   try {
-    await Deno.writeTextFile(`${folder}/traps.js`, TRAPS);
+    await Deno.writeTextFile(`${folder}/traps.js`, trapsFor(trapped));
     const { success, stderr } = await new Deno.Command(Deno.execPath(), {
       args: [
         "run",
@@ -89,5 +90,22 @@ Deno.test("cat and ls load only the 9P client", async () => {
       modules.length <= MODULES_MAX,
       `lux9 ${command[0]} loads ${modules.length} modules: ${modules}`,
     );
+  }
+});
+
+Deno.test("put and get of one file load no package and no slow module of Node", async () => {
+  await using there = await served(mem());
+  const file = await Deno.makeTempFile();
+  try {
+    for (const command of [["put", file, "/file"], ["get", "/file", file]]) {
+      const modules = await modulesOf([...command, "--addr", formatAddress(there.address)], ["process"]);
+      assert.ok(modules.includes("cli/copy/transfer.ts"), "the coverage names the modules");
+      assert.deepEqual(
+        modules.flatMap(foreignImports).filter((name) => !/^node:(path|buffer|timers)/.test(name)),
+        [],
+      );
+    }
+  } finally {
+    await Deno.remove(file);
   }
 });

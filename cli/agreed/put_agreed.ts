@@ -1,5 +1,4 @@
 import { Buffer } from "node:buffer";
-import { InvalidArgumentError } from "commander";
 import { Errno, errnoOf, NineError, O, S, splitPath, type Tree, writeAll } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
@@ -52,7 +51,7 @@ export async function putAgreed(
 
 export function parseVersion(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError(
+  throw invalidArgument(
     "Write the version that lux9 stat shows, or 0 for a file that must not exist.",
   );
 }
@@ -60,7 +59,12 @@ export function parseVersion(text: string): number {
 export function parseFence(text: string): AgreedOptions["fence"] {
   const [, name, fence] = /^(.+):(\d{1,16})$/.exec(text) ?? [];
   if (name) return { name: `lock/${name}`, fence: Number(fence) };
-  throw new InvalidArgumentError('Write a lock and its fence, as "$LUX9_LOCK:$LUX9_FENCE".');
+  throw invalidArgument('Write a lock and its fence, as "$LUX9_LOCK:$LUX9_FENCE".');
+}
+
+/** Commander knows its InvalidArgumentError by the code. Importing the class would slow the start of every `put`. */
+function invalidArgument(message: string): Error {
+  return Object.assign(new Error(message), { code: "commander.invalidArgument", exitCode: 1 });
 }
 
 /** Creates without O_EXCL, which would wait for the voters. */

@@ -7,7 +7,19 @@ import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts"
 import { COMMANDS } from "../commands.ts";
 
 /** Their `define` uses only the methods of `Definition`. plain_call_test.ts compares each with commander. */
-export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status", "cpu", "search"];
+export const PLAIN_COMMANDS = [
+  "cat",
+  "put",
+  "get",
+  "ls",
+  "stat",
+  "tail",
+  "rm",
+  "mkdir",
+  "status",
+  "cpu",
+  "search",
+];
 
 type Action = (...args: unknown[]) => unknown;
 
@@ -47,7 +59,7 @@ class Definition implements CommandShape {
 
   /** `flags` is as `-n, --lines <count>`. */
   option(flags: string, _help: string, preset?: unknown): this {
-    const [, short, long, value] = /^(-\w)?(?:, )?(--[\w-]+)?( <\w+>)?$/.exec(flags)!;
+    const [, short, long, value] = /^(-\w)?(?:, )?(--[\w-]+)?( <[\w:]+>)?$/.exec(flags)!;
     const key = (long ?? short).replace(/^(--no-|--?)/, "").replace(
       /-(\w)/g,
       (_, first) => first.toUpperCase(),
@@ -79,7 +91,7 @@ class Definition implements CommandShape {
         given.push(...words.slice(at + 1));
         break;
       }
-      if (!words[at].startsWith("-")) {
+      if (words[at] === "-" || !words[at].startsWith("-")) {
         given.push(words[at]);
         continue;
       }

@@ -1,4 +1,3 @@
-import { nextTick } from "node:process";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
@@ -18,6 +17,8 @@ const PART_BYTES = 512 * 1024;
 
 /** path_resolution(7): more symbolic links than this on one way are a loop. */
 const LINKS_MAX = 40;
+/** The cache of the last directory needs `process`, which takes 20 ms to load: more than a few files gain. */
+const UNCACHED_WALKS = 32;
 
 /** A file server of this process as one end of a copy, without messages in between. */
 export function serverSide(server: Server, call: Call): CopySide {
@@ -25,9 +26,11 @@ export function serverSide(server: Server, call: Call): CopySide {
 
   /** The directory that was walked to last, until this turn ends: the files of a copy come directory by directory. */
   let last: { readonly path: string; readonly node: Promise<object> } | undefined;
+  let walks = 0;
 
   function directory(path: string): Promise<object> {
-    if (last === undefined) nextTick(() => last = undefined);
+    if (++walks <= UNCACHED_WALKS) return resolve(path, true);
+    if (last === undefined) globalThis.process.nextTick(() => last = undefined);
     if (last?.path !== path) last = { path, node: resolve(path, true) };
     return last.node;
   }
