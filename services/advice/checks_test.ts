@@ -16,7 +16,7 @@ const HEALTHY: Health = {
     hasUnappliedEdits: false,
     rulesChangedMs: 0,
   },
-  disk: { bytes: 1e12, freeBytes: 1e11, lossBytesPerDay: 0, watchedMs: DAY_MS },
+  disk: { mount: "/", bytes: 1e12, freeBytes: 1e11, lossBytesPerDay: 0, watchedMs: DAY_MS },
 };
 
 const hourly = (...free: number[]) => free.map((freeBytes, i) => ({ timeMs: i * HOUR_MS, freeBytes }));
@@ -36,7 +36,7 @@ Deno.test("withSample is bounded, and survives a clock that is set back", () => 
 });
 
 Deno.test("diskFilling gives up history only where that is enough", () => {
-  const commandFor = (contentBytes: number, historyBytes: number) => {
+  const commandFor = (contentBytes: number, historyBytes: number, isOnOtherDisk = false) => {
     const volume = {
       name: "v",
       at: ["/v"],
@@ -49,12 +49,14 @@ Deno.test("diskFilling gives up history only where that is enough", () => {
     const health = {
       ...HEALTHY,
       disk: { ...HEALTHY.disk, freeBytes: 0 },
-      volumes: [{ ...volume, contentBytes, historyBytes }],
+      volumes: [{ ...volume, contentBytes, historyBytes, isOnOtherDisk }],
     };
     return diskFilling.find({ health, errors: [], nowMs: 0 })[0].remedy.argv.join(" ");
   };
   assert.equal(commandFor(9e9, 8e9), "lux9 volume retention v --size 4000MB");
-  assert.equal(commandFor(9e9, 1e8), "mv PATH DIR");
+  assert.equal(commandFor(9e9, 1e8), "du -ahx --threshold=9765625K --exclude=/home/volumes /");
+  assert.match(commandFor(9e11, 8e9, true), /^du /);
+  assert.equal(commandFor(9e11, 1e8), "lux9 du /v");
 });
 
 Deno.test("crashLoop sees a slow loop until the child has recovered", () => {

@@ -18,6 +18,8 @@ export interface Health {
 }
 
 export interface DiskHealth {
+  /** Where the file system of the home is mounted. */
+  readonly mount: string;
   readonly bytes: number;
   /** Without the reserve that volumes keep. */
   readonly freeBytes: number;
@@ -33,6 +35,8 @@ export interface VolumeHealth {
   /** Of files and directories. */
   readonly names: number;
   readonly contentBytes: number;
+  /** Its folder is a link or a mount that leads off the disk of the home. */
+  readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
   readonly historyBytes?: number;
   /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */

@@ -1,5 +1,5 @@
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, realpathSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { User } from "../../9p/mod.ts";
 import { isLive, Tokens } from "../../faces/access/mod.ts";
 import { within } from "../../lib/async/pause.ts";
@@ -84,7 +84,9 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
         const gaps = [...folders.map(folderGap), ...facts.gaps, ...vaults.map(({ gap }) => gap)].flatMap((
           gap,
         ) => gap ?? []);
-        return [{ name, at, ...facts, gaps, otherCopies: facts.otherCopies + good.length }];
+        const device = statSync(join(home, "volumes", name), { throwIfNoEntry: false })?.dev;
+        const place = device !== undefined && device !== statSync(home).dev && { isOnOtherDisk: true };
+        return [{ name, at, ...facts, ...place, gaps, otherCopies: facts.otherCopies + good.length }];
       }),
     );
     return {
@@ -103,7 +105,13 @@ function diskOf({ home, diskSamples }: Gauged): DiskHealth {
   const timeMs = Date.now();
   const samples = withSample(diskSamples(), { timeMs, freeBytes });
   const lossBytesPerDay = Math.round(lossPerDay(samples));
-  return { bytes, freeBytes, lossBytesPerDay, watchedMs: timeMs - samples[0].timeMs };
+  return { mount: mountOf(home), bytes, freeBytes, lossBytesPerDay, watchedMs: timeMs - samples[0].timeMs };
+}
+
+function mountOf(folder: string): string {
+  let path = realpathSync(folder);
+  while (path !== "/" && statSync(dirname(path)).dev === statSync(path).dev) path = dirname(path);
+  return path;
 }
 
 function crashesOf({ isServer }: Gauged): Crashes[] {

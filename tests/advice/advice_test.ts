@@ -278,10 +278,10 @@ Deno.test(
 
       const left = (await node.json("/health.json")).disk.freeBytes;
       await Deno.writeFile(`${disk}/film`, new Uint8Array(left));
-      const full = await found(client, "disk-filling", ({ remedy }) => remedy.argv[0] === "mv");
-      await inFolder(async (otherDisk) => {
-        await follow(full, home, otherDisk, `${disk}/film`);
-        await gone(client, full.id);
-      });
+      const full = await found(client, "disk-filling", ({ remedy }) => remedy.argv[0] === "du");
+      const listed = await new Deno.Command("sh", { args: ["-c", full.remedy.command] }).output();
+      assert.match(new TextDecoder().decode(listed.stdout), /\/film$/m);
+      await Deno.remove(`${disk}/film`);
+      await gone(client, full.id);
     }),
 );

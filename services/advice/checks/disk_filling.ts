@@ -5,6 +5,8 @@ import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";
 
 const LOW_PART = 0.05;
 const LOW_BYTES_MAX = 1e9;
+/** A volume, folder or file that takes less of the disk is not worth naming. */
+const LARGE_PART = 0.01;
 
 export const diskFilling: Check = {
   name: "disk-filling",
@@ -30,7 +32,10 @@ export const diskFilling: Check = {
         ...lossBytesPerDay > 0
           ? [`It has lost ${bytesText(lossBytesPerDay)} a day for ${spanText(watchedMs)}`]
           : [],
-        ...largestFirst(health, "contentBytes").slice(0, 3).map(({ name, contentBytes, historyBytes }) =>
+        ...largestFirst(health, "contentBytes").filter((one) => one.contentBytes >= bytes * LARGE_PART).slice(
+          0,
+          3,
+        ).map(({ name, contentBytes, historyBytes }) =>
           `The volume ${name} takes ${bytesText(contentBytes)}` +
           (historyBytes ? `, of which ${bytesText(historyBytes)} are history` : "")
         ),
@@ -59,16 +64,24 @@ function remedyFor(health: Health): Problem["remedy"] {
       effect: `Deletes the oldest versions in ${name} for good. Current files and snapshots stay.`,
     };
   }
+  const { home, disk: { mount, bytes, freeBytes } } = health;
+  const volumes = largestFirst(health, "contentBytes");
+  const place = volumes[0]?.at[0];
+  if (place && 2 * volumes.reduce((sum, one) => sum + one.contentBytes, 0) > bytes - freeBytes) {
+    return {
+      argv: ["lux9", "du", place],
+      effect: `Shows the sizes in the largest volume. Free ${bytesText(missing)} there: ` +
+        "lux9 rm PATH, then lux9 volume purge PATH, deletes a file for good, also from synced folders and nodes.",
+    };
+  }
+  const kibibytes = Math.ceil(bytes * LARGE_PART / 1024);
   return {
-    argv: ["mv", "PATH", "DIR"],
-    effect:
-      `Moves PATH, something large outside the home, to DIR on another disk; ${
-        bytesText(missing)
-      } are needed. ` +
-      "Less history would not free that much: lux9 du shows what else the volumes take.",
+    argv: ["du", "-ahx", `--threshold=${kibibytes}K`, `--exclude=${home}/volumes`, mount],
+    effect: "Lists the large files and folders on this disk, without the volumes. " +
+      `Delete ${bytesText(missing)} of them, or move them to another disk, but leave ${home} in place.`,
   };
 }
 
 function largestFirst({ volumes }: Health, by: "contentBytes" | "historyBytes"): Health["volumes"] {
-  return volumes.filter((one) => one[by]).sort((a, b) => b[by]! - a[by]!);
+  return volumes.filter((one) => one[by] && !one.isOnOtherDisk).sort((a, b) => b[by]! - a[by]!);
 }
