@@ -15,7 +15,7 @@ const loadSummary = (): Promise<typeof import("./summary.ts")> => import(import.
 export function define(command: Command): void {
   withWhere(command)
     .option("--short", "only the summary: is all in sync and backed up?")
-    .option("--check", "the summary; exit with 1 if something needs attention")
+    .option("--check", "the summary; exit with 1 unless all is confirmed")
     .option("--wait", "the summary, once all is sent; exit with 1 if it cannot be")
     .option("--json", "as JSON")
     .details(
@@ -35,7 +35,7 @@ async function status({ json, short, check, wait, ...where }: Options): Promise<
       `Lux9 is not running: lux9 up --detach${where.home ? ` --home ${shellWord(where.home)}` : ""}`,
     );
   });
-  if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait });
+  if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait, ...where });
   const fields: Record<string, unknown> = JSON.parse(await tree.readText("/status.json"));
   const address = addressOf(where);
   // The owner does not usually come by TCP, and anybody else would leave a refusal in the log.
@@ -50,7 +50,7 @@ async function status({ json, short, check, wait, ...where }: Options): Promise<
   printTable(rows);
   if (!Deno.stdout.isTerminal() || address.net === "tcp") return;
   print("");
-  await (await loadSummary()).summary(tree, {}).catch((thrown) => note(`No summary: ${reasonOf(thrown)}`));
+  await (await loadSummary()).summary(tree, where).catch((thrown) => note(`No summary: ${reasonOf(thrown)}`));
 }
 
 /** Tells a stopped node from one that hangs, or refuses this user. */

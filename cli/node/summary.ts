@@ -1,24 +1,34 @@
 import type { Tree } from "../../9p/mod.ts";
 import { ask, order } from "../../faces/client/control/mod.ts";
-import { awaitStage } from "../../lib/stages/mod.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { awaitStage, STALL_MS } from "../../lib/stages/mod.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { type Line, type Overview, readOverview } from "../../services/overview/mod.ts";
 import { Exit } from "../exit.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { note, print, printJson, shellWord, visible, warn } from "../output.ts";
+import type { Where, WhereAndJson } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 
 const MARKS = { ok: " ", working: "~", unknown: "?", attention: "!" };
+/** `--check` gives changes that are on their way this long, so that a passing scan raises no alarm. */
+const SETTLE_MS = 3000;
+const LOOK_MS = 250;
 const keyOf = ({ kind, name }: Line): string => `${kind} ${name}`;
 
 /** Prints the verdict of `lux9 status`, and the lines behind it. */
 export async function summary(
   tree: Tree,
-  { json, check, wait }: { json?: boolean; check?: boolean; wait?: boolean },
+  { json, check, wait, ...where }: WhereAndJson & { check?: boolean; wait?: boolean },
 ): Promise<void> {
-  const { overview, unsent } = wait
+  const { overview: read, unsent } = wait
     ? await awaitSent(tree)
-    : { overview: await readOverview(tree), unsent: [] };
+    : { overview: await readSettled(tree, check ? SETTLE_MS : 0), unsent: [] };
+  const lines = read.lines.map((line) => ({
+    ...line,
+    command: line.command && withTarget(line.command, where),
+  }));
+  const overview = { ...read, lines };
   if (json) printJson(overview);
   else {
     print(visible(overview.verdict));
@@ -27,7 +37,25 @@ export async function summary(
   if (unsent.length > 0) {
     throw new Exit("failed", visible(`Not all is known to be sent: see ${unsent.map(keyOf).join(", ")}`));
   }
-  if (check && overview.level === "attention") throw new Exit("failed", "");
+  // After a wait, the changes that are on their way are newer than this command.
+  const isSafe = lines.every(({ level }) => level === "ok" || wait && level === "working");
+  if (check && !isSafe) throw new Exit("failed", "");
+}
+
+async function readSettled(tree: Tree, ms: number): Promise<Overview> {
+  for (const untilMs = performance.now() + ms;; await pause(LOOK_MS)) {
+    const overview = await readOverview(tree);
+    if (overview.level !== "working" || performance.now() >= untilMs) return overview;
+  }
+}
+
+/** Points a command for this node at the home that was asked. */
+function withTarget(command: string, { home }: Where): string {
+  if (home === undefined || !command.startsWith("lux9 ") || / # on \S+$/.test(command)) return command;
+  const flag = `--home ${shellWord(home)}`;
+  const words = command.match(/(?:'[^']*'|\\.|\S)+/g)!.map((word) => word === "&&" ? `${flag} &&` : word);
+  const end = words.findIndex((word) => word === "#" || word === "--");
+  return words.toSpliced(end < 0 ? words.length : end, 0, flag).join(" ");
 }
 
 function printLine(line: Line): void {
@@ -55,20 +83,35 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
     ),
   );
 
-  let [steps, before] = [0, ""];
+  // A node that fails again and again repeats its states, which is no progress.
+  const states = new Set<string>();
+  const awaited = new Set<string>();
+  const isVaultBehind = (node: string) =>
+    linesOf("vault").some(({ name, level }) => level !== "ok" && name.endsWith(` in ${node}`));
   await awaitStage(async () => {
     overview = await readOverview(tree);
     const copies = linesOf("volume", "node");
-    for (const line of copies) if (line.level === "ok") done.add(keyOf(line));
-    const busy = copies.filter((line) => line.level === "working" && !done.has(keyOf(line)));
-    const now = JSON.stringify(busy.map(({ text, progress }) => [text, progress]));
-    if (now !== before) [steps, before] = [steps + 1, now];
-    return { taken: 0, passed: -busy.length, steps };
+    for (const line of copies) if (line.level === "ok" || line.isSent) done.add(keyOf(line));
+    const busy = copies.filter((line) =>
+      (line.level === "working" || line.isPending) && !done.has(keyOf(line)) ||
+      line.awaySince && isVaultBehind(line.name)
+    );
+    for (const { name, text, progress, awaySince } of busy) {
+      if (!awaySince) states.add(JSON.stringify([name, text, progress]));
+      else if (!awaited.has(name)) {
+        awaited.add(name);
+        note(`Waiting up to ${STALL_MS / 1000} s for ${visible(name)}, which is away`);
+      }
+    }
+    return { taken: 0, passed: -busy.length, steps: states.size };
   }, realClock(new AbortController().signal));
 
   if (linesOf("vault").some(({ level }) => level !== "ok")) {
     const rows: { volume: string; vault: string; gaps?: unknown }[] = JSON.parse(
-      await ask(tree, ['{"do":"sync"}'], "/vaults.ctl"),
+      await ask(tree, ['{"do":"sync"}'], "/vaults.ctl").catch((thrown) => {
+        warn(reasonOf(thrown));
+        return "[]";
+      }),
     );
     for (const { volume, vault, gaps } of rows) if (!gaps) done.add(`vault ${volume} in ${vault}`);
     overview = await readOverview(tree);

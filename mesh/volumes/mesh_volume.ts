@@ -52,6 +52,8 @@ export class MeshVolume {
   readonly #antiEntropy: AntiEntropy;
   readonly #heldCopies: HeldCopies;
   readonly #streams = new Map<Duplex, Key>();
+  /** The heads at which a status last found each holder complete. */
+  readonly #completeAt = new Map<Key, string>();
   /** The other holders that are there, and those of them that may be dialled. */
   #there = new Set<Key>();
   #dialled = new Set<Key>();
@@ -161,15 +163,18 @@ export class MeshVolume {
     if (this.#antiEntropy.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so the status is consistent.
     const peers = this.#antiEntropy.peers();
-    const { contents, unsent, missing, hasAll, folders } = this.#antiEntropy.survey.holding;
+    const { contents, unsent, missing, has, hasAll, folders } = this.#antiEntropy.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
       const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
+      if (met?.isComplete) this.#completeAt.set(key, has);
+      else if (met?.holding) this.#completeAt.delete(key);
       const lacking = !met?.hasSameRecords && lacks.get(key);
       return {
         node: name,
         ...met === undefined ? this.#unconnectedStatus(key) : connectedStatus(met),
         ...behind !== undefined && { behind },
+        ...!met && this.#completeAt.get(key) === has && { wasComplete: true },
         ...lacking && { lacks: lacking },
       };
     });

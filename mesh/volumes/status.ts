@@ -16,6 +16,8 @@ export interface CopyStatus {
   /** This replica's number of records minus that one's, as far as it is known. */
   readonly behind?: number;
   readonly hasSameRecords?: boolean;
+  /** It is not connected, and an earlier status found it with the present records and all their contents. */
+  readonly wasComplete?: boolean;
   /** The changed files in the records that it lacks. */
   readonly lacks?: Amount;
   /** These three are as in `here`, and are reported by that node. */

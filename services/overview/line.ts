@@ -12,8 +12,18 @@ export interface Overview {
   readonly lines: readonly Line[];
 }
 
+/** A `backup` line names files that are in no vault of this node. */
 export interface Line {
-  readonly kind: "folder" | "volume" | "node" | "vault" | "link" | "conflicts" | "advice" | "check";
+  readonly kind:
+    | "folder"
+    | "volume"
+    | "node"
+    | "vault"
+    | "backup"
+    | "link"
+    | "conflicts"
+    | "advice"
+    | "check";
   readonly name: string;
   readonly level: Level;
   readonly text: string;
@@ -23,8 +33,10 @@ export interface Line {
   readonly succeeded?: string;
   /** Since when a node is away. */
   readonly awaySince?: string;
-  /** A node that is away had all of this node's changes. */
+  /** A node has all of this node's changes, although its own state may be unknown. */
   readonly isSent?: boolean;
+  /** A node lacks changes or an answer, and waiting may bring them. */
+  readonly isPending?: boolean;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
   /** Of a folder of lux9.yaml: its path in the tree, its state, and the number of files whose deletion is held. */
   readonly folder?: { readonly path: string; readonly state: string; readonly held: number };

@@ -6,10 +6,11 @@ import { type Level, levelBehind, type Line, worst } from "./line.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
+type Judgement = Pick<Line, "level" | "text" | "isSent" | "isPending">;
 const command = "lux9 mesh status";
 
-/** A line for each other member, and for each shared volume that is not whole and running here. */
-export function meshLines(mesh: MeshStatus, now: Date): Line[] {
+/** A line for each other member, and for each shared volume that is not whole and running here. `backedUp` names the volumes with a current vault. */
+export function meshLines(mesh: MeshStatus, backedUp: readonly string[], now: Date): Line[] {
   const own = mesh.state === "running"
     ? mesh.members.find(({ way }) => way === "self")?.trouble
     : `this node is ${mesh.state}`;
@@ -33,7 +34,9 @@ export function meshLines(mesh: MeshStatus, now: Date): Line[] {
         } as const,
       ]
       : [],
-    ...mesh.members.filter(({ way }) => way !== "self").map((member) => nodeLine(member, mesh, now)),
+    ...mesh.members.filter(({ way }) => way !== "self").map((member) =>
+      nodeLine(member, mesh, backedUp, now)
+    ),
   ];
 }
 
@@ -58,51 +61,87 @@ function volumeLine(
 function nodeLine(
   { name, way, since, trouble }: MeshStatus["members"][number],
   mesh: MeshStatus,
+  backedUp: readonly string[],
   now: Date,
 ): Line {
   const copies = mesh.volumes.flatMap(({ name: volume, here, holders }) => {
     if (here?.state !== "whole" || !holders.includes(name)) return [];
     const copy: Copy = here.copies.find(({ node }) => node === name) ??
       { node: name, state: way === "away" ? "away" : "unchecked" };
-    const [level, text] = judge(copy, here);
-    return [{ copy, here, level, text: `${volume} ${text}` }];
+    const isKept = backedUp.includes(here.name) || !!here.complete?.some((node) => node !== mesh.node);
+    const judged = way === "away" ? judgeAway(copy, here, isKept) : judge(copy, here, isKept);
+    return [{ copy, here, ...judged, text: `${volume} ${judged.text}` }];
   });
   const level = worst(copies.map(({ level }) => level));
   const texts = copies.length > 0 ? copies.map(({ text }) => text) : ["no volume in common"];
   const bytes = copies.flatMap(({ here }) => here.transfers ?? []).filter(({ node }) => node === name)
     .reduce((sum, { sent, received }) => sum + (sent.bytesSoFar ?? 0) + (received.bytesSoFar ?? 0), 0);
-  const times = copies.map(({ copy, level }) => level === "ok" ? now.toISOString() : copy.equalAt ?? "");
+  const times = copies.map(({ copy, level }) =>
+    level === "ok" && way !== "away" ? now.toISOString() : copy.equalAt ?? ""
+  );
   return {
     ...{ kind: "node", name, level, succeeded: times.sort()[0] || undefined },
-    text: [way === "away" && "away", ...texts, way !== "away" && trouble].filter(Boolean).join("; "),
+    text: [
+      way === "away" && "away",
+      ...texts,
+      way === "relayed" && "through a relay",
+      way !== "away" && trouble,
+    ].filter(Boolean).join("; "),
     ...level !== "ok" && { command },
     ...level === "working" && { progress: { bytes } },
-    ...way === "away" && {
-      awaySince: since,
-      isSent: copies.every(({ copy, here }) =>
-        copy.behind === 0 && !copy.missing?.files && !here.unsent?.files
-      ),
-    },
+    ...way === "away" && { awaySince: since },
+    isSent: copies.every(({ level, isSent }) => level === "ok" || isSent),
+    isPending: mesh.state === "running" && copies.some(({ here, isPending }) => isPending && !here.isPaused),
   };
 }
 
-function judge(copy: Copy, here: Here): [Level, string] {
-  const { node, state, lacks, reason } = copy;
-  const lacking = lacks?.files ? `${counted(lacks.files, "file")} (${bytesText(lacks.bytes)})` : undefined;
-  if (copy.isPaused) return ["attention", "is paused there"];
-  if (state === "away") return ["unknown", lacking ? `may lack ${lacking}` : "is not confirmed"];
-  if (state === "unchecked") return ["unknown", "has not answered yet"];
-  if (state === "failed") return ["attention", `cannot be synced${reason ? `: ${reason}` : ""}`];
-  const gap = here.gaps?.find((gap) => (gap.node ?? node) === node && gap.state !== "behind");
-  if (gap) return [levelBehind(gap), `waits, as ${gapText(gap)}`];
-  if (copy.contents === "on-demand" && copy.hasSameRecords && state !== "equal" && copy.missing?.files) {
-    return ["unknown", "is kept on demand there, and lacks contents"];
+/** `isKept`: a vault or a connected node has all contents. A node's last statement covers only its records. */
+function judgeAway(copy: Copy, here: Here, isKept: boolean): Judgement {
+  const unknown = (text: string): Judgement => ({ level: "unknown", text, isPending: true });
+  if (here.unsent?.files || !copy.wasComplete && copy.behind !== 0) {
+    return unknown(`may lack ${lackingText(copy) ?? "the latest changes"}`);
   }
-  if (state !== "equal" || copy.contents === "whole" && copy.missing?.files) {
-    return ["working", lacking ? `lacks ${lacking}` : "is catching up"];
+  if (copy.wasComplete) return { level: "ok", text: "had all changes when it left" };
+  return isKept
+    ? { level: "ok", text: "has not changed since it left" }
+    : unknown("may lack the contents of the latest changes");
+}
+
+function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
+  const { node, state, reason, contents, hasSameRecords, missing } = copy;
+  const pending = (level: Level, text: string): Judgement => ({ level, text, isPending: true });
+  const why = reason ? `: ${reason}` : "";
+  if (copy.isPaused) return { level: "attention", text: "is paused there" };
+  if (state === "away") return pending("unknown", `is not exchanged${why}`);
+  if (state === "unchecked") return pending("unknown", "has not answered yet");
+  if (state === "failed") return pending("attention", `cannot be synced${why}`);
+  const gaps = here.gaps?.filter((gap) => (gap.node ?? node) === node) ?? [];
+  const gap = gaps.find(({ state }) => state !== "behind");
+  if (gap) {
+    const isPending = gap.state === "unknown" || !hasSameRecords || contents === "whole" && !!missing?.files;
+    return { level: levelBehind(gap), text: `waits, as ${gapText(gap)}`, isPending };
+  }
+  const isAtRest = hasSameRecords && gaps.length === 0 && !here.unsent?.files && !copy.unsent?.files;
+  if (contents === "on-demand" && isAtRest && state !== "equal" && missing?.files) {
+    return { level: isKept ? "ok" : "unknown", text: "is kept on demand there, and lacks contents" };
+  }
+  if (copy.isOutdated && isAtRest && state !== "equal") {
+    return { level: "unknown", text: "may lack contents: upgrade Lux9 there to have them confirmed" };
+  }
+  if (state !== "equal" || contents === "whole" && missing?.files) {
+    const lacking = lackingText(copy);
+    return pending("working", lacking ? `lacks ${lacking}` : "is catching up");
   }
   if (copy.isOutdated || copy.hasUnknownFolders) {
-    return ["unknown", "has the same records, but that version does not report its folders"];
+    const text = "has arrived, but its older version does not report synced folders: upgrade Lux9 there";
+    return { level: "unknown", text, isSent: !copy.isOutdated };
   }
-  return ["ok", copy.contents === "on-demand" ? "is in sync, with contents on demand" : "is in sync"];
+  return {
+    level: "ok",
+    text: contents === "on-demand" ? "is in sync, with contents on demand" : "is in sync",
+  };
+}
+
+function lackingText({ lacks }: Copy): string | undefined {
+  return lacks?.files ? `${counted(lacks.files, "file")} (${bytesText(lacks.bytes)})` : undefined;
 }

@@ -6,7 +6,8 @@ import { httpFolder } from "../../node/home/mod.ts";
 import { ownClient } from "../../node/service/own_client.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { Overview } from "./line.ts";
-import { type Facts, overviewOf } from "./overview_of.ts";
+import type { Facts } from "./facts.ts";
+import { overviewOf } from "./overview_of.ts";
 import { reportReader } from "./read_overview.ts";
 
 interface Host {
@@ -14,7 +15,7 @@ interface Host {
   readonly owner: User;
   serve(duplex: Duplex, who: Listener): void;
   isInMesh(): boolean;
-  volumes(): string[];
+  places(): Pick<Facts, "volumes" | "unmounted" | "served">;
   vaults(): Promise<Facts["vaults"]>;
 }
 
@@ -30,7 +31,7 @@ export class NodeOverview {
       const { read, failures } = reportReader(tree);
       // In the order in which a change travels, so that it cannot slip between two reports.
       const overview = overviewOf({
-        volumes: host.volumes(),
+        ...host.places(),
         folders: await read("/folders.json"),
         health: await read("/health.json"),
         mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
@@ -41,7 +42,9 @@ export class NodeOverview {
         failures,
       });
       this.#succeeded = new Map(
-        overview.lines.filter(({ folder }) => folder).map((one) => [one.name, one.succeeded]),
+        overview.lines.filter(({ kind }) => kind === "folder" || kind === "node").map((
+          one,
+        ) => [one.name, one.succeeded]),
       );
       return overview;
     });

@@ -1,47 +1,33 @@
-import type { Advice } from "../../faces/client/advice/mod.ts";
 import { folderGap, type Gap, gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
-import type { MeshStatus } from "../mesh/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
+import { backupLines, remedyText } from "./backup_lines.ts";
+import type { Facts } from "./facts.ts";
 import { commandOf, type Level, levelBehind, levelOf, type Line, type Overview, worst } from "./line.ts";
 import { meshLines } from "./mesh_lines.ts";
-
-/** A node's reports. */
-export interface Facts {
-  /** The node's version does not follow a change through the stages. */
-  readonly isOutdated?: boolean;
-  readonly volumes?: readonly string[];
-  readonly health?: Health;
-  readonly advice?: Advice;
-  readonly folders?: readonly FolderRow[];
-  /** When an earlier overview found each folder in sync. */
-  readonly succeeded?: ReadonlyMap<string, string | undefined>;
-  readonly mesh?: MeshStatus;
-  readonly vaults?: readonly VaultRow[];
-  readonly links?: readonly { readonly id: string; readonly path: string; readonly expires: string }[];
-  readonly failures: readonly Line[];
-}
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
   ...{ kind: "check", name: "this node", level: "unknown", command: "lux9 down && lux9 up --detach" },
-  text:
-    "runs an older version, which tells neither whether changes have passed all stages, nor its public links",
+  text: "runs an older version, which cannot confirm that changes have arrived, and lists no public links",
 };
 
 export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const { health, folders = [], vaults = [], links = [], mesh } = facts;
   const gaps = health?.volumes.flatMap(({ gaps = [] }) => gaps).filter(({ stage }) => stage === "folder") ??
     [];
+  const vaultLines = vaults.map((row) => vaultLine(row, health, now));
+  const backedUp = vaults.filter((_, i) => vaultLines[i].level === "ok").map(({ volume }) => volume);
+  const backups = backupLines(facts);
   const stages = [
     ...folders.map((row) => {
       const line = folderLine(row, gaps.find(({ name }) => name === row.folder));
       return {
         ...line,
-        succeeded: line.level === "ok" ? now.toISOString() : facts.succeeded?.get(row.folder),
+        succeeded: line.level === "ok" ? now.toISOString() : undefined,
       };
     }),
     // The files of `lux9 link` have no row.
@@ -54,15 +40,21 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("folder", "scan", gap.name!),
       }
     )),
-    ...mesh ? meshLines(mesh, now) : [],
-    ...vaults.map((row) => vaultLine(row, health, now)),
+    ...mesh ? meshLines(mesh, backedUp, now) : [],
+    ...vaultLines,
   ].map((line): Line =>
     facts.isOutdated && line.level === "ok"
-      ? { ...line, level: "unknown", text: "reports no problem", succeeded: undefined }
-      : line
+      ? {
+        ...line,
+        level: "unknown",
+        text: line.awaySince ? "away" : "reports no problem",
+        succeeded: undefined,
+      }
+      : { ...line, succeeded: line.succeeded ?? facts.succeeded?.get(line.name) }
   );
   const lines = [
     ...stages,
+    ...backups,
     ...links.map(({ id, path, expires }): Line => (
       {
         kind: "link",
@@ -72,7 +64,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("share-link", "revoke", id),
       }
     )),
-    ...findingLines(facts),
+    ...findingLines(facts, backups),
     ...facts.failures,
     ...facts.isOutdated ? [OUTDATED] : [],
   ];
@@ -83,18 +75,23 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   return { level, verdict, lines };
 }
 
-function verdictOf(level: Level, lines: readonly Line[], { health, vaults = [] }: Facts): string {
+function verdictOf(level: Level, lines: readonly Line[], { vaults = [] }: Facts): string {
+  const bare = lines.filter(({ kind }) => kind === "backup");
+  const namesOf = (some: readonly Line[]) => some.map(({ name }) => name).join(", ");
   if (level === "working") return "Changes are on their way";
   if (level === "unknown") return "Not everything is confirmed";
-  const count = lines.filter(({ level }) => level === "attention").length;
-  if (count > 0) return `${counted(count, "thing")} ${count === 1 ? "needs" : "need"} attention`;
-  if (vaults.length === 0) return "All is in sync, but this node makes no backup";
-  const bare = health?.volumes.filter(({ name, names }) =>
-    names > 0 && !vaults.some(({ volume }) => volume === name)
-  );
-  return bare?.length
-    ? `All is in sync, but this node makes no backup of ${bare.map(({ name }) => name).join(", ")}`
-    : "All is in sync and backed up";
+  if (level === "attention") {
+    const count = lines.filter((line) => line.level === level).length;
+    const single = bare.filter((line) => line.level === level);
+    const verdict = `${counted(count, "thing")} ${count === 1 ? "needs" : "need"} attention`;
+    return single.length === 0
+      ? verdict
+      : `${verdict}: ${namesOf(single)} ${single.length === 1 ? "is" : "are"} not backed up`;
+  }
+  // A node that is away may have changes of its own.
+  const all = lines.some(({ awaySince }) => awaySince) ? "All is sent" : "All is in sync";
+  if (bare.length > 0) return `${all}, but this node makes no backup of ${namesOf(bare)}`;
+  return vaults.length === 0 ? `${all}, but this node makes no backup` : `${all} and backed up`;
 }
 
 function folderLine(row: FolderRow, measured: Gap | undefined): Line {
@@ -153,7 +150,7 @@ function stateText({ state, reason }: Gap): string {
   return reason ? `${state}: ${reason}` : state;
 }
 
-function findingLines({ volumes = [], health, advice }: Facts): Line[] {
+function findingLines({ volumes = [], health, advice }: Facts, backups: readonly Line[]): Line[] {
   const level = "attention";
   return [
     ...volumes.filter((name) => !health?.volumes.some((one) => one.name === name)).map((name): Line => (
@@ -162,16 +159,13 @@ function findingLines({ volumes = [], health, advice }: Facts): Line[] {
     ...health?.volumes.filter(({ conflicts }) => conflicts > 0).map(({ name, conflicts }): Line => (
       { kind: "conflicts", name, level, text: counted(conflicts, "conflict"), command: "lux9 conflicts ls" }
     )) ?? [],
-    // The findings of these two checks have lines of their own.
-    ...advice?.findings.filter(({ check }) => check !== "not-synced" && check !== "old-conflicts").map((
-      { check, summary, remedy: { command, on } },
-    ): Line => ({
-      kind: "advice",
-      name: check,
-      level,
-      text: summary,
-      command: on ? `${command} # on ${on}` : command,
-    })) ?? [],
+    // The findings that are left out have lines of their own.
+    ...advice?.findings.filter(({ check, id }) =>
+      check !== "not-synced" && check !== "old-conflicts" &&
+      !backups.some(({ name }) => id === `only-copy:${name}`)
+    ).map((finding): Line => (
+      { kind: "advice", name: finding.check, level, text: finding.summary, command: remedyText(finding) }
+    )) ?? [],
     ...advice?.unchecked.map(({ check, reason }): Line => (
       { kind: "check", name: check, level: "unknown", text: reason, command: "lux9 advise" }
     )) ?? [],

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { MeshStatus } from "../mesh/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
-import { type Facts, overviewOf } from "./overview_of.ts";
+import type { Facts } from "./facts.ts";
+import { overviewOf } from "./overview_of.ts";
 
 function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
   return {
@@ -16,9 +17,9 @@ function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
   };
 }
 
-function copy(status: object = {}): Partial<Facts> {
-  const here = { state: "whole", copies: [{ node: "beta", state: "equal", ...status }] };
-  const [members, volumes] = [[{ name: "beta", way: "direct" }], [{ name: "data", holders: ["beta"], here }]];
+function copy(status: object = {}, way = "direct"): Partial<Facts> {
+  const here = { name: "data", state: "whole", copies: [{ node: "beta", state: "equal", ...status }] };
+  const [members, volumes] = [[{ name: "beta", way }], [{ name: "data", holders: ["beta"], here }]];
   return { mesh: { state: "running", members, volumes } as unknown as MeshStatus };
 }
 
@@ -29,7 +30,6 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
     ok: [{ vaults: [] }, { vaults: [], mesh: undefined }],
     unknown: [
       vault({ gaps: [{ stage: "folder", state: "held" }] }),
-
       { isOutdated: true },
       copy({ state: "away" }),
       copy({ state: "unchecked" }),
@@ -48,4 +48,22 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
       assert.doesNotMatch(judged(change).verdict, /and backed up/);
     }
   }
+});
+
+Deno.test("overviewOf: a node that is away is no alarm, if the contents are known to be safe", () => {
+  const away = (status: object, more = {}) =>
+    overviewOf({ failures: [], ...copy({ state: "away", ...status }, "away"), ...more });
+  assert.equal(away({ wasComplete: true }).level, "ok");
+  assert.equal(away({ behind: 0 }, vault()).level, "ok");
+  for (const { level, lines } of [away({ behind: 0 }), away({ behind: 1 }, vault())]) {
+    assert.deepEqual([level, lines[0].isPending, lines[0].isSent], ["unknown", true, false]);
+  }
+});
+
+Deno.test("overviewOf: the verdict names the files that no vault has", () => {
+  const verdictOf = (facts: object) => overviewOf({ failures: [], ...vault(), ...facts }).verdict;
+  assert.match(verdictOf({ served: ["/films"], unmounted: ["attic"] }), /no backup of attic, \/films$/);
+  const health = { volumes: [{ name: "notes", at: ["/notes"], names: 1, otherCopies: 0 }] };
+  const advice = { findings: [{ id: "only-copy:notes", remedy: { argv: [] } }], unchecked: [] };
+  assert.equal(verdictOf({ health, advice }), "1 thing needs attention: notes is not backed up");
 });

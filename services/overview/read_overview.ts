@@ -1,7 +1,8 @@
 import type { Tree } from "../../9p/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
 import type { Line, Overview } from "./line.ts";
-import { type Facts, overviewOf } from "./overview_of.ts";
+import type { Facts } from "./facts.ts";
+import { overviewOf } from "./overview_of.ts";
 
 /** The node's overview. The reports of an older node are judged here, by the same rules. */
 export async function readOverview(tree: Tree): Promise<Overview> {

@@ -26,7 +26,11 @@ export const overview = declareService({
       new (await load()).NodeOverview({
         ...{ home: node.home, owner: node.call.user, serve: node.serve, vaults: vaults.report },
         isInMesh: () => mesh.running !== undefined,
-        volumes: () => volumes.served().filter((name) => volumes.names().includes(name)),
+        places: () => ({
+          volumes: volumes.names().filter((name) => volumes.served().includes(name)),
+          unmounted: volumes.names().filter((name) => !volumes.served().includes(name)),
+          served: node.config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : []),
+        }),
       })
     );
     function forOwner(call: Call): ReturnType<typeof loaded.get> {

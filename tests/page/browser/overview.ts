@@ -52,6 +52,7 @@ export async function overview(me: Person): Promise<void> {
   await page.getByRole("dialog").waitFor({ state: "detached" });
   await lab.lux9("status", "--wait");
   assert.equal(await lab.read("/data/plans/old/7", "second"), me.size === "phone" ? undefined : "7");
+  assert.equal(existsSync(`${folder}/old/7`), me.size !== "phone");
 
   await lab.put("/data/plans/lost.txt", "found");
   await lab.lux9("status", "--wait");
@@ -67,9 +68,17 @@ export async function overview(me: Person): Promise<void> {
   assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{ name: "laptop", routes: [{ to: "desk", way: "direct" }] }]);
   await me.check("routes");
   await me.follow("Overview");
+  await lab.lux9("status", "--wait");
   await lab.second("mesh", "pause");
   await me.sees("Not seen since");
-  await me.sees(/^away; data (is not confirmed|may lack)/);
+  assert.match(await lab.lux9("status", "--check"), /^All is sent and backed up\n.*had all changes/s);
+  await lab.put("/data/late.txt", "late");
+  await lab.lux9("vault", "sync", "data");
+  await me.sees(/^away; data may lack/);
+  const waiting = lab.lux9("status", "--wait", "--check");
+  await assert.rejects(lab.lux9("status", "--check"));
+  await Promise.all([waiting, lab.second("mesh", "resume")]);
+  assert.equal(await lab.read("/data/late.txt", "second"), "late");
   await lab.stop();
   await me.sees(/^Unknown: /);
 }

@@ -15,6 +15,7 @@ const SECTIONS = [
   { title: "Folders", kinds: ["folder", "volume"], first: "lux9 folder add DIR" },
   { title: "Nodes", kinds: ["node"], first: "lux9 invite" },
   { title: "Vaults", kinds: ["vault"], first: "lux9 vault add VOLUME DIR" },
+  { title: "Without a vault", kinds: ["backup"] },
   { title: "Public links", kinds: ["link"] },
   { title: "Findings", kinds: ["conflicts", "advice", "check"] },
 ];
@@ -67,13 +68,14 @@ function section(
 
 function row(line: Line, refresh: () => Promise<void>): Child {
   const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
+  const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const hasButton = folder?.state === "paused" || folder?.state === "held";
   return div(
     "row",
     div(
       "grow",
       h("strong", {}, visible(name)),
-      kind !== "link" && [" ", span(`tag ${level}`, TAGS[level])],
+      hasTag && [" ", span(`tag ${level}`, TAGS[level])],
       h("p", {}, visible(text)),
       progress &&
         h("progress", {
@@ -85,14 +87,14 @@ function row(line: Line, refresh: () => Promise<void>): Child {
       succeeded &&
         div(
           "muted",
-          `Last success: ${level === "ok" && kind !== "vault" ? "just now" : timeText(succeeded)}`,
+          `Last success: ${level === "ok" && kind !== "vault" && !awaySince ? "just now" : timeText(succeeded)}`,
         ),
     ),
     folder && div("row", folderActions(name, folder, refresh)),
     kind === "node" && linkButton("mesh", "Routes", link("mesh")),
     kind === "conflicts"
       ? linkButton("conflicts", "Resolve", link("conflicts"))
-      : level === "attention" && !hasButton && command && copyable(command),
+      : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command && copyable(command),
   );
 }
 

@@ -1,0 +1,40 @@
+import type { Finding } from "../../faces/client/advice/mod.ts";
+import type { Facts } from "./facts.ts";
+import { commandOf, type Line } from "./line.ts";
+
+/** The files that no vault of this node has. Only a volume's single copy is an alarm, unless its finding is muted. */
+export function backupLines(facts: Facts): Line[] {
+  const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [] } = facts;
+  const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
+  const hasNoVault = (name: string) => !vaults.some(({ volume }) => volume === name);
+  const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
+  return [
+    ...volumes.map(({ name, at, otherCopies }): Line => {
+      const finding = advice?.findings.find(({ id }) => id === `only-copy:${name}`);
+      const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
+      const state = otherCopies === 0
+        ? "not backed up: no vault, and no second copy that is known to be complete"
+        : finding
+        ? "not backed up: no vault, and only one copy is complete"
+        : "has a copy elsewhere, but no vault here";
+      const holds = inside.length > 0 ? `; it holds ${inside.map(({ folder }) => folder).join(", ")}` : "";
+      return {
+        ...line(name, state + holds),
+        level: finding ? "attention" : "ok",
+        command: finding ? remedyText(finding) : `${commandOf("vault", "add", name, "DIR")} # ${DIR_HINT}`,
+      };
+    }),
+    ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))
+      .map((name) => line(name, "is not mounted, and has no vault")),
+    ...served.filter((name) => !folders.some(({ folder }) => `${name}/`.startsWith(`${folder}/`)))
+      .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
+  ];
+}
+
+const DIR_HINT = "DIR: a folder on another disk";
+
+/** A finding's command as one line for a shell. */
+export function remedyText({ remedy: { argv, command, on } }: Finding): string {
+  if (on) return `${command} # on ${on}`;
+  return argv[1] === "vault" && argv.includes("DIR") ? `${command} # ${DIR_HINT}` : command;
+}

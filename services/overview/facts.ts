@@ -1,0 +1,25 @@
+import type { Advice } from "../../faces/client/advice/mod.ts";
+import type { Health } from "../advice/mod.ts";
+import type { FolderRow } from "../folders/settings.ts";
+import type { MeshStatus } from "../mesh/mod.ts";
+import type { VaultRow } from "../vaults/mod.ts";
+import type { Line } from "./line.ts";
+
+/** A node's reports. */
+export interface Facts {
+  /** The node's version does not follow a change through the stages. */
+  readonly isOutdated?: boolean;
+  readonly volumes?: readonly string[];
+  /** The volumes of the home that are not mounted, and the served folders of the machine. */
+  readonly unmounted?: readonly string[];
+  readonly served?: readonly string[];
+  readonly health?: Health;
+  readonly advice?: Advice;
+  readonly folders?: readonly FolderRow[];
+  /** When an earlier overview found each folder and node in sync. */
+  readonly succeeded?: ReadonlyMap<string, string | undefined>;
+  readonly mesh?: MeshStatus;
+  readonly vaults?: readonly VaultRow[];
+  readonly links?: readonly { readonly id: string; readonly path: string; readonly expires: string }[];
+  readonly failures: readonly Line[];
+}
