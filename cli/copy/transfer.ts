@@ -6,10 +6,10 @@ import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
 import { note, print, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
 import { previewCopy } from "./preview.ts";
+import { Pace } from "../terminal/pace.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -97,7 +97,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const folder = posix.dirname(target.path);
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
     throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
-  });
+  }, { bytesAll: isDirectory ? undefined : attr?.size });
 }
 
 /** Like `transfer`. If the last failure is vague, it prints the node's reason. `inTree` names the sides that are of `tree`. */
@@ -130,19 +130,23 @@ export async function moveByCopy(source: Place, target: Place): Promise<void> {
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
     throw new Exit("failed", `${visible(source.path)} is kept, as it was not moved completely`);
-  }, "Stopped: the source is removed only after the whole copy has arrived");
+  }, { stopped: "Stopped: the source is removed only after the whole copy has arrived" });
 }
 
 /** Runs copies with progress and warnings. ^C ends them, and removes the files that are not whole. */
 export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
-  stopped = "Stopped: everything copied so far is kept",
+  { stopped = "Stopped: everything copied so far is kept", bytesAll }: {
+    stopped?: string;
+    bytesAll?: number;
+  } = {},
 ): Promise<void> {
+  const pace = new Pace();
   await interruptible(() => stopped, async (signal) => {
     await copy({
       signal,
       onProgress: ({ files, bytes }, path) =>
-        progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
+        progress.tell(`${files} files, ${pace.text(bytes, bytesAll)}, ${visible(path)}`),
       onError(path, thrown) {
         warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`);
         adviseIfFull(thrown);

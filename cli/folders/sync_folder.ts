@@ -8,6 +8,7 @@ import { plural, print, shellWord, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { Pace } from "../terminal/pace.ts";
 
 const LOOK_MS = 500;
 const SETTLE_MS = 2000;
@@ -51,10 +52,11 @@ export async function orderAndReport(
   await interruptible(() => "The node goes on syncing: see lux9 folder ls", async (signal) => {
     const over = new AbortController();
     const ordered = orderFolder(tree, [verb, folder]).finally(() => over.abort());
+    const pace = new Pace();
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
         const row = await rowOf();
-        if (row) progress.tell(`${amountOf(row)} so far`);
+        if (row) progress.tell(`${plural(row.files, "file")}, ${pace.text(row.bytes)}`);
       }
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());

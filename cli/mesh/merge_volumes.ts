@@ -48,7 +48,7 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
       });
       if (failed > 0) throw new Exit("failed", `${visible(source.path)} was not copied whole`);
       added += files;
-    }, "Stopped: the same command adds the rest");
+    }, { stopped: "Stopped: the same command adds the rest" });
   }
 
   async function merge(source: Place, target: Place, outer?: Repository): Promise<void> {

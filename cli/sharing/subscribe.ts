@@ -26,6 +26,7 @@ import { keepLocal, localOption } from "../volumes/local_globs.ts";
 import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
+import { Pace } from "../terminal/pace.ts";
 
 interface Options extends Where {
   at?: string;
@@ -210,14 +211,13 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
 /** Waits until the copy is complete, and returns its path. */
 function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
   const told = new Set<string>();
+  const pace = new Pace();
   const startMs = performance.now();
-  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason, isPaused, transfers = [] }) => {
+  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason, isPaused }) => {
     if (state === "whole") return at;
     // A copy that is here already is `arriving` while it is being opened.
     if (isPaused && performance.now() > startMs + PATIENCE_MS) throw pausedError(volume);
-    const rate = transfers.reduce((sum, { received }) => sum + received.bytesPerSecond, 0);
-    const amount = `${bytesText(bytes)} of ${bytesText(bytesAll)}${rate > 0 ? `, ${bytesText(rate)}/s` : ""}`;
-    progress.tell(reason === undefined ? amount : visible(reason));
+    progress.tell(reason === undefined ? pace.text(bytes, bytesAll) : visible(reason));
     if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
       told.add(reason);
       note(`${visible(reason)}. The node goes on trying`);

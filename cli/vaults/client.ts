@@ -4,8 +4,8 @@ import { ask } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
+import { Pace } from "../terminal/pace.ts";
 
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;
@@ -30,11 +30,12 @@ export async function vaultsOf(tree: Tree): Promise<Vaults> {
 /** Gives a command to the node, and shows the progress until its answer comes. */
 export async function askVaults<Answer>(tree: Tree, command: object): Promise<Answer> {
   await vaultsOf(tree);
+  const pace = new Pace();
   let isOver = false;
   const timer = Deno.stderr.isTerminal() && setInterval(async () => {
     const { vaults, restoredBytes } = await vaultsOf(tree).catch((): Vaults => ({ vaults: [] }));
     const bytes = restoredBytes ?? vaults.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
-    if (!isOver && bytes > 0) progress.tell(`${bytesText(bytes)} so far`);
+    if (!isOver && bytes > 0) progress.tell(pace.text(bytes));
   }, PROGRESS_MS);
   try {
     return JSON.parse(await ask(tree, [JSON.stringify(command)], "/vaults.ctl"));

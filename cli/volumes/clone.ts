@@ -16,6 +16,7 @@ import { checkVolumeArgument } from "../sync/written_name.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
+import { Pace } from "../terminal/pace.ts";
 
 interface Options {
   home?: string;
@@ -71,15 +72,14 @@ async function clone(
     const end = await theirs.end(name);
     prepareHome(home);
     Deno.mkdirSync(`${home}/volumes`, { recursive: true, mode: 0o700 });
+    const pace = new Pace();
     const { files, bytes, damaged, lacking } = await receiveClone(folder, end, {
       contents,
       keyFile: keyFileOf(home),
       signal,
       onProgress: ({ rows, bytes, bytesAll, isChecking }) =>
         progress.tell(
-          isChecking
-            ? "checking the received copy"
-            : `${rows} rows, ${bytesText(bytes)} of ${bytesText(bytesAll)}`,
+          isChecking ? "checking the received copy" : `${rows} rows, ${pace.text(bytes, bytesAll)}`,
         ),
     }).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
