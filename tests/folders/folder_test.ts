@@ -10,6 +10,7 @@ import { assertBytes } from "../assert_bytes.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { until } from "../slowness.ts";
 import { filesIn, FolderNode, numbered, plain } from "./synced_folder.ts";
+import { BaseIndex } from "../../services/folders/sync/engine/base_index.ts";
 
 const MIB = 1 << 20;
 const utf8 = new TextEncoder();
@@ -381,6 +382,20 @@ Deno.test("plain folders", async (t) => {
       if (size > 4 * MIB) assert.equal(await idOf(`${f.path}/big`), id);
       if (size > 4 * MIB) assert.ok(Deno.statSync(g.at("big")).blocks! * 512 < size - MIB);
     }
+  });
+
+  await t.step("the base of each sent large file names its contents, for later partial copies", async () => {
+    const f = lab.folder();
+    for (const name of ["one", "two"]) f.write(name, randomBytes(2 * MIB));
+    const indexes = () => Array.from(Deno.readDirSync(`${lab.node.home}/folders`), ({ name }) => name);
+    const others = indexes();
+    await f.add();
+    // The engine keeps its index locked.
+    const files = indexes().filter((name) => !others.includes(name)).sort();
+    for (const name of files) Deno.copyFileSync(`${lab.node.home}/folders/${name}`, `${lab.scratch}/${name}`);
+    using index = new BaseIndex(`${lab.scratch}/${files[0]}`);
+    const [one, two] = ["one", "two"].map((name) => index.get(name)!.content);
+    assert.ok(one && two && one !== two, `${one} ${two}`);
   });
 
   await t.step("a killed Worker comes back, and finds what changed meanwhile", async () => {

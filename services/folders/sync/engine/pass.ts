@@ -56,6 +56,8 @@ export class Pass {
   readonly touched = new Set<string>();
   /** The time of the newest pack of each git repository that was looked at, by side and directory. */
   readonly lastPacks = new Map<string, Promise<number | undefined>>();
+  /** Large files whose bases get `content` at the next commit. Asking at once would stop the scan while the volume cuts each. */
+  readonly largeSent = new Map<string, Entry>();
   #sends: {
     readonly change: TreeChange;
     done(entry: Entry | undefined): void;
@@ -185,6 +187,7 @@ export class Pass {
   /** Finishes all batches, and makes both sides durable before the index. */
   async commit(): Promise<void> {
     const { disk, tree, index } = this.options;
+    await this.#nameContents();
     const startMs = performance.now();
     await this.drainSends();
     await this.drainStaged();
@@ -196,6 +199,19 @@ export class Pass {
     index.commit();
     // On a slow disk, commits must not take most of a long pass.
     this.#commitDueMs = performance.now() + Math.max(COMMIT_MS, 10 * (performance.now() - startMs));
+  }
+
+  async #nameContents(): Promise<void> {
+    const { tree, index } = this.options;
+    for (const [path, entry] of this.largeSent) {
+      // A volume that is stuck, as on a full disk, cannot name the contents. The file is in its log all the same.
+      const content = (await tree.contentOf(entry).catch(() => undefined))?.toBase64();
+      const base = index.get(path);
+      if (base?.tree.id === entry.id && base.tree.version === entry.version) {
+        index.set(path, { ...base, content });
+      }
+    }
+    this.largeSent.clear();
   }
 
   /** After a failure: waits for what is under way, and removes the temporary files. */

@@ -258,7 +258,7 @@ async function send(pass: Pass, files: Files): Promise<boolean> {
     }
     if (disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
     const entries = await applyTogether(pass, files, steps.map(({ change }) => change));
-    for (const [i, { done }] of steps.entries()) await done(entries[i]);
+    for (const [i, { done }] of steps.entries()) done(entries[i]);
     return true;
   } finally {
     await tree.dropParts();

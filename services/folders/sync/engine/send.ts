@@ -12,7 +12,7 @@ const decoder = new TextDecoder();
 /** A change that needs no further read of the folder. `done` records its result. */
 export interface Outgoing {
   readonly change: TreeChange;
-  done(entry: Entry | undefined): void | Promise<void>;
+  done(entry: Entry | undefined): void;
 }
 
 /** Copies the folder's file or symlink into the tree, in place of `remote` if there is one. */
@@ -20,7 +20,7 @@ export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen
   if (!pass.maySend(name.path)) return;
   const { change, done } = await prepareSend(pass, name, local, remote);
   if (local.bytes && change.op === "put" && !("link" in change.source)) return pass.send(change, done);
-  await done(await pass.sendNow(change));
+  done(await pass.sendNow(change));
 }
 
 export async function prepareSend(
@@ -29,15 +29,15 @@ export async function prepareSend(
   local: Seen,
   remote: Seen | undefined,
 ): Promise<Outgoing> {
-  const { index, tree } = pass.options;
+  const { index } = pass.options;
   const { attributes, record } = attributesFor(local, "folder", remote, base);
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
   let { hashes } = local;
-  const done = (entry: Entry | undefined, content?: string) => {
+  const done = (entry: Entry | undefined) => {
     const folder = recorded(local.entry, local.xattrs, local.isRacy);
     const now = record(recorded(entry!, attributes.xattrs));
-    index.set(path, { kind: kind as Base["kind"], size, hashes: hashes!, content, folder, tree: now });
+    index.set(path, { kind: kind as Base["kind"], size, hashes: hashes!, folder, tree: now });
     if (now.stamp === "") pass.options.mark(path, Look.TREE);
   };
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
@@ -54,10 +54,13 @@ export async function prepareSend(
     hashes = await streamPart(pass, path, local.entry);
     change = { ...common, op: "put", source: { isPart: true, size } };
   }
-  // A volume that is stuck, as on a full disk, cannot name the contents. The file is in its log all the same.
-  const contentOf = async (entry: Entry) =>
-    entry.stamp === "" ? undefined : (await tree.contentOf(entry).catch(() => undefined))?.toBase64();
-  return { change, done: async (entry) => done(entry, await contentOf(entry!)) };
+  return {
+    change,
+    done(entry) {
+      done(entry);
+      if (entry!.stamp !== "") pass.largeSent.set(path, entry!);
+    },
+  };
 }
 
 /** Fills a temporary file in the tree, and returns the hashes. Blocks of zeros become holes. */
