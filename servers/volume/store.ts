@@ -62,8 +62,8 @@ export interface VolumeStore {
     signal: AbortSignal,
     withLists?: boolean,
   ): Promise<void>;
-  /** Resolves when all operations so far would survive a power loss. */
-  sync(): Promise<void>;
+  /** Resolves when all operations so far would survive a power loss. `ino` is the file of an fsync. */
+  sync(ino?: number): Promise<void>;
   /** A promise that changes must wait for, if the index is too far behind the log. */
   behind(): Promise<void> | undefined;
   /** Resolves when the running merge of other replicas' changes is visible. Undefined if none is running. */

@@ -99,7 +99,7 @@ export function volume(
   function fsync({ inode }: Place): Promise<void> {
     // A file without a name never reaches another replica.
     if (inode.nlink > 0) store.openWrites?.synced(inode.ino);
-    return store.sync();
+    return store.sync(inode.ino);
   }
 
   function writeThrough(place: Place, handle: Handle, offset: number, data: Uint8Array, call: Call) {

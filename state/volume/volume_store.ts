@@ -279,7 +279,8 @@ export class VolumeStore {
     await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
   }
 
-  async sync(): Promise<void> {
+  async sync(ino?: number): Promise<void> {
+    if (ino !== undefined) this.#writer.synced(ino);
     await this.log.sync();
   }
 

@@ -4,7 +4,7 @@ import type { Log } from "../../log/mod.ts";
 import { encode, type Logged, type Operation, type Write } from "../../operation/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
 
-/** A file's writes go to a spool after this many bytes since its last version. */
+/** A file's writes go to a spool from the one that reaches this many bytes since its last version. */
 const SPOOL_AFTER_BYTES = 1024 * 1024;
 /** Shorter writes stay in the segments: the first bound is for a write that continues the last, the second for any other. */
 const CONTINUED_BYTES_MIN = 4096;
@@ -37,12 +37,17 @@ export class LogWriter {
     }
   }
 
+  /** Keeps a file that is synced often in the segments: with a spool, each fsync would sync two files. */
+  synced(ino: number): void {
+    if ((this.#written.get(ino)?.bytes ?? 0) <= this.#spoolAfterBytes / 8) this.#written.delete(ino);
+  }
+
   #write(operation: Write, type: number, head: Uint8Array): Logged {
     const { ino, offset, bytes } = operation;
     const length = bytes.byteLength;
     const before = this.#written.get(ino);
     const total = (before?.bytes ?? 0) + length;
-    const isSpooled = total > this.#spoolAfterBytes &&
+    const isSpooled = total >= this.#spoolAfterBytes &&
       length >= (offset === before?.end ? CONTINUED_BYTES_MIN : SPOOLED_BYTES_MIN);
     this.#space.admit(operation, head.byteLength + (isSpooled ? 0 : length), isSpooled ? length : 0);
     this.#written.set(ino, { bytes: total, end: offset + length });
