@@ -1,13 +1,25 @@
-import { Errno, errnoOf, reasonOf } from "../os/mod.ts";
-import { note } from "./output.ts";
+import { dirname } from "node:path";
+import { Errno, errnoOf, NineError, reasonOf } from "../os/mod.ts";
+import { note, shellWord, visible } from "./output.ts";
 
 let isAdvised = false;
 
-/** Prints advice on ENOSPC once, unless the message has some. A 9P reply carries only the errno. */
-export function adviseIfFull(thrown: unknown): void {
+/** Prints advice on ENOSPC once, unless the message has some. A 9P reply carries only the errno. `local` is the target, if it is a path of this machine. */
+export function adviseIfFull(thrown: unknown, local?: string): void {
   if (isAdvised || errnoOf(thrown) !== Errno.ENOSPC || reasonOf(thrown).includes("lux9 ")) return;
   isAdvised = true;
+  if (local !== undefined) {
+    return note(
+      visible(
+        `The target's disk is full: free space there, or choose another. See df -h ${
+          shellWord(dirname(local))
+        }`,
+      ),
+    );
+  }
+  // This process's own write has failed, or the message names another cause, such as a vault's disk.
+  if (!(thrown instanceof NineError) || !/no space left|volume/i.test(thrown.message)) return;
   note(
-    "If a volume's disk is full: lux9 du shows what history takes, and lux9 volume purge PATH or lux9 volume gc NAME frees space",
+    "If a volume's disk is full: lux9 du shows what history takes, and lux9 volume purge PATH --yes or lux9 volume gc NAME frees space. For a served folder, free space on its own disk",
   );
 }

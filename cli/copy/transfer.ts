@@ -97,7 +97,10 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const folder = posix.dirname(target.path);
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
     throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
-  }, { bytesAll: isDirectory ? undefined : attr?.size });
+  }, {
+    bytesAll: isDirectory ? undefined : attr?.size,
+    local: "bulk" in target.side ? target.path : undefined,
+  });
 }
 
 /** Like `transfer`. If the last failure is vague, it prints the node's reason. `inTree` names the sides that are of `tree`. */
@@ -136,9 +139,11 @@ export async function moveByCopy(source: Place, target: Place): Promise<void> {
 /** Runs copies with progress and warnings. ^C ends them, and removes the files that are not whole. */
 export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
-  { stopped = "Stopped: everything copied so far is kept", bytesAll }: {
+  { stopped = "Stopped: everything copied so far is kept", bytesAll, local }: {
     stopped?: string;
     bytesAll?: number;
+    /** The target, if it is a path of this machine. */
+    local?: string;
   } = {},
 ): Promise<void> {
   const pace = new Pace();
@@ -149,7 +154,7 @@ export async function shown(
         progress.tell(`${files} files, ${pace.text(bytes, bytesAll)}, ${visible(path)}`),
       onError(path, thrown) {
         warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`);
-        adviseIfFull(thrown);
+        adviseIfFull(thrown, local);
       },
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });

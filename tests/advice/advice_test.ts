@@ -281,7 +281,11 @@ Deno.test(
       const full = await found(client, "disk-filling", ({ remedy }) => remedy.argv[0] === "du");
       const listed = await new Deno.Command("sh", { args: ["-c", full.remedy.command] }).output();
       assert.match(new TextDecoder().decode(listed.stdout), /\/film$/m);
-      await Deno.remove(`${disk}/film`);
+      await lux9("get", "/data/disk.img", `${disk}/first`, "--home", home);
+      const { err } = await lux9("get", "/data/disk.img", `${disk}/second`, "--home", home);
+      assert.match(err, /The target's disk is full/);
+      assert.doesNotMatch(err, /volume/);
+      for (const name of ["film", "first"]) await Deno.remove(`${disk}/${name}`);
       await gone(client, full.id);
     }),
 );

@@ -38,9 +38,8 @@ export async function follow(
   { remedy: { argv } }: Finding,
   home: string,
   dir = "",
-  path = "",
 ): Promise<string> {
-  const [program, ...words] = argv.map((word) => word === "DIR" ? dir : word === "PATH" ? path : word);
+  const [program, ...words] = argv.map((word) => word === "DIR" ? dir : word);
   if (program !== "lux9") return await run(program, ...words).then(() => "");
   const end = words.includes("--") ? words.indexOf("--") : words.length;
   return await ok(...words.toSpliced(end, 0, "--home", home));

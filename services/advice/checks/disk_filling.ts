@@ -71,7 +71,7 @@ function remedyFor(health: Health): Problem["remedy"] {
     return {
       argv: ["lux9", "du", place],
       effect: `Shows the sizes in the largest volume. Free ${bytesText(missing)} there: ` +
-        "lux9 rm PATH, then lux9 volume purge PATH, deletes a file for good, also from synced folders and nodes.",
+        "lux9 rm PATH && lux9 volume purge PATH --yes deletes a file for good, also from synced folders and nodes.",
     };
   }
   const kibibytes = Math.ceil(bytes * LARGE_PART / 1024);
