@@ -39,7 +39,12 @@ export interface Line {
   readonly isPending?: boolean;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
   /** Of a folder of lux9.yaml: its path in the tree, its state, and the number of files whose deletion is held. */
-  readonly folder?: { readonly path: string; readonly state: string; readonly held: number };
+  readonly folder?: {
+    readonly path: string;
+    readonly state: string;
+    readonly held: number;
+    readonly isOneWay: boolean;
+  };
 }
 
 export function worst(levels: readonly Level[]): Level {

@@ -84,7 +84,7 @@ function nodeLine(
     text: [
       way === "away" && "away",
       ...texts,
-      way === "relayed" && "through a relay",
+      way === "relayed" && "reached through a relay",
       way !== "away" && trouble,
     ].filter(Boolean).join("; "),
     ...level !== "ok" && { command },
@@ -101,6 +101,8 @@ function judgeAway(copy: Copy, here: Here, isKept: boolean): Judgement {
   if (here.unsent?.files || !copy.wasComplete && copy.behind !== 0) {
     return unknown(`may lack ${lackingText(copy) ?? "the latest changes"}`);
   }
+  const gap = here.gaps?.find(({ node, state }) => node === undefined && state !== "behind");
+  if (gap) return { level: "unknown", text: `may lack changes, as ${gapText(gap)}` };
   if (copy.wasComplete) return { level: "ok", text: "had all changes when it left" };
   return isKept
     ? { level: "ok", text: "has not changed since it left" }
@@ -133,7 +135,7 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
     return pending("working", lacking ? `lacks ${lacking}` : "is catching up");
   }
   if (copy.isOutdated || copy.hasUnknownFolders) {
-    const text = "has arrived, but its older version does not report synced folders: upgrade Lux9 there";
+    const text = "has arrived, but that node is too old to report its folders: upgrade Lux9 there";
     return { level: "unknown", text, isSent: !copy.isOutdated };
   }
   return {

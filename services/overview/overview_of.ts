@@ -86,7 +86,9 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [] }: Facts)
     const verdict = `${counted(count, "thing")} ${count === 1 ? "needs" : "need"} attention`;
     return single.length === 0
       ? verdict
-      : `${verdict}: ${namesOf(single)} ${single.length === 1 ? "is" : "are"} not backed up`;
+      : `${verdict}${count > single.length ? ". Among them" : ""}: ${namesOf(single)} ${
+        single.length === 1 ? "is" : "are"
+      } not backed up`;
   }
   // A node that is away may have changes of its own.
   const all = lines.some(({ awaySince }) => awaySince) ? "All is sent" : "All is in sync";
@@ -99,7 +101,12 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
   const gap = folderGap(row) ?? measured;
   const level = gap ? levelOf(gap) : "ok";
   const held = state === "held" ? deletions.folder + deletions.tree : 0;
-  const line = { kind: "folder", name, level, folder: { path, state, held } } as const;
+  const line = {
+    kind: "folder",
+    name,
+    level,
+    folder: { path, state, held, isOneWay: row.direction !== "both" },
+  } as const;
   const size = `${counted(files, "file")} (${bytesText(bytes)})`;
   if (!gap) {
     const kept = unsynced.count > 0
@@ -110,7 +117,9 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };
   if (held > 0) {
-    const text = `holds the deletion of ${counted(held, "file")}`;
+    // `deletions` counts by the side that still has the files.
+    const sides = [deletions.tree > 0 && "this folder", deletions.folder > 0 && path].filter(Boolean);
+    const text = `holds the deletion of ${counted(held, "file")}, removed in ${sides.join(" or in ")}`;
     return { ...line, text, command: `${commandOf("folder", "revert", name)} # or confirm, to delete them` };
   }
   return { ...line, text: stateText(gap), command: commandOf("folder", "scan", name) };

@@ -9,7 +9,12 @@ export interface Line {
   readonly succeeded?: string;
   readonly awaySince?: string;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
-  readonly folder?: { readonly path: string; readonly state: string; readonly held: number };
+  readonly folder?: {
+    readonly path: string;
+    readonly state: string;
+    readonly held: number;
+    readonly isOneWay: boolean;
+  };
 }
 
 export interface Overview {

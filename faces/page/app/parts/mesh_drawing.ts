@@ -16,7 +16,9 @@ export function meshDrawing(
   others: readonly NodeRoutes[],
 ): HTMLElement {
   const rank = ({ way }: { way: string }) => way === "self" ? 0 : way === "away" ? 2 : 1;
-  const drawn = members.toSorted((a, b) => rank(a) - rank(b)).slice(0, DRAWN_MAX);
+  const [self, ...chosen] = members.toSorted((a, b) => rank(a) - rank(b)).slice(0, DRAWN_MAX);
+  // A node keeps its place when it leaves or returns.
+  const drawn = [self, ...members.filter((member) => chosen.includes(member))];
   const height = drawn.length > 2 ? 280 : 90;
   const nodes = drawn.map((member, i) => {
     const angle = 2 * Math.PI * i / drawn.length;

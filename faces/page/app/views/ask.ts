@@ -24,6 +24,7 @@ export const view: View = async ({ query }) => {
   });
   return [
     heading(request, "You asked"),
+    page !== undefined && div("muted", `In the manual: ${page}`),
     plans.some(({ changes }) => changes) && [
       h(
         "p",
@@ -34,7 +35,6 @@ export const view: View = async ({ query }) => {
     ],
     plans.map(card),
     plans.length === 0 && div("card", empty("ask", visible(question ?? "No command fits this"))),
-    page !== undefined && div("muted", `In the manual: ${page}`),
   ];
 };
 

@@ -107,7 +107,7 @@ export const view: View = async ({ isOwner, signal }) => {
 function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
   const { name, role, way, latencyMs, since, trouble } = member;
   const how = way === "away"
-    ? since && `since ${timeText(since)}`
+    ? since && `not seen since ${timeText(since)}`
     : way !== "self" && `${way}${latencyMs === undefined ? "" : `, ${Math.ceil(latencyMs)} ms`}`;
   return h(
     "section",
@@ -122,7 +122,7 @@ function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
       ),
     ),
     span("muted", [role, how].filter(Boolean).join(" · ")),
-    trouble && h("p", { class: "failure" }, trouble),
+    trouble && h("p", { class: way === "away" ? "muted" : "failure" }, trouble),
     mesh.volumes.filter(({ holders }) => holders.includes(name)).map((volume) =>
       div("copy", h("strong", {}, visible(volume.name)), " ", copyText(volume, member))
     ),

@@ -59,7 +59,11 @@ function section(
   return (lines.length > 0 || first) && h(
     "section",
     { class: "card overview", "aria-label": title },
-    h("h2", {}, title),
+    div(
+      "row title",
+      h("h2", {}, title),
+      lines[0]?.kind === "node" && linkButton("mesh", "Routes", link("mesh")),
+    ),
     lines.length > 0
       ? lines.map((line) => row(line, refresh))
       : div("muted", "None yet: ", h("code", {}, first), " adds one."),
@@ -87,20 +91,22 @@ function row(line: Line, refresh: () => Promise<void>): Child {
       succeeded &&
         div(
           "muted",
-          `Last success: ${level === "ok" && kind !== "vault" && !awaySince ? "just now" : timeText(succeeded)}`,
+          `Last success: ${
+            level === "ok" && kind !== "vault" && !awaySince ? "just now" : timeText(succeeded)
+          }`,
         ),
     ),
-    folder && div("row", folderActions(name, folder, refresh)),
-    kind === "node" && linkButton("mesh", "Routes", link("mesh")),
+    folder && div("row", folderActions(line, folder, refresh)),
     kind === "conflicts"
       ? linkButton("conflicts", "Resolve", link("conflicts"))
-      : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command && copyable(command),
+      : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command &&
+        copyable(command),
   );
 }
 
 function folderActions(
-  folder: string,
-  { path, state, held }: NonNullable<Line["folder"]>,
+  { name: folder, text }: Line,
+  { path, state, held, isOneWay }: NonNullable<Line["folder"]>,
   refresh: () => Promise<void>,
 ): Child {
   const order = (action: string, held?: number) => post("overview/folder", { folder, action, held });
@@ -113,9 +119,9 @@ function folderActions(
       h(
         "p",
         {},
-        `They were deleted in ${visible(folder)} or in ${visible(path)}, and the other side still has them.`,
+        visible(`${folder} ${text}. The other side still has them.`),
       ),
-      h(
+      isOneWay && h(
         "p",
         { class: "muted" },
         "In a one-way folder, bringing them back also undoes other changes against its direction.",
