@@ -62,12 +62,12 @@ async function create(given: string, options: Options): Promise<void> {
     return printJson({ ...link, url: site + link.url, publicUrl: reachable && reachable + link.url });
   }
   print(site + link.url);
+  if (!Deno.stdout.isTerminal() && !Deno.stderr.isTerminal()) return;
   if (reachable === undefined && Deno.stderr.isTerminal()) {
     note(
       "It works on this machine only. Others need a network, and a listener such as --http 0.0.0.0:8443,mesh-ca",
     );
   }
-  if (!Deno.stdout.isTerminal()) return;
   note(
     `It is not shown again. Expires: ${minute(link.expires)}. To end it: lux9 share-link revoke ${link.id}`,
   );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { ShareLinks, tokenOfLink } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { ok } from "../scenarios/lux9_command.ts";
+import { LAUNCHER, ok } from "../scenarios/lux9_command.ts";
 import { ALICE, expect, FILES, put } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 
@@ -125,6 +125,21 @@ Deno.test("zip archives and share links", async (t) => {
     assert.match(await run("ls"), /\(owner\) .* \/data\/outside.txt/);
     await run("revoke", url);
     await expect(404, visit(new URL(url).pathname));
+  });
+
+  await t.step("a terminal learns when a link expires, also if the link goes into a pipe", async () => {
+    const line = '"$0" --home "$1" share-link /data/outside.txt | cat';
+    const args = [
+      "-c",
+      "import pty, sys; pty.spawn(sys.argv[1:])",
+      "sh",
+      "-c",
+      line,
+      LAUNCHER,
+      rig.node.home,
+    ];
+    const { stdout } = await new Deno.Command("python3", { args, stdin: "null" }).output();
+    assert.match(new TextDecoder().decode(stdout), /Expires: \d{4}-/);
   });
 
   await t.step("a link whose file is gone is revoked, also beside a mistyped id", async () => {
