@@ -10,7 +10,7 @@ import { sourceFiles } from "./source_files.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const read = (file: string) => Deno.readTextFileSync(join(root, file));
 /** What people need who use Lux9 has none of these. */
-const LEFT_OUT = ["docs", "tests", "tools"];
+const LEFT_OUT = ["tests", "tools"];
 
 Deno.test("package.json: one version of Lux9, of Deno and of wasmtime stands everywhere", () => {
   const { version, optionalDependencies, files } = JSON.parse(read("package.json"));
@@ -45,4 +45,10 @@ Deno.test("package.json: the patterns that trim npm packages keep the file that 
     return isPacked(join(".lux9/deno-dir/npm", dirname(path), entry)) ? [] : [name];
   });
   assert.deepEqual(cut.filter((name) => !["fast-check", "loro-crdt", "pure-rand"].includes(name)), []);
+});
+
+Deno.test("package.json: each page that lux9 ask names is packed", () => {
+  const isPacked = packedBy(JSON.parse(read("package.json")).files);
+  const { pages } = JSON.parse(read("faces/ask/manual_index.json"));
+  assert.deepEqual(Object.keys(pages).filter((page) => !isPacked(page)), []);
 });

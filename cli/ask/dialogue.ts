@@ -1,6 +1,7 @@
 import { saysYes } from "../terminal/confirmed.ts";
 import type { Answer, Plan } from "../../faces/ask/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
+import { joinPath, PROGRAM_ROOT } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printLines } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
@@ -8,7 +9,9 @@ import { progress } from "../terminal/mod.ts";
 export function printAnswer({ question, plans, page }: Answer, only?: number): void {
   if (question !== undefined) print(question);
   printLines(plans.flatMap((plan, i) => only === undefined || only === i + 1 ? linesOf(plan, i + 1) : []));
-  if (page !== undefined && only === undefined) print(`In the manual: ${page}`);
+  if (page !== undefined && only === undefined) {
+    print(escapeText(`In the manual: ${joinPath(PROGRAM_ROOT, page)}`));
+  }
 }
 
 function linesOf({ summary, command, undo, notes, missing }: Plan, number: number): string[] {

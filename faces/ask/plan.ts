@@ -38,7 +38,7 @@ export interface Answer {
   readonly request: string;
   /** Present if the request is asked back. There are no plans then. */
   readonly question?: string;
-  /** The page of the manual for a how-to question, as a path in the source. */
+  /** The page of the manual for a how-to question, as a path in the program's folder. */
   readonly page?: string;
   /** The best one first. */
   readonly plans: readonly Plan[];

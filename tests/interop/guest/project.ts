@@ -7,7 +7,9 @@ export const GUEST_PROJECT = "/lux9";
 /** What is packed for an installation, but for what the launcher brings; neither tests nor documents. */
 const PARTS = [
   "lux9",
-  ...packageFiles().filter((part) => !/^[!.]|\.md$/.test(part)).map((part) => part.replace(/\/$/, "")),
+  ...packageFiles().filter((part) => !/^[!.]|^docs\/|\.md$/.test(part)).map((part) =>
+    part.replace(/\/$/, "")
+  ),
 ];
 
 const PACKAGES = `${PROJECT_ROOT}/.lux9/deno-dir/npm`;

@@ -24,7 +24,7 @@ export const view: View = async ({ query }) => {
   });
   return [
     heading(request, "You asked"),
-    page !== undefined && div("muted", `In the manual: ${page}`),
+    page !== undefined && div("muted", `In the manual: ${page}, in the folder where Lux9 is installed`),
     plans.some(({ changes }) => changes) && [
       h(
         "p",
