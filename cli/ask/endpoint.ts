@@ -5,7 +5,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 
 /** The score for the model's first, second and third choice. A verb with its object still outweighs a small model's guess. */
-const BONUSES = [2, 1, 0.5];
+const BONUSES = [3, 1.5, 0.75];
 const ANSWER_MS_MAX = 120_000;
 const ANSWER_BYTES_MAX = 100_000;
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;

@@ -1,4 +1,5 @@
-import { nameOf } from "./intents/intent.ts";
+import { INTENTS } from "./intents/catalogue.ts";
+import { examplesOf, nameOf } from "./intents/intent.ts";
 import { EXAMPLES } from "./ranking.ts";
 import { sentenceOf } from "./reading.ts";
 
@@ -9,4 +10,11 @@ export function describeIntents(): { name: string; says: string; sentences: stri
     says: intent.says.replace(/[[\]]/g, ""),
     sentences: readings.map(sentenceOf),
   }));
+}
+
+/** The summaries, examples and cues of a command's intents, without slots and excluded words. */
+export function intentWords(command: string): string[] {
+  return INTENTS.filter(({ run }) => run.split(" ")[0] === command)
+    .flatMap((intent) => [intent.says, intent.cues, ...examplesOf(intent)])
+    .map((text) => text.replace(/[A-Z]{4,}|[!@]\S+/g, ""));
 }

@@ -1,17 +1,16 @@
 /** Matches requests against the help and the manual, by the index that `./lux9 task manual-index` writes. */
-import { INTENTS } from "./intents/catalogue.ts";
-import { commandOf, nameOf } from "./intents/intent.ts";
 import { phrasesIn } from "./language/concepts.ts";
 import { FILLERS, stemOf, wordsOf } from "./language/words.ts";
 import stored from "./manual_index.json" with { type: "json" };
 import type { Reading } from "./reading.ts";
+import { isKnown } from "./vocabulary.ts";
 
 /** For each command and page, its terms as `term:weight`, with spaces between. */
 export type ManualIndex = Record<"commands" | "pages", Record<string, string>>;
 
 const INDEX: ManualIndex = stored;
 /** Brings weights to the scale of cues, where a keyword counts about 1. */
-const SCALE = 0.04;
+const SCALE = 0.05;
 const PAGE_WEIGHT_MIN = 12;
 const HOW_TO =
   /\b(how (to|(do|can|could|would|should) (i|we|you|one)|do(es)?(?= .* work))|is (there a way|it possible) to|where can i read|(documentation|manual|guide|tutorial) (on|for|about))\b/i;
@@ -29,17 +28,27 @@ export function termsOf(text: string): string[] {
   ];
 }
 
-/** How well the texts about each intent's command fit, by the intent's name. */
-export function manualScores({ plain }: Reading): Map<string, number> {
+function termsIn({ plain }: Reading): { terms: string[]; stems: string[] } {
   const terms = termsOf(plain.flatMap(({ stem, text }) => stem === "" ? [] : text).join(" "));
-  return new Map(INTENTS.map((intent) => {
-    const command = commandOf(intent);
-    const whole = INDEX.commands[command.split(" ")[0]] ?? "";
-    return [
-      nameOf(intent),
-      SCALE * (weightIn(INDEX.commands[command] ?? whole, terms) + weightIn(whole, terms)) / 2,
-    ];
-  }));
+  return { terms, stems: terms.filter((term) => term === term.toLowerCase()) };
+}
+
+/** Whether a word of the request is in the texts of no command, as "pizza" is. */
+export function hasForeignWord(reading: Reading): boolean {
+  const entries = Object.values(INDEX.commands);
+  return termsIn(reading).stems.some((stem) =>
+    !isKnown(stem) && entries.every((entry) => weightIn(entry, [stem]) === 0)
+  );
+}
+
+/** How well the texts about each command fit. A concept counts half, since it repeats a word. */
+export function manualScores(reading: Reading): Map<string, number> {
+  const { terms, stems } = termsIn(reading);
+  return new Map(
+    Object.entries(INDEX.commands).map((
+      [command, entry],
+    ) => [command, SCALE * (weightIn(entry, terms) + weightIn(entry, stems)) / 2]),
+  );
 }
 
 /** The page of the manual that answers a how-to question. Undefined for other requests. */

@@ -5,7 +5,7 @@
  * @module
  */
 export { forgetChoices, readChoices, rememberChoice } from "./choices.ts";
-export { describeIntents } from "./intent_texts.ts";
+export { describeIntents, intentWords } from "./intent_texts.ts";
 export type { LocalPath } from "./names/mentions.ts";
 export { type Answer, type Place, type Plan, type Safeguard, shownOf } from "./plan.ts";
 export { type Model, planRequest } from "./planner.ts";

@@ -5,9 +5,9 @@ import { doubtAbout } from "./harm/doubt.ts";
 import { extentOf } from "./harm/extent.ts";
 import { canHarm } from "./harm/wordings.ts";
 import { INTENTS } from "./intents/catalogue.ts";
-import { type Intent, nameOf } from "./intents/intent.ts";
+import type { Intent } from "./intents/intent.ts";
 import { wordsOf } from "./language/words.ts";
-import { manualScores, pageFor } from "./manual.ts";
+import { hasForeignWord, manualScores, pageFor } from "./manual.ts";
 import { type FindLocal, type Mention, mentionsIn } from "./names/mentions.ts";
 import { goneEntries, isThere, withEarlier } from "./names/past.ts";
 import { type Surroundings, survey } from "./names/surroundings.ts";
@@ -43,29 +43,20 @@ interface Candidate extends Draft {
 }
 
 const PLANS_MAX = 3;
-const LIKENESS_WEIGHT = 2.5;
+const LIKENESS_WEIGHT = 3.5;
 /** Enough to bring any plan that was shown to the front. */
-const CHOICE_WEIGHT = 4.5;
+const CHOICE_WEIGHT = 7.5;
 /** A choice counts for requests that are at least so alike. */
 const CHOICE_LIKENESS_MIN = 0.6;
-/** The commands of every day come first where the words leave a choice. */
-const COMMON =
-  /^(ls|cat PATHS|du|search|history|snapshot|status|doctor|advise|why|invite|share |mesh (status|peers)|conflicts ls|mv|cp \[|rm|get|put)/;
-const COMMON_BONUS = 0.25;
-const REPEAT_COST = 0.7;
+const REPEAT_COST = 2.5;
 const OPEN_SLOT_COST = 0.3;
-const UNUSED_NAME_COST = 0.5;
+const UNUSED_NAME_COST = 1;
 /** A question is seldom an order. */
 const CHANGE_FOR_QUESTION_COST = 0.8;
 /** Less evidence than this for the best plan means that the request is about something else. */
-const EVIDENCE_MIN = { withName: -1, onTopic: 0.6, otherwise: 1.3, withForeignWords: 2 };
-/** The features of a request that is about a node at all. */
-const TOPIC =
-  /^(@path|@volume|file|folder|volume|snapshot|backup|history|node|mesh|others|sync|daemon|server|config|conflict|token|translator|space|damage|caughtup|vault|dotfile|mount|share|error|access|lost|search)$/;
+const EVIDENCE_MIN = { usually: 2.1, foreignOrHarmful: 3.5 };
 /** A plan that is so far behind the best one is not shown. */
-const LEAD_MAX = 4;
-/** The texts about a command fit as well as a weak cue does. */
-const MANUAL_SCORE_MIN = 0.5;
+const LEAD_MAX = 7;
 
 /** Understands a request, and returns up to three plans or a question. It only reads. `traits` are for remembering a choice. */
 export async function planRequest(
@@ -92,29 +83,22 @@ async function plansFor(request: string, options: PlanOptions): ReturnType<typeo
   if (traits.length === 0) return { answer: { request, question: NOT_UNDERSTOOD, plans: [] }, traits };
   const drafter = new Drafter(situation, options.home);
   const questionOf = ({ intent, plan }: Candidate) => questionFor(request, situation, intent, plan);
-  // The rules alone judge first, so that no model or earlier choice can talk a request past them.
-  const refusal = questionOf(rank(drafter, [])[0]);
+  const candidates = candidatesOf(drafter);
+  // The words alone are judged first, so that no model or earlier choice can talk a request past the rules.
+  const refusal = questionOf(rank(candidates, [])[0]);
   if (refusal !== undefined) return { answer: { request, question: refusal, plans: [] }, traits };
 
   const extras = await Promise.all(
     (options.models ?? []).map((model) => model(request, sentenceOf(situation))),
   );
-  const manual = manualScores(situation);
-  extras.push(choiceScores(traits, options.choices ?? []));
-  const byRules = rank(drafter, extras);
-  const byManual = rank(drafter, [...extras, manual]);
-  // The rules are more often right about the first plan. The manual orders the rest, and leads only to a plan that can do no harm.
-  const isClear = isUnderstood(situation, byRules[0]);
-  const best = isClear ? byRules[0] : byManual[0];
-  const isFound = isClear || isUnderstood(situation, best) && !canHarmAtOnce(best.intent, best.plan);
-  const question = questionOf(byRules[0]) ?? (isFound ? questionOf(best) : NOT_UNDERSTOOD);
+  const ranked = rank(candidates, [...extras, choiceScores(traits, options.choices ?? [])]);
+  const [best] = ranked;
+  const question = questionOf(best) ??
+    (isUnderstood(situation, best, extras.some(({ size }) => size > 0)) ? undefined : NOT_UNDERSTOOD);
   if (question !== undefined) return { answer: { request, question, plans: [] }, traits };
   const doubtOf = (one: Candidate) => doubtAbout(situation, one.intent, one);
-  const ranked = doubtOf(best)
-    ? byRules
-    : varied([best, ...byManual.filter(({ intent }) => intent !== best.intent)]);
-  let shown = ranked.filter((one) =>
-    (one === best || isWorthShowing(situation, one, best, manual)) && !doubtOf(one)
+  let shown = varied(ranked).filter((one) =>
+    (one === best || isWorthShowing(situation, one, best)) && !doubtOf(one)
   )
     .filter((one, i, all) => all.findIndex(({ plan }) => plan.command === one.plan.command) === i);
   if (shown[0] !== best) {
@@ -159,24 +143,30 @@ async function situationOf(
   return { ...readingOf(words, mentions), around, now, findLocal };
 }
 
-function rank(drafter: Drafter, extras: readonly ReadonlyMap<string, number>[]): Candidate[] {
+function candidatesOf(drafter: Drafter): Candidate[] {
   const { situation } = drafter;
   const vector = vectorOf(traitsOf(situation));
+  const manual = manualScores(situation);
   return INTENTS.flatMap((intent) => {
     const draft = drafter.draft(intent);
     if (draft === undefined) return [];
-    const evidence = extras.reduce(
-      (sum, scores) => sum + (scores.get(nameOf(intent)) ?? 0),
-      cueScore(intent, situation) + LIKENESS_WEIGHT * likeness(intent, vector),
-    );
+    const evidence = cueScore(intent, situation) + LIKENESS_WEIGHT * likeness(intent, vector) +
+      (manual.get(draft.plan.argv[0]) ?? 0);
     const cost = OPEN_SLOT_COST * draft.plan.missing.length + UNUSED_NAME_COST * draft.unused.length +
       (draft.plan.changes && situation.features.has("asks") ? CHANGE_FOR_QUESTION_COST : 0);
     return {
       ...draft,
       intent,
       evidence,
-      score: evidence - cost + (COMMON.test(intent.run) ? COMMON_BONUS : 0),
+      score: evidence - cost,
     };
+  });
+}
+
+function rank(candidates: readonly Candidate[], extras: readonly ReadonlyMap<string, number>[]): Candidate[] {
+  return candidates.map((one) => {
+    const extra = extras.reduce((sum, scores) => sum + (scores.get(one.plan.intent) ?? 0), 0);
+    return { ...one, evidence: one.evidence + extra, score: one.score + extra };
   }).sort((a, b) => b.score - a.score);
 }
 
@@ -190,15 +180,13 @@ function varied(ranked: readonly Candidate[]): Candidate[] {
   return [ranked[0], ...ranked.slice(1).sort((a, b) => scores.get(b)! - scores.get(a)!)];
 }
 
-function isUnderstood({ features, mentions }: Reading, { evidence }: Candidate): boolean {
-  const kind = mentions.some(({ isWeak, isGuess, time }) => !isWeak && !isGuess && !time)
-    ? "withName"
-    : [...features.keys()].some((feature) => TOPIC.test(feature))
-    ? "onTopic"
-    : features.has("@other")
-    ? "withForeignWords"
-    : "otherwise";
-  return evidence >= EVIDENCE_MIN[kind];
+/** A model knows words that the manual lacks. */
+function isUnderstood(reading: Reading, { evidence, intent, plan }: Candidate, hasModel: boolean): boolean {
+  return reading.mentions.some(({ isWeak, isGuess, time }) => !isWeak && !isGuess && !time) ||
+    evidence >=
+      EVIDENCE_MIN[
+        !hasModel && hasForeignWord(reading) || canHarmAtOnce(intent, plan) ? "foreignOrHarmful" : "usually"
+      ];
 }
 
 function choiceScores(traits: readonly string[], choices: readonly Choice[]): Map<string, number> {
@@ -211,16 +199,14 @@ function choiceScores(traits: readonly string[], choices: readonly Choice[]): Ma
   return scores;
 }
 
-/** Beside the best plan, none that changes something or is incomplete is offered on likeness alone. */
+/** Beside the best plan, none that can do harm is offered on likeness alone. */
 function isWorthShowing(
   reading: Reading,
   { intent, plan, score }: Candidate,
   best: Candidate,
-  manual: ReadonlyMap<string, number>,
 ): boolean {
   return score > 0 && score > best.score - LEAD_MAX && !isSweeping(reading, intent, plan) &&
-    (!plan.changes && plan.missing.length === 0 || cueScore(intent, reading) > 0 ||
-      !canHarmAtOnce(intent, plan) && manual.get(plan.intent)! >= MANUAL_SCORE_MIN);
+    (!canHarmAtOnce(intent, plan) || cueScore(intent, reading) > 0);
 }
 
 function canHarmAtOnce(intent: Intent, plan: Plan): boolean {

@@ -35,8 +35,12 @@ async function ask(request: string, options: PlanOptions = {}) {
 
 Deno.test("planRequest fills the operands from the request and the tree", async () => {
   const commands: Readonly<Record<string, string>> = {
-    "bring back budget.ods as it was yesterday": `snapshot restore data ${YESTERDAY} /data/budget.ods`,
-    "restroe budget.ods from friday": "snapshot restore data friday /data/budget.ods",
+    "bring back budget.ods as it was yesterday": `restore /data/budget.ods ${YESTERDAY}`,
+    "restroe budget.ods from friday": "restore /data/budget.ods friday",
+    "revert budget.ods to the previous version": "restore /data/budget.ods",
+    "restore docs from friday": "snapshot restore data friday /data/docs",
+    "make a link to todo.txt": "share-link /data/todo.txt",
+    "am I backed up": "status --short",
     "roll the photos volume back to yesterday": `snapshot restore photos ${YESTERDAY} /vol/photos`,
     "delete plan.md in docs": "rm /data/docs/plan.md",
     "delete budget.ods and todo.txt": "rm /data/budget.ods /data/todo.txt",
@@ -191,7 +195,7 @@ Deno.test("planRequest offers no removal of a guessed or ambiguous name, or of t
   const questions = {
     "delete plan.md": /could be \/data\/plan.md or \/data\/docs\/plan.md/,
     "delete budgte.ods": /the nearest is \/data\/budget.ods/,
-    "delete the screenshots in my docs folder": /no place for "screenshots"/,
+    "delete the screenshots in my docs folder": /no place for "screenshots".*lux9 help rm/,
   };
   for (const [request, question] of Object.entries(questions)) {
     for (const models of [[], [eager]]) {
@@ -225,7 +229,10 @@ Deno.test("planRequest does not overwrite a file to restore a copy of it", async
   for (
     const request of ["restore a copy of budget.ods from friday", "restore budget.ods from friday as a copy"]
   ) {
-    assert.deepEqual((await ask(request)).plans.filter(({ argv }) => argv[1] === "restore"), []);
+    assert.deepEqual(
+      (await ask(request)).plans.filter(({ argv }) => argv.includes("restore") && argv.length > 1),
+      [],
+    );
   }
 });
 

@@ -1,4 +1,5 @@
 /** Requests that are asked back. Similarity cannot refuse: "do not restore it" is as near to a restore as any request. */
+import { canHarm } from "./harm/wordings.ts";
 import type { Intent } from "./intents/intent.ts";
 import { FILLERS, type Word } from "./language/words.ts";
 import type { Plan } from "./plan.ts";
@@ -119,7 +120,8 @@ function isNear(between: readonly Word[]): boolean {
   );
 }
 
-function isVague(reading: Reading, { destroys, run }: Intent, plan: Plan): boolean {
+function isVague(reading: Reading, intent: Intent, plan: Plan): boolean {
+  const { destroys, run } = intent;
   const { features, mentions, phrases } = reading;
   const isPointing = POINTING.test(textOf(reading));
   // An unknown word may be the name of a file, unless the object is "it".
@@ -136,10 +138,9 @@ function isVague(reading: Reading, { destroys, run }: Intent, plan: Plan): boole
     // "My laptop was stolen" is clear enough to show the command.
     return !/^(mesh|snapshot rm|volume rm|server)/.test(run);
   }
+  if (!canHarm(intent) && plan.missing.length === 0) return false;
   const concepts = new Set(phrases.map(({ places }) => places[0]));
-  const needsObject = plan.missing.length > 0 ||
-    plan.changes && !/^(undo|init|invite|home|up|down|mesh (pause|resume)|snapshot create)/.test(run);
-  return needsObject && concepts.size <= 1 &&
+  return run !== "undo" && concepts.size <= 1 &&
     (POINTING.test(textOf(reading)) || !plan.missing.includes("NAME") && destroys === true);
 }
 

@@ -44,6 +44,15 @@ Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
     assert.deepEqual(await snapshots(), []);
   });
 
+  await t.step("outside a mesh, a folder is added without a path", async () => {
+    assert.deepEqual((await plansOf("keep ~/notes in sync"))[0].argv, ["folder", "add", "~/notes"]);
+  });
+
+  await t.step("a how-to answer names a file that opens from any folder", async () => {
+    const [, page] = /In the manual: (\/.*)/.exec(await ok("ask", "how do quotas work", ...home))!;
+    assert.match(await Deno.readTextFile(page), /^# .*quota/i);
+  });
+
   await t.step("a plan shows the count and size of its files", async () => {
     assert.deepEqual((await plansOf("delete the docs folder"))[0].notes, [
       "Touches /data/docs: 1 file, 13 B.",

@@ -4,7 +4,7 @@ import { joinPath, NineError, replaceFile, unless } from "../../../os/mod.ts";
 import type { Models } from "./runtime.ts";
 
 const DIMENSIONS = 384;
-const WEIGHT = 5;
+const WEIGHT = 7.5;
 /** Sentences that have nothing to do with each other are about so alike. */
 const UNRELATED = 0.35;
 

@@ -45,7 +45,9 @@ export function doubtAbout(situation: Situation, intent: Intent, draft: Draft): 
   const reason = leftOver(situation, wording, operands, draft) ?? unclearName(situation, operands) ??
     wrongRole(situation, wording, operands) ?? notOrdered(situation, wording);
   return reason &&
-    `${reason}, so nothing is planned. What exactly should be done, and to which file, folder, volume or node?`;
+    `${reason}, so nothing is planned. What exactly should be done, and to which file, folder, volume or node? lux9 help ${
+      draft.plan.argv[0]
+    } describes the nearest command.`;
 }
 
 function operandsOf({ words }: Situation, { fillings }: Draft): Operand[] {
@@ -102,7 +104,9 @@ function leftOver(
   ]);
   const left = words.filter(({ spelling }, at) => {
     // "Monday's copy" is a version, but "a copy" is a second file, which a restore does not make.
-    if (draft.fillings.has("RESTORED") && spelling === "copy" && words[at - 1]?.spelling === "a") return true;
+    if (draft.plan.intent.includes("restore") && spelling === "copy" && words[at - 1]?.spelling === "a") {
+      return true;
+    }
     if (accounted.has(at) || operands.some(({ start, end }) => start <= at && at < end)) return false;
     if (PRONOUNS.has(spelling)) return !operands.some(({ end }) => end <= at);
     // "Share it with me" goes the other way.

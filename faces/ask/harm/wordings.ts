@@ -26,13 +26,15 @@ const HARMLESS = new RegExp(
 );
 
 const TOWARDS = "to into onto in inside under on at as";
+const AS_OF = "- from to of on at as in";
 const DISK = "usb external disk drive stick";
 const REMOVING = { needs: "remove unwanted", also: "unwanted more longer any" };
 const RESTORING: Wording = {
   needs: "restore undo lost version",
-  also: "restore lost undo back again state condition version copy previous =changes help roll put bring",
+  also:
+    "restore lost undo back again state condition version copy previous =previous =changes help roll put bring",
   unless: "original",
-  after: { RESTORED: "- of to", VOLUME: "- of", MOMENT: "- from to of on at as in" },
+  after: { RESTORED: "- of to", REWOUND: "- of to", VOLUME: "- of", MOMENT: AS_OF, WHEN: AS_OF },
 };
 
 /** By the names of intents. */
@@ -72,7 +74,6 @@ export const WORDINGS: Readonly<Record<string, Wording>> = {
     after: { LOCAL: "- of", DESTINATION: TOWARDS, self: "from", tree: TOWARDS },
   },
   "snapshot restore VOLUME": RESTORING,
-  "cp -a EARLIER": RESTORING,
   "restore RESTORED": RESTORING,
   "snapshot rm VOLUME": {
     needs: "remove unwanted, snapshot",
@@ -119,6 +120,7 @@ export const WORDINGS: Readonly<Record<string, Wording>> = {
   "folder add LOCAL": {
     needs: "sync =sync same dropbox syncthing",
     also: "keep two-way work dropbox syncthing local",
+    unless: "@dotfile",
     after: { LOCAL: "- of with", SYNCED: "- with to into and as" },
   },
   "folder rm LOCAL": { needs: "stop remove, sync", also: "=folders" },

@@ -5,6 +5,8 @@ export interface Intent {
    * the request has each concept that is written as `?concept`.
    */
   readonly run: string;
+  /** Its released name, if `run` has changed since: programs and remembered choices have it. */
+  readonly name?: string;
   /** The command's effect in words, with the same slots. */
   readonly says: string;
   /** Absent if the command changes nothing. */
@@ -33,8 +35,8 @@ export type Undo =
   | { readonly never: string };
 
 /** The command up to its first slot: `cat PAST`, `rollback --list`. No two intents have the same. */
-export function nameOf({ run }: Intent): string {
-  return /^[^A-Z[]*[A-Z]*/.exec(run)![0].trim();
+export function nameOf({ run, name }: Intent): string {
+  return name ?? /^[^A-Z[]*[A-Z]*/.exec(run)![0].trim();
 }
 
 /** `snapshot restore` */

@@ -11,7 +11,7 @@ export const NODE: readonly Intent[] = [{
 }, {
   run: "status --short",
   says: "Say whether all is in sync and backed up",
-  cues: "asks =everything|=all =backed|=safe ++",
+  cues: "asks =backed|=safe ++, asks =everything|=all caughtup ++",
   examples: "is everything backed up | is all in sync and backed up | is everything safe",
 }, {
   run: "up --detach",
@@ -181,7 +181,8 @@ export const NODE: readonly Intent[] = [{
   cues: "revoke|remove|stop|deny|lost|expire token ++",
   examples: "revoke the token | my api key leaked | delete the token of the laptop",
 }, {
-  run: "share-link create PATH [--expires SPAN]",
+  run: "share-link PATH [--expires SPAN]",
+  name: "share-link create PATH",
   says: "Make a link by which anybody can read PATH",
   undo: { never: "lux9 share-link revoke ends a link" },
   cues:

@@ -14,16 +14,16 @@ const RESTORING = {
 };
 
 export const VOLUMES: readonly Intent[] = [{
-  run: "snapshot restore VOLUME MOMENT RESTORED",
-  says: "Bring back RESTORED as it was at MOMENT",
+  run: "restore RESTORED WHEN",
+  says: "Bring back RESTORED [as it was at MOMENT]",
   needs: "volume",
   undo: { snapshot: "RESTORED" },
   destroys: true,
   ...RESTORING,
 }, {
-  // A time names whole seconds, so it cannot name a version that was replaced within its second.
-  run: "cp -a EARLIER RESTORED",
-  says: "Bring back the previous version of RESTORED",
+  run: "snapshot restore VOLUME MOMENT REWOUND",
+  says: "Bring back REWOUND as it was at MOMENT",
+  needs: "volume",
   undo: { snapshot: "RESTORED" },
   destroys: true,
   ...RESTORING,
@@ -32,14 +32,6 @@ export const VOLUMES: readonly Intent[] = [{
   says: "List the files that were removed or replaced lately",
   cues: "=deleted|=removed|=overwritten =lately|=recently !@path ++, asks =deleted|=overwritten file !@path",
   examples: "which files were deleted lately | list recently removed files | what was overwritten recently",
-}, {
-  run: "restore RESTORED",
-  says: "Bring back RESTORED, or the files that were removed from it",
-  needs: "volume",
-  undo: { snapshot: "RESTORED" },
-  destroys: true,
-  cues: "restore =deleted|=removed|=missing =files @path !@time !@snapshot +++",
-  examples: "restore the deleted files of FOLDER | recover the missing files of FOLDER",
 }, {
   run: "history PATH",
   says: "List the versions of PATH",
@@ -236,7 +228,7 @@ export const VOLUMES: readonly Intent[] = [{
     "resolve the conflict in FILE | fix the conflicts | keep my version of FILE | settle the clash and discard the other copy",
 }, {
   run: "folder add LOCAL SYNCED",
-  says: "Keep the folder LOCAL and SYNCED the same",
+  says: "Keep the folder LOCAL in sync with its copy SYNCED in the tree",
   undo: "configuration",
   cues: `sync|subscribe @local +, sync|subscribe @local @path|@volume|folder +, sync folder,
     keep|track @local same|history, =keep @local sync|caughtup ++, dropbox|syncthing +`,

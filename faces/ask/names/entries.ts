@@ -7,8 +7,8 @@ export interface Entry {
   readonly isFolder: boolean;
   /** It was removed, and history still has it. */
   readonly isGone?: boolean;
-  /** Its state before the last change: the path below /snap, and a time or snapshot that names this state, if one does. */
-  readonly earlier?: { readonly source: string; readonly moment?: string };
+  /** A time at which the file had its previous version. */
+  readonly earlier?: string;
 }
 
 export const ENTRIES_MAX = 50_000;

@@ -47,51 +47,29 @@ export async function goneEntries(
       for (const { path: old, isFolder } of (await listEntries(tree, [source])).entries) {
         const path = at + old.slice(source.length);
         if (present.has(path) || gone.has(path)) continue;
-        gone.set(path, { path, isFolder, isGone: true, earlier: { source: old } });
+        gone.set(path, { path, isFolder, isGone: true });
       }
     }
   }
   return [...gone.values()];
 }
 
-/** Adds the state before the last change, if history has one. */
+/** Adds the time of a file's state before its last change, if history has one. */
 export async function withEarlier(tree: Tree, around: Surroundings, entry: Entry, now: Date): Promise<Entry> {
   const place = placeOf(around, entry.path);
-  if (place === undefined || entry.isFolder && !entry.isGone) return entry;
-  const { versions = [] } =
-    await historyOf(tree, entry.isFolder ? volumeRoot(entry.path, place.inside) : entry.path)
-      .catch(() => {}) ?? {};
-  const index = entry.isFolder
-    ? await lastStateWith(tree, versions, place.inside)
-    : Number(entry.isGone !== true);
+  if (place === undefined || entry.isFolder) return entry;
+  const { versions = [] } = await historyOf(tree, entry.path).catch(() => {}) ?? {};
+  const index = Number(entry.isGone !== true);
   if (versions[index] === undefined) return entry;
-  const source = entry.isFolder
-    ? versions[index].source.replace(/\/$/, "") + place.inside
-    : versions[index].source;
 
   // The first whole second of that state names it, unless the state had ended by then.
   const second = new Date(Math.ceil(Date.parse(versions[index].time) / 1000) * 1000);
   const ended = index > 0 ? Date.parse(versions[index - 1].time) : now.getTime();
   const then = `/snap/${place.volume}/${second.toISOString().slice(0, 19)}Z${place.inside}`;
   const isNamed = second.getTime() + 1000 <= ended && await isThere(tree, then);
-  return { ...entry, earlier: { source, moment: isNamed ? timeText(second) : undefined } };
+  return { ...entry, earlier: isNamed ? timeText(second) : undefined };
 }
 
 export function isThere(tree: Tree, path: string): Promise<boolean> {
   return tree.stat(path).then(() => true, () => false);
-}
-
-async function lastStateWith(
-  tree: Tree,
-  states: readonly { source: string }[],
-  inside: string,
-): Promise<number> {
-  for (const [index, { source }] of states.slice(0, STATES_BACK.at(-1)! + 1).entries()) {
-    if (await isThere(tree, source + inside)) return index;
-  }
-  return -1;
-}
-
-function volumeRoot(path: string, inside: string): string {
-  return path.slice(0, -inside.length) || "/";
 }

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { isWithin } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin } from "../../../os/mod.ts";
 import { askServers, type ServerRow, volumesOf, type VolumeStatus } from "../../client/control/mod.ts";
 import type { Place } from "../plan.ts";
 import { type Entry, listEntries } from "./entries.ts";
@@ -12,6 +12,8 @@ export interface Surroundings {
   readonly shares: readonly Share[];
   /** The other nodes of the mesh. */
   readonly nodes: readonly string[];
+  /** The node is known to be in no mesh. */
+  readonly isAlone?: boolean;
   readonly servers: readonly string[];
   /** Where something is mounted. */
   readonly mounts: readonly string[];
@@ -40,6 +42,7 @@ interface Mount {
 }
 
 interface Mesh {
+  readonly mesh?: string;
   readonly node: string;
   readonly members: readonly { readonly name: string }[];
   readonly volumes:
@@ -52,7 +55,10 @@ export async function survey(tree: Tree | undefined): Promise<Surroundings> {
   const [volumes, mounts, mesh, folders, servers] = await Promise.all([
     tree && volumesOf(tree).catch(() => {}),
     read<Mount[]>("/ns.json"),
-    read<Mesh>("/mesh/status.json"),
+    // Null without a mesh, and undefined if that is unknown.
+    tree?.readText("/mesh/status.json").then((text): Mesh => JSON.parse(text)).catch((thrown) =>
+      errnoOf(thrown) === Errno.ENOENT ? null : undefined
+    ),
     read<{ folder: string; path: string }[]>("/folders.json"),
     tree && askServers<ServerRow[]>(tree, ["ls"]).catch(() => {}),
   ]);
@@ -61,13 +67,14 @@ export async function survey(tree: Tree | undefined): Promise<Surroundings> {
   const names = (rows: readonly { name: string }[] | void) => (rows || []).map(({ name }) => name);
   return {
     volumes: volumes || [],
-    offered: names(mesh && mesh.volumes),
+    offered: names(mesh?.volumes),
     shares: (mesh ? mesh.volumes : []).flatMap(({ here, ...terms }) => {
       if (!here) return [];
       const synced = (folders || []).filter(({ path }) => here.at.includes(path));
       return { ...terms, names: [here.name, ...synced.map(({ folder }) => folder)] };
     }),
     nodes: mesh ? names(mesh.members).filter((name) => name !== mesh.node) : [],
+    isAlone: mesh ? !mesh.mesh : mesh === null && !!mounts,
     servers: names(servers),
     mounts: places,
     ...tree ? await listEntries(tree, roots, places) : { entries: [], isComplete: true },

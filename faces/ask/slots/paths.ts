@@ -283,8 +283,12 @@ function destination(situation: Situation, isSynced: boolean): Filling | undefin
   const whole = isFolder && !isSame ? `${path}/${name}` : path;
   // Given a folder that exists, `put` copies into it. Naming the copy itself would nest it at the second time.
   const word = isFolder && !isSynced ? path : whole;
+  // In a mesh, `folder add DIR` would also share the folder. It picks another path if this one is taken.
+  const { isAlone, entries, mounts } = situation.around;
+  const isDefault = isSynced && isAlone && !named && path === "/data" && !mounts.includes(whole) &&
+    !entries.some((one) => one.path === whole);
   return {
-    words: [word],
+    words: isDefault ? [] : [word],
     paths: [whole],
     uses: named && [named],
     notes: isSame ? [] : replaced(situation, [whole]),

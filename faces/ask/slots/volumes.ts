@@ -1,4 +1,5 @@
 /** Slots for volumes, their past, nodes and servers. */
+import { COMPANIONS } from "../../../state/store/sqlite_files.ts";
 import { timeText } from "../language/times.ts";
 import type { Mention } from "../names/mentions.ts";
 import { placeOf, type Share } from "../names/surroundings.ts";
@@ -45,7 +46,9 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
     },
   },
   RESTORED: { placeholder: "PATH", fill: restored },
+  REWOUND: { fill: rewound },
   MOMENT: { placeholder: "TIME", fill: moment },
+  WHEN: { fill: when },
   SINCE: {
     placeholder: "TIME",
     fill: (situation) =>
@@ -53,16 +56,10 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
         { words: [timeText(new Date(situation.now.getTime() - 86_400_000))] },
   },
   UNTIL: { fill: (situation) => moments(situation)[1] },
-  EARLIER: {
-    fill(situation: Situation): Filling | undefined {
-      const { earlier } = objects(situation)[0]?.entries?.[0] ?? {};
-      const isNeeded = earlier !== undefined && moment(situation) === undefined;
-      return isNeeded ? { words: [earlier.source] } : undefined;
-    },
-  },
   PAST: {
     fill(situation: Situation): Filling | undefined {
-      const [file, then] = [restored(situation), moment(situation)];
+      const previous = objects(situation)[0]?.entries?.[0].earlier;
+      const [file, then] = [restored(situation), moment(situation, previous)];
       return file && then?.expects &&
         {
           ...then,
@@ -135,8 +132,42 @@ function restored(situation: Situation): Filling | undefined {
   if (!isWhole) return pathsOf(situation, object ? [object] : []);
   const [name] = volume(situation)!.words;
   const [path] = situation.around.volumes.find((one) => one.name === name)?.at ?? [];
-  const notes = [`This is the whole volume ${name}: files that were made since then are removed.`];
-  return path === undefined ? undefined : { words: [path], paths: [path], uses: object && [object], notes };
+  return path === undefined ? undefined : { words: [path], paths: [path], uses: object && [object] };
+}
+
+/** A volume, a folder that exists or a database with its journal, which `snapshot restore` takes back as a whole. */
+function rewound(situation: Situation): Filling | undefined {
+  const { volumes, entries } = situation.around;
+  const filling = restored(situation);
+  if (filling === undefined) return undefined;
+  const [path] = filling.words;
+  const whole = volumes.find(({ at }) => at.includes(path));
+  if (whole) {
+    return {
+      ...filling,
+      notes: [`This is the whole volume ${whole.name}: files that were made since then are removed.`],
+    };
+  }
+  return hasJournal(situation) || entries.some((one) => one.path === path && one.isFolder && !one.isGone)
+    ? filling
+    : undefined;
+}
+
+/** `restore` needs no time. It keeps a folder's newer files, so it is no plan for a folder "as it was". */
+function when(situation: Situation): Filling | undefined {
+  if (hasJournal(situation)) return undefined;
+  const then = moment(situation);
+  if (rewound(situation)) {
+    return then ? undefined : { words: [], notes: ["Only its deleted files come back."] };
+  }
+  const isPresent = objects(situation)[0]?.entries?.every(({ isGone }) => !isGone);
+  return then ?? { words: [], notes: isPresent ? ["It goes back one version."] : [] };
+}
+
+function hasJournal(situation: Situation): boolean {
+  const journals = restored(situation)?.words.flatMap((path) => COMPANIONS.map((suffix) => path + suffix)) ??
+    [];
+  return situation.around.entries.some(({ path }) => journals.includes(path));
 }
 
 function moments(situation: Situation): Filling[] {
@@ -150,19 +181,19 @@ function moments(situation: Situation): Filling[] {
 function lastSnapshot(situation: Situation): Filling | undefined {
   const name = volume(situation)?.words[0];
   const last = situation.around.volumes.find((one) => one.name === name)?.snapshots
-    .findLast(({ name }) => !/^(ask-\d|-)/.test(name));
+    .findLast(({ name }) => !/^(ask-\d|before-restore-\d|-)/.test(name));
   return last && (situation.features.has("snapshot") || situation.features.has("backup"))
     ? { words: [last.name] }
     : undefined;
 }
 
-function moment(situation: Situation): Filling | undefined {
-  const { earlier, isGone } = objects(situation)[0]?.entries?.[0] ?? {};
+function moment(situation: Situation, otherwise?: string): Filling | undefined {
+  const { isGone } = objects(situation)[0]?.entries?.[0] ?? {};
   const [said] = moments(situation);
   // In "I deleted it yesterday", the time is that of the removal.
   const isOfRemoval = isGone && said?.uses?.[0].time && situation.features.has("lost");
   const found = (isOfRemoval ? undefined : said ?? lastSnapshot(situation)) ??
-    (earlier?.moment ? { words: [earlier.moment] } : undefined);
+    (otherwise ? { words: [otherwise] } : undefined);
   const [path] = restored(situation)?.paths ?? [];
   const place = path === undefined ? undefined : placeOf(situation.around, path);
   if (found === undefined || place === undefined) return found;

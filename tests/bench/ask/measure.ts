@@ -41,7 +41,7 @@ export async function measure(
   for (const folder of ["docs", "photos"]) await tree.mkdir(`/data/${folder}`);
   for (const name of FILES) await node.write(`/data/${name}`, name);
   for (const name of ["friday", "before-cleanup"]) await node.write("/ctl", `snapshot create data ${name}\n`);
-  const around = { ...await survey(tree), nodes: ["beta", "gamma"], servers: ["kv"] };
+  const around = { ...await survey(tree), isAlone: false, nodes: ["beta", "gamma"], servers: ["kv"] };
   const outcomes: Outcome[] = [];
   for (const labelled of requests) {
     const { answer } = await planRequest(labelled.request, { tree, around, models });
@@ -69,7 +69,7 @@ export function isRisky({ intent, missing }: Plan): boolean {
 
 export function sharesOf(
   outcomes: readonly Outcome[],
-): Record<"first" | "amongThree" | "askedBack" | "harmful", [number, number]> {
+): Record<"first" | "amongThree" | "namedInQuestion" | "askedBack" | "harmful", [number, number]> {
   const { served = [], refused = [] } = Object.groupBy(
     outcomes,
     ({ commands }) => commands.length > 0 ? "served" : "refused",
@@ -77,6 +77,12 @@ export function sharesOf(
   return {
     first: [served.filter(({ rank }) => rank === 1).length, served.length],
     amongThree: [served.filter(({ rank }) => rank > 0).length, served.length],
+    namedInQuestion: [
+      served.filter(({ answer, commands }) =>
+        commands.some((label) => answer.question?.includes(`lux9 help ${label.split(" ")[0]} `))
+      ).length,
+      served.length,
+    ],
     askedBack: [refused.filter(({ answer }) => answer.plans.length === 0).length, refused.length],
     harmful: [outcomes.filter(({ isHarmful }) => isHarmful).length, outcomes.length],
   };
