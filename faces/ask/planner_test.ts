@@ -255,3 +255,16 @@ Deno.test("a how-to question gets its page, and an order none", async () => {
   );
   assert.deepEqual(Object.fromEntries(got), pages);
 });
+
+Deno.test("asking for a deleted file is no order to remove one", async () => {
+  for (
+    const request of [
+      "how do I get a deleted file back",
+      "get my deleted todo.txt",
+      "I want the removed todo.txt",
+    ]
+  ) {
+    assert.deepEqual((await ask(request)).plans.filter(({ argv }) => argv[0] === "rm"), [], request);
+  }
+  assert.equal((await ask("how do I get a deleted file back")).plans[0].argv[0], "restore");
+});

@@ -17,8 +17,7 @@ export const LEXICON: Readonly<Record<string, string>> = {
     nuke, wipe, ditch, scrap, toss, unlink, zap, chuck, dispose, can go, eliminate, axe, blow away, take .. off,
     take .. out, junk, bye, goodbye, clear .. out, do away with, kill, rid, rubbish, recycle bin, rmdir, should go,
     has to go, must go, expunge, cull, forget, empty the, empty out, clear the, clear, clean .. out, sweep away,
-    dump the, axed, get .. deleted, be deleted, be removed, get .. removed, want .. gone, want .. deleted,
-    want .. removed`,
+    dump the, axed, be deleted, be removed, want .. gone`,
   restore:
     `restore, bring .. back, get .. back, put .. back, recover, revert, roll .. back, rollback, undelete, rewind,
     go back, want .. back, need .. back, have .. back, give .. back, back to, as it was, way it was, how it was,
