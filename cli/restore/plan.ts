@@ -8,7 +8,13 @@ import { findMoment } from "../history/moment.ts";
 import { onPath } from "../on_path.ts";
 import { shellWord, visible, warn } from "../output.ts";
 import { type Past, pathAt, stepsOf } from "./past.ts";
-import { HEAD_BYTES, isHot, journalModeOf, splitCompanion } from "../../state/store/sqlite_files.ts";
+import {
+  COMPANIONS,
+  HEAD_BYTES,
+  isHot,
+  journalModeOf,
+  splitCompanion,
+} from "../../state/store/sqlite_files.ts";
 
 /** Removals that follow each other within this time count as one `rm -r`. */
 const REMOVAL_GAP_MS = 2000;
@@ -124,6 +130,9 @@ export async function changesTo(
   }
   const changes: Change[] = [];
   const differences = await compareEntries(files, from, to);
+  if (from?.type === "file" && differences.length === 0 && await journalsDiffer(files, source, base)) {
+    return [{ action: "replace", below: "", source }];
+  }
   let kept: string | undefined;
   for (const { path: below, from, to } of differences) {
     if (kept !== undefined && below.startsWith(`${kept}/`)) continue;
@@ -145,6 +154,20 @@ export async function changesTo(
     }
   }
   return changes;
+}
+
+/** The latest transactions of an SQLite database may be in its WAL alone. */
+async function journalsDiffer(files: Files, source: Source, base: string): Promise<boolean> {
+  for (const suffix of COMPANIONS) {
+    // The name may be too long, and a version without a moment has no neighbours.
+    const [then, now] = await Promise.all(
+      [source.path, base].map((path) => lstat(files, path + suffix).catch(() => undefined)),
+    );
+    const journal = now ?? then;
+    if (!journal || then && now && await isEqual(files, then, now)) continue;
+    if (await databaseOf(files, "", journal.path) !== undefined) return true;
+  }
+  return false;
 }
 
 /** The files that were removed from a folder, each as it last was. Renamed ones are not among them. */

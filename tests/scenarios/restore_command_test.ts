@@ -70,6 +70,7 @@ Deno.test("commands in a synced folder", async (t) => {
     database.exec("pragma journal_mode=wal; create table t(x)");
     await sh("lux9 put ../db /data; lux9 snapshot create data empty; lux9 put ../db-wal /data");
     database.close();
+    assert.match(await sh("lux9 restore /data/db empty", 1), /db-wal holds changes/, "only the WAL differs");
     assert.match(await sh("lux9 put ../db /data; lux9 restore /data/db empty", 1), /db-wal holds changes/);
     assert.doesNotMatch(await sh("lux9 rm /data/db-wal; lux9 restore /data --dry-run"), /db-wal/);
   });
