@@ -1,6 +1,5 @@
 /**
- * Runs tests: `./lux9 test [PATH…] [--checks | --all [--part K/N] [--again] [--summary]] [--filter TEXT] [--record] [--list] [--verbose]`.
- * docs/design/testing.md describes the tiers.
+ * Runs tests. `./lux9 test --help` lists the options, and docs/design/testing.md describes the tiers.
  *
  * Each file of tests/ runs in a process of its own, and unit tests, which stand beside the code, some files together. The last line is
  * `N passed, N failed, N skipped`, and the code is 1 where anything failed.
@@ -11,8 +10,8 @@
 import { existsSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
 import { sourceFiles } from "./source_files.ts";
+import { readArguments } from "./test/arguments.ts";
 import { readHistory } from "./test/history.ts";
 import { idleCores, runInLanes } from "./test/lanes.ts";
 import { partOf, plan } from "./test/plan.ts";
@@ -31,24 +30,7 @@ import { ALL, NAMED, QUICK, SHORT } from "./test/tiers.ts";
 import { recordTime } from "./test/times.ts";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const { values, positionals } = parseArgs({
-  args: Deno.args,
-  allowPositionals: true,
-  options: {
-    checks: { type: "boolean", default: false },
-    all: { type: "boolean", default: false },
-    part: { type: "string", default: "1/1" },
-    again: { type: "boolean", default: false },
-    summary: { type: "boolean", default: false },
-    filter: { type: "string" },
-    record: { type: "boolean", default: false },
-    list: { type: "boolean", default: false },
-    verbose: { type: "boolean", default: false },
-    // For .ci/run: a file that exists while the programs that tests call are being installed, and the seconds that it has used.
-    installing: { type: "string" },
-    spent: { type: "string", default: "0" },
-  },
-});
+const { values, positionals } = readArguments(Deno.args);
 
 const [part, parts] = /^(\d{1,4})\/(\d{1,4})$/.exec(values.part)?.slice(1).map(Number) ?? [];
 if (!(part >= 1 && part <= parts)) {

@@ -8,9 +8,10 @@ import { listLeases } from "./list_leases.ts";
 import { lockText, LockWaiter } from "./lock_waiter.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
-import { note, print, visible, warn } from "../output.ts";
+import { note, print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 const TTL_SECONDS = 30;
 
@@ -37,9 +38,10 @@ export function define(command: Command): void {
     .option("-n, --nonblock", "give up at once if the lock is held")
     .option("-w, --wait <time>", "give up if the lock is still held after this time", waitSecondsOf)
     .option("--list", "list the locks that are held")
-    .option("--json", "with --list: as JSON")
+    .option("--json", "without a command: as JSON")
     .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")
     .option("--force", "with --free: take the lock from its holder at once")
+    .option(...DRY_RUN)
     .details(`
 All from the command's first word on belongs to the command. It gets LUX9_LOCK,
 the name, and LUX9_FENCE, a number that is higher for each holder. The lock is
@@ -58,8 +60,10 @@ Examples:
 
 async function lock(given: string | undefined, words: string[], options: Options): Promise<void> {
   const { list, json, free, force } = options;
-  checkUsage(list ? given === undefined && !free : !json, "--list takes no name, and --json is for --list");
+  checkUsage(!list || given === undefined && !free, "--list takes no name");
+  checkUsage(!json || words.length === 0, "--json takes no command");
   checkUsage(free ? words.length === 0 : !force, "--free takes no command, and --force is for --free");
+  dryRunNeeds("--free", free, options);
   const name = list ? "" : checkedName(given);
   const waiter = new LockWaiter(options, name, (options.nonblock ? 0 : options.wait ?? Infinity) * 1000);
   using job = words.length > 0 ? new Job(words) : undefined;
@@ -75,11 +79,22 @@ async function lock(given: string | undefined, words: string[], options: Options
         `ttl ${ttlMs / 1000}s`,
       ]);
     }
+    if (options.dryRun) {
+      const { lease } = await ask(tree, { kind: "show", name: `lock/${name}` });
+      return would(
+        lease
+          ? [`take the lock ${name} from ${lease.node}${force ? "" : ", unless its holder is alive"}`]
+          : [],
+        json,
+      );
+    }
     if (free) await freeLock(tree, waiter, force);
   }
   if (job) return await run(job, waiter, (options.ttl ?? TTL_SECONDS) * 1000);
   await using tree = await reach(options);
-  print(lockText(name, (await ask(tree, { kind: "show", name: `lock/${name}` })).lease));
+  const { lease } = await ask(tree, { kind: "show", name: `lock/${name}` });
+  if (json) printJson(lease ? { ...lease, name } : null);
+  else print(lockText(name, lease));
 }
 
 async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> {

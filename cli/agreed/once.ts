@@ -9,8 +9,9 @@ import { listLeases } from "./list_leases.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
-import { note, print, visible } from "../output.ts";
+import { note, print, printJson, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 const [KEEP, TTL] = ["30d", "1m"];
 
@@ -41,9 +42,10 @@ export function define(command: Command): void {
     .option("--rerun", "start the job again if it has failed")
     .option("-q, --quiet", "say nothing if the job runs elsewhere or has succeeded")
     .option("--list", "list the jobs that are remembered")
-    .option("--json", "with --list: as JSON")
+    .option("--json", "without a command: as JSON")
     .option("--forget", "forget the job, so that its name can be used again")
     .option("--force", "with --forget: also if the job is running")
+    .option(...DRY_RUN)
     .details(`
 Of all who ask with one name, at most one starts the command, and exits with
 its code. The others say who did. They exit with 0, or with 1 if the job has
@@ -59,9 +61,11 @@ Examples:
 
 async function once(given: string | undefined, words: string[], options: Options): Promise<void> {
   const { list, json, forget, force } = options;
-  checkUsage(list ? given === undefined && !forget : !json, "--list takes no name, and --json is for --list");
+  checkUsage(!list || given === undefined && !forget, "--list takes no name");
+  checkUsage(!json || words.length === 0 && !forget, "--json takes neither a command nor --forget");
   checkUsage(forget ? words.length === 0 : !force, "--forget takes no command, and --force is for --forget");
   checkUsage(words.length > 0 || !options.rerun, "--rerun needs the command");
+  dryRunNeeds("--forget", forget, options);
   const title = list ? "" : checkedName(given);
   using job = words.length > 0 ? new Job(words) : undefined;
   await using tree = await reach(options);
@@ -71,10 +75,12 @@ async function once(given: string | undefined, words: string[], options: Options
   if (job) return await claim(tree, title, job, options);
   const name = `once/${title}`;
   const { lease } = await ask(tree, { kind: "show", name });
+  if (json) return printJson(lease ? { ...lease, name: title } : null);
   if (!forget || !lease) return print(jobText(title, lease));
   if (lease.state === "held" && !force) {
     throw new Exit("failed", `${jobText(title, lease)}: --force forgets it all the same`);
   }
+  if (options.dryRun) return would([`forget the job ${title}`]);
   await forgetClaim(tree, name, force ? { fence: lease.fence } : lease);
   print(`${visible(title)} is forgotten`);
 }

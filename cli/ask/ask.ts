@@ -23,6 +23,7 @@ import { homeOf, USUAL_HOME } from "../home.ts";
 import { note, print, printJson, printTable, visible, warn } from "../output.ts";
 import { reach } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;
@@ -34,6 +35,7 @@ interface Options {
   readonly endpoint?: string;
   readonly model: string;
   readonly choices?: boolean;
+  readonly dryRun?: boolean;
   readonly forget?: boolean;
   readonly install?: ModelName;
   readonly uninstall?: ModelName;
@@ -62,6 +64,7 @@ export function define(command: Command): void {
     .addOption(modelOption("--install", "fetch a model from huggingface.co"))
     .addOption(modelOption("--uninstall", "remove a model"))
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option(...DRY_RUN)
     .details(`
 Shows up to three plans, each with its exact command. A plan that changes
 something runs only when you confirm it, and lux9 undo takes it back where the
@@ -84,6 +87,13 @@ async function ask(words: string[], options: Options): Promise<void> {
     );
   }
   if (options.yes && !options.pick) throw new Exit("usage", "--yes confirms one plan: name it with --pick");
+  dryRunNeeds("--forget and --uninstall", forget || uninstall !== undefined, options);
+  if (options.dryRun) {
+    return would(
+      [forget ? "erase the remembered choices" : `remove the model for ${uninstall}`],
+      options.json,
+    );
+  }
   const home = homeOf(options.home);
   const models = new Models(home);
   if (choices) return await listChoices(home, options.json);

@@ -11,6 +11,7 @@ import { printJson, printLines, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
+import { DRY_RUN, dryRunNeeds, refuse, would } from "../command_line/dry_run.ts";
 
 const TTL_SECONDS = 30;
 /** How long the node has to say why it has ended a borrow. */
@@ -50,6 +51,7 @@ export function define(command: Command): void {
     .option("--list", "list the borrows")
     .option("--json", "with --list: as JSON")
     .option("--end <id>", "take a borrow from its holder")
+    .option(...DRY_RUN)
     .details(`
 Without --shared, nobody but the command opens or changes the path and what is
 below it. The command uses it by lux9 commands or through lux9 mount. A borrow
@@ -67,6 +69,7 @@ Examples:
 async function borrow(given: string | undefined, words: string[], options: Options): Promise<void> {
   const { list, json, end } = options;
   checkUsage(list || !json, "--json is for --list");
+  dryRunNeeds("--end", end !== undefined, options);
   if (list || end !== undefined) {
     checkUsage(
       given === undefined && !(list && end),
@@ -75,6 +78,11 @@ async function borrow(given: string | undefined, words: string[], options: Optio
     await using tree = await reach(options);
     // Also for the list: this explains a node without borrows.
     const open = await OpenBorrow.open(tree);
+    if (options.dryRun) {
+      const { path, user } = (await borrowsOf(tree)).find(({ id }) => `${id}` === end) ??
+        refuse(`There is no borrow ${end}: see lux9 borrow --list`);
+      return would([`take the borrow of ${path} from ${user}`]);
+    }
     return end === undefined ? await listBorrows(tree, json) : await open.say("end", end);
   }
   checkUsage(given !== "", "The path is empty: is a variable not set?");
@@ -121,9 +129,7 @@ function settings(options: Options, key: string, program: string): string[] {
 }
 
 async function listBorrows(tree: Tree, json: boolean | undefined): Promise<void> {
-  const all: BorrowStatus[] = JSON.parse(
-    new TextDecoder().decode(await tree.readFile("/borrows/status.json")),
-  );
+  const all = await borrowsOf(tree);
   if (json) return printJson(all);
   printLines(
     table(
@@ -132,6 +138,10 @@ async function listBorrows(tree: Tree, json: boolean | undefined): Promise<void>
       ),
     ),
   );
+}
+
+async function borrowsOf(tree: Tree): Promise<BorrowStatus[]> {
+  return JSON.parse(new TextDecoder().decode(await tree.readFile("/borrows/status.json")));
 }
 
 function giveUp(message: string): never {

@@ -1,24 +1,38 @@
 import assert from "node:assert/strict";
-import { rootCommand } from "../dispatch.ts";
+import { all, root } from "./_all_commands.ts";
 import { usualArguments } from "./arguments.ts";
 import type { Command } from "./command.ts";
 
-const root = await rootCommand(() => true);
-const leavesOf = (command: Command, line: string): [string, Command][] =>
-  command.commands.length === 0
-    ? [[line, command]]
-    : command.commands.flatMap((one) => leavesOf(one, `${line} ${one.name()}`.trim()));
-const all = leavesOf(root, "");
 const optionOf = ({ options }: Command, flag: string) => options.find(({ long }) => long === flag);
 const usual = (line: string) => usualArguments(line.split(" "), root).join(" ");
 
-/** The commands without the flag whose name or summary matches. */
-function lacking(flag: string, name: RegExp, summary: RegExp): string[] {
-  return all.filter(([, one]) =>
-    (name.test(one.name()) || summary.test(one.summary())) && !optionOf(one, flag)
-  )
-    .map(([line]) => line).sort();
-}
+const linesIn = (text: string) => text.split(/,\s+/);
+
+/** Commands that mainly tell something. */
+const REPORTS = linesIn(
+  `ls, stat, du, history, status, ns, plan, explain, doctor, advise, why, top, ps, trace,
+  version, certificate, quota, folder ls, link ls, link diff, volume ls, volume info, volume verify, snapshot ls,
+  snapshot diff, vault ls, vault check, conflicts ls, conflicts show, mesh status, mesh peers, mesh ping,
+  mesh netcheck, mesh allowed, mesh dag, translator test, translator inspect, translator ls, server ls, dev ls,
+  mcp sessions, share-link ls, token ls, home status, home recovery-key, policy explain, policy diff, policy test,
+  audit verify, release list, update status, registry search, registry ls`,
+);
+
+/** The other commands without `--dry-run`, by the reason. */
+const KEEPERS = Object.values({
+  "they print contents in their own format": `cat, tail, run, volume export, server logs, translator schema,
+    completions`,
+  "they add": `serve, mkdir, bind, import, init, join, share, subscribe, folder add, link add, volume create,
+    volume clone, snapshot create, mesh init, mesh allow, translator new, translator allow, server new,
+    server add, dev add, share-link create, token create, release init, release publish, release refresh,
+    registry add, registry init, registry publish, registry refresh`,
+  "they start, stop or hasten work": `up, down, open, forward, exec, folder pause, folder resume, folder scan,
+    vault sync, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
+    update pause, update resume, image run`,
+  "they replace only their own output": "translator build, translator dev, image build",
+  "they change access, and keep all files":
+    "mesh role, home encrypt, home lock, home unlock, home passphrase",
+}).flatMap(linesIn);
 
 Deno.test("--home reaches every command that has a home, from any position, and no command refuses it", () => {
   for (const [line, command] of all) {
@@ -43,35 +57,26 @@ Deno.test("-y is --yes", () => {
 });
 
 Deno.test("every report has --json", () => {
-  // certificate prints PEM, install is a dialogue, and test passes on the output of Deno.
+  const lacking = all.filter(([line, one]) =>
+    (REPORTS.includes(line) || /^(ls|list|status|info|show)$/.test(one.name()) || optionOf(one, "--list")) &&
+    !optionOf(one, "--json")
+  );
+  assert.deepEqual(lacking.map(([line]) => line), []);
+});
+
+Deno.test("a command has --dry-run, unless REPORTS or KEEPERS lists it", () => {
   assert.deepEqual(
-    lacking("--json", /^(ls|list|status|info|show|diff|ping|verify)$/, /^(list|show|check|compare|find) /),
-    ["certificate", "registry install", "server test"],
+    all.filter(([, one]) => !optionOf(one, "--dry-run")).map(([line]) => line).sort(),
+    [...REPORTS, ...KEEPERS].sort(),
   );
 });
 
-Deno.test("commands that remove or replace have --dry-run", () => {
-  const exceptions = {
-    "they lose no data, and the opposite command undoes them": [
-      "unmount",
-      "mesh deny",
-      "server swap",
-      "server rollback",
-      "update rollback",
-    ],
-    "it never replaces files, and vault check tries it": ["vault restore"],
-    "it keeps files that changed since, and can itself be undone": ["mcp undo"],
-    "no dry run yet": [
-      "release withdraw",
-      "registry withdraw",
-      "release rekey",
-      "registry rekey",
-    ],
-  };
-  const names =
-    /^(rm|mv|cp|put|get|gc|purge|restore|resolve|revert|revoke|deny|leave|forget|withdraw|rekey|swap|apply|rollback|un(do|share|subscribe|install))$/;
-  assert.deepEqual(
-    lacking("--dry-run", names, /^(remove|delete|replace) /),
-    Object.values(exceptions).flat().sort(),
-  );
+Deno.test("a command without --dry-run has no name, summary or flag that removes or replaces", () => {
+  const harm =
+    /\b(rm|remove|delete|erase|replace|overwrite|forget|drop|purge|prune|revoke|withdraw|reset|kill|force)s?\b/;
+  const texts = all.filter(([, one]) => !optionOf(one, "--dry-run")).flatMap(([line, one]) => [
+    `${line}: ${one.summary()}`,
+    ...one.options.map(({ long, description }) => `${line} ${long}: ${description}`),
+  ]);
+  assert.deepEqual(texts.filter((text) => harm.test(text) && !text.startsWith("completions")), []);
 });

@@ -3,6 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { type CpuOptions, runOn } from "./run_on.ts";
 import { Exit } from "../exit.ts";
 import { withWhere } from "../reach.ts";
+import { DRY_RUN, dryRunNeeds } from "../command_line/dry_run.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -26,6 +27,7 @@ export function define(command: Command): void {
     .option("--kill <job>", "end a job, and forget it")
     .option("--jobs", "list your jobs on the node")
     .option("--json", "with --jobs: as JSON")
+    .option(...DRY_RUN)
     .details(`
 The command runs in a sandbox, with the other node's programs, your working
 directory and no network. That node can read and change what you offer until
@@ -45,6 +47,7 @@ Examples:
 }
 
 async function cpu(words: string[], options: CpuOptions): Promise<void> {
+  dryRunNeeds("--kill", options.kill !== undefined, options);
   const code = await runOn(words, options);
   if (code !== 0) throw Object.assign(new Exit("failed", ""), { code });
 }

@@ -5,6 +5,7 @@ import { plural, printJson, printTable, shellWord, visible, warn } from "../outp
 import { momentText } from "../text/field_text.ts";
 import { attend } from "./attend.ts";
 import { inCpuOf, RemoteJob, withdrawOffers } from "./remote_job.ts";
+import { refuse, would } from "../command_line/dry_run.ts";
 
 const STATUS_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -19,9 +20,13 @@ const JOB = z.looseObject({
   code: z.number().optional(),
 });
 
-export async function listJobs(tree: Tree, node: string, json = false): Promise<void> {
+async function jobsOf(tree: Tree, node: string): Promise<z.infer<typeof JOB>[]> {
   const text = await inCpuOf(tree, node, (cpu) => tree.readText(`${cpu}/status.json`, STATUS_BYTES_MAX));
-  const { jobs } = z.object({ jobs: z.array(JOB) }).parse(JSON.parse(text));
+  return z.object({ jobs: z.array(JOB) }).parse(JSON.parse(text)).jobs;
+}
+
+export async function listJobs(tree: Tree, node: string, json = false): Promise<void> {
+  const jobs = await jobsOf(tree, node);
   if (json) return printJson(jobs);
   const rows = jobs.map(({ id, state, code, isDetached, startedAt, command }) => [
     `${id}`,
@@ -41,7 +46,12 @@ export async function comeBack(tree: Tree, node: string, id: number, stdin: bool
   return await attend(job, { hasTerminal, readsInput: stdin && hasTerminal, isBack: true });
 }
 
-export async function killJob(tree: Tree, node: string, id: number): Promise<void> {
+export async function killJob(tree: Tree, node: string, id: number, dryRun = false): Promise<void> {
+  if (dryRun) {
+    const { command } = (await jobsOf(tree, node)).find((job) => job.id === id) ??
+      refuse(`${node} has no job ${id} of yours: see lux9 cpu ${node} --jobs`);
+    return would([`end and forget job ${id} on ${node}: ${command.map(shellWord).join(" ")}`]);
+  }
   try {
     await (await RemoteJob.existing(tree, node, id)).order("kill\nremove");
   } finally {

@@ -43,7 +43,9 @@ export async function runOn(words: readonly string[], options: CpuOptions): Prom
     if (offered) return await start(tree, node, command, offered, options);
     const manage = await loadManage();
     if (attach !== undefined) return await manage.comeBack(tree, node, id!, options.stdin);
-    await (jobs ? manage.listJobs(tree, node, options.json) : manage.killJob(tree, node, id!));
+    await (jobs
+      ? manage.listJobs(tree, node, options.json)
+      : manage.killJob(tree, node, id!, options.dryRun));
     return 0;
   } catch (thrown) {
     if (thrown instanceof Exit && thrown.code === new Exit("usage", "").code) throw thrown;

@@ -10,6 +10,7 @@ import { note, print, visible } from "../output.ts";
 import { reach } from "../reach.ts";
 import { lastWords, runSandboxed } from "./run_sandboxed.ts";
 import { approve, findWorkspace, isApproved, revoke, type Workspace } from "./workspace.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 /** The same on every node, so that paths in build products are too. */
 const PROJECT = "/workspace";
@@ -18,6 +19,7 @@ const HASH_DIGITS_MIN = 16;
 interface Options {
   readonly home?: string;
   readonly allow?: string;
+  readonly dryRun?: boolean;
   readonly revoke?: boolean;
 }
 
@@ -28,6 +30,7 @@ export function define(command: Command): void {
     .option("--allow <hash>", "approve the workspace's file, if it has this SHA-256")
     .option("--revoke", "withdraw the approval")
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option(...DRY_RUN)
     .details(`
 Runs as lux9 exec does, with the binds, variables, translators and image of
 lux9.workspace.yaml in this folder or above it. The project is at ${PROJECT}.
@@ -40,12 +43,14 @@ Examples:
 }
 
 async function enter(words: string[], options: Options): Promise<void> {
+  dryRunNeeds("--revoke", options.revoke, options);
   const home = homeOf(options.home);
   const workspace = await findWorkspace(Deno.cwd());
   if (options.revoke || options.allow !== undefined) {
     if (words.length > 0 || options.revoke && options.allow !== undefined) {
       throw new Exit("usage", "--allow and --revoke take no command, and exclude each other");
     }
+    if (options.dryRun) return would([`withdraw any approval of ${workspace.file}`]);
     return options.revoke ? await revoke(workspace, home) : await allow(workspace, options.allow!, home);
   }
   if (!await isApproved(workspace, home)) {

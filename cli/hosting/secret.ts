@@ -4,6 +4,7 @@ import { Exit } from "../exit.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { readSecret } from "../terminal/read_secret.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 /** With its escapes, it must fit a line of a control file. */
 const SECRET_BYTES_MAX = 6000;
@@ -13,6 +14,7 @@ export function defineSecret(command: Command): void {
   withWhere(command)
     .argument("<name>", "the secret's name")
     .option("--rm", "delete the secret")
+    .option(...DRY_RUN)
     .details(`
 The value is read from the standard input, without its last newline. On a terminal it is not shown. It is kept in the node's
 home, not in lux9.yaml. A server that is granted the secret gets the value at its next start.
@@ -26,6 +28,11 @@ Examples:
 
 async function store(name: string, { rm, ...where }: Where & { rm?: boolean }): Promise<void> {
   await using tree = await reach(where);
+  if (where.dryRun) {
+    const { isStored } = await askServers<{ isStored: boolean }>(tree, ["check-secret", name]);
+    if (rm && !isStored) refuse(`There is no secret ${name}`);
+    return would([`${rm ? "delete" : isStored ? "replace" : "store"} the secret ${name}`]);
+  }
   const value = rm
     ? null
     : await readSecret({ prompt: "Value: ", bytesMax: SECRET_BYTES_MAX, tooLong: TOO_LONG });

@@ -6,6 +6,7 @@ import { print, printJson, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface SwapOptions extends Options {
   exec?: boolean;
@@ -25,6 +26,7 @@ export function defineSwap(command: Command): void {
     .option("--exec", "run a program that speaks 9P on its standard input and output")
     .addOption(probationOption())
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 The new version starts beside the old one and gets its state. Requests wait for a moment, and open files stay open. If the new
 version cannot start, nothing changes. If it crashes or hangs during its probation, the old one comes back.
@@ -44,6 +46,7 @@ export function defineRollback(command: Command): void {
     .argument("<server>", "the server's name")
     .addOption(probationOption())
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 A rollback is a swap to the node's copy of the previous version. The server's state goes along, and is not rolled back. A second
 rollback undoes the first.
@@ -69,6 +72,11 @@ async function swap(
 ): Promise<void> {
   await using tree = await reach(options);
   const order = JSON.stringify({ ...source, probation: options.probation });
+  if (options.dryRun) {
+    const { from, to } = await askServers<{ from: string; to: string }>(tree, [`check-${verb}`, name, order]);
+    const next = verb === "rollback" ? `its previous version of ${to}` : to;
+    return would([`replace ${from} in the server ${name} by ${next}`], options.json);
+  }
   const row = await askServers<Swapped>(tree, [verb, name, order]);
   if (options.json) return printJson(row);
   const probation = row.probationSeconds > 0 ? `, on probation for ${row.probationSeconds} s` : "";

@@ -4,12 +4,13 @@ import { authorityIn } from "../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
-import { print } from "../output.ts";
+import { print, printJson } from "../output.ts";
 
 export function define(command: Command): void {
   command
     .argument("[name...]", "the host names and IPv4 addresses of another node")
     .option("--home <dir>", "the home of the node that listens with mesh-ca")
+    .option("--json", "as JSON")
     .details(`
 Without names it prints the authority's fingerprint and certificate. With names it writes NAME.pem, a key and a
 certificate for two years, so that your devices need to trust only one authority for the whole mesh.
@@ -20,7 +21,10 @@ Examples:
     .action(certificate);
 }
 
-async function certificate(names: readonly string[], { home }: { home?: string }): Promise<void> {
+async function certificate(
+  names: readonly string[],
+  { home, json }: { home?: string; json?: boolean },
+): Promise<void> {
   const authority = await authorityIn(httpFolder(homeOf(home)));
   if (!authority) {
     throw new NineError(
@@ -29,10 +33,13 @@ async function certificate(names: readonly string[], { home }: { home?: string }
     );
   }
   if (names.length === 0) {
-    return print(`${authority.name}\nSHA-256 ${fingerprintOf(authority.cert)}\n${authority.cert.trim()}`);
+    const fingerprint = fingerprintOf(authority.cert);
+    if (json) return printJson({ name: authority.name, fingerprint, certificate: authority.cert });
+    return print(`${authority.name}\nSHA-256 ${fingerprint}\n${authority.cert.trim()}`);
   }
   const { cert, key } = issue(authority, names.map((name) => name.toLowerCase()));
   const file = `${names[0]}.pem`;
   await Deno.writeTextFile(file, cert + key, { mode: 0o600, createNew: true });
+  if (json) return printJson({ file });
   print(`Move ${file} to that node, and there: lux9 up --http 0.0.0.0:8443,cert=${file},key=${file}`);
 }

@@ -146,12 +146,19 @@ async function diff(files: string[], options: Options): Promise<void> {
 function defineApprove(command: Command): void {
   forLinks(command, "lux9 link approve", "lux9 link approve --yes ~/.bashrc")
     .option("--yes", "do not ask on a terminal")
+    .option(...DRY_RUN)
     .action(approve);
 }
 
 async function approve(files: string[], options: Options): Promise<void> {
   await using tree = await reach(options);
   const reviews = await reviewsOf(tree, files, options);
+  if (options.dryRun) {
+    return would(
+      reviews.map(({ file, changes }) => `let ${plural(changes.length, "change")} of ${file} through`),
+      options.json,
+    );
+  }
   const approved: LinkStatus[] = [];
   if (reviews.length === 0 && !options.json) print("No changes wait");
   for (const review of reviews) {

@@ -1,6 +1,14 @@
 import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, NineError, type Scope } from "../../9p/mod.ts";
-import { changedPaths, Journal, newSession, serveStdio, type Session, undo } from "../../faces/mcp/mod.ts";
+import {
+  changedPaths,
+  Journal,
+  newSession,
+  previewUndo,
+  serveStdio,
+  type Session,
+  undo,
+} from "../../faces/mcp/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
 import { checkHome, homeOf } from "../home.ts";
@@ -46,6 +54,7 @@ Examples:
   add("undo", "take back a session's changes, and name the files that others changed since", "last")
     .argument("<session>", "an id, or last for the session that made the latest change, which may be an undo")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .action(takeBack);
   add("forget", "delete a session's record and undo data; its changes stay", "3f9c01b2d4e6")
     .argument("<session>", "an id")
@@ -110,8 +119,17 @@ async function takeBack(id: string, options: Options): Promise<void> {
   const session = sessionOf(journal, id);
   // With the session's own rights, a link that was put in the way cannot lead the undo elsewhere.
   await using connection = new Connection(homeOf(options.home), session);
-  const { undone, kept, session: own } = await undo({ session, journal, files: await connection.files() });
-  if (options.json) printJson({ undone, kept, session: own });
+  const { undone, kept, session: own } = await (options.dryRun ? previewUndo : undo)({
+    session,
+    journal,
+    files: await connection.files(),
+  });
+  if (options.dryRun) {
+    would([
+      ...undone.map((path) => `undo the changes of ${path}`),
+      ...kept.map(({ path, reason }) => `not undo ${path}: ${reason}`),
+    ], options.json);
+  } else if (options.json) printJson({ undone, kept, session: own });
   else if (undone.length + kept.length === 0) print("Nothing is left to undo");
   else {
     printLines(undone.map((path) => `undone  ${visible(path)}`));

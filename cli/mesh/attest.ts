@@ -11,6 +11,8 @@ import { onPath } from "../on_path.ts";
 import { printJson, printLines, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import type { Attestation } from "../../services/mesh/mod.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { checkAdmin } from "./check_admin.ts";
 
 interface Options extends WhereAndJson {
   require?: Attestation["level"];
@@ -27,6 +29,7 @@ export function define(command: Command): void {
     .addOption(new Option("--unpin", "forget the node's TPM; for admins").conflicts("pin"))
     .option("--save <folder>", "keep the report, and the quote for tpm2_checkquote")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 The node answers a nonce with the hashes of its release, configuration, servers
 and modules. The level is TPM if its pinned TPM has signed that answer, and
@@ -41,6 +44,11 @@ Examples:
 
 async function attest(node: string | undefined, options: Options): Promise<void> {
   const { json, require, pin, unpin, save, ...where } = options;
+  dryRunNeeds("--unpin", unpin, where);
+  if (where.dryRun) {
+    await checkAdmin(where, node === undefined ? [] : [node]);
+    return would([`forget any pinned TPM of ${node ?? "this node"}`], json);
+  }
   const found: Attestation = await withMesh(where, async (tree) => {
     // It also explains a node that is in no mesh.
     const { node: self } = await meshStatusOf(tree);

@@ -7,6 +7,8 @@ import { withMesh } from "./with_mesh.ts";
 import { momentText } from "../text/field_text.ts";
 import { note, plural, print, printJson } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { checkAdmin } from "./check_admin.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";
@@ -34,6 +36,7 @@ export function define(command: Command): void {
     .option("--uses <count>", "how many nodes may join by it", numberWithin(1, USES_MAX), 1)
     .option("--replace <node>", "remove this node, and give its name to the new one")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Prints one line for lux9 join. Whoever has it can join: send it by a way that
 nobody else reads. An admin may invite and remove nodes; a member changes and
@@ -49,6 +52,11 @@ Examples:
 }
 
 async function invite({ role, expires, uses, replace, json, ...where }: Options): Promise<void> {
+  dryRunNeeds("--replace", replace !== undefined, where);
+  if (where.dryRun) {
+    await checkAdmin(where, [replace!]);
+    return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
+  }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(where, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);

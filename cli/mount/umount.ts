@@ -3,11 +3,13 @@ import { Exit } from "../exit.ts";
 import { mountedAt, realFolder } from "./mounts.ts";
 import { unmount } from "./unmount.ts";
 import { print } from "../output.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function define(command: Command): void {
   command
     .argument("<dir>", "the mount point")
     .option("-l, --lazy", "detach it now, although it is busy; the mount ends when it is no longer used")
+    .option(...DRY_RUN)
     .details(`
 This unmounts a folder of this machine. To remove a bind or an import inside the node's tree, use lux9 unmount.
 
@@ -17,7 +19,7 @@ Examples:
     .action(umount);
 }
 
-async function umount(dir: string, { lazy }: { lazy?: boolean }): Promise<void> {
+async function umount(dir: string, { lazy, dryRun }: { lazy?: boolean; dryRun?: boolean }): Promise<void> {
   const folder = realFolder(dir);
   if (!mountedAt(folder)) {
     throw new Exit(
@@ -25,6 +27,7 @@ async function umount(dir: string, { lazy }: { lazy?: boolean }): Promise<void> 
       `Nothing is mounted on ${folder}. To remove a bind or an import inside the node's tree, use lux9 unmount`,
     );
   }
+  if (dryRun) return would([`unmount ${folder}`]);
   await unmount(folder, lazy ?? false);
   print(`Unmounted ${folder}`);
 }

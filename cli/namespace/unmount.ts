@@ -2,12 +2,15 @@ import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { isOurs, mountedAt, realFolder } from "../mount/mounts.ts";
 import { shellWord } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { cleanPath } from "../tree_paths.ts";
 
 export function define(command: Command): void {
   withWhere(command)
     .argument("<old-or-new>", "the path of the mount, or the source that was bound or imported there")
     .argument("[new]", "the path of the mount, if the source is mounted at several")
+    .option(...DRY_RUN)
     .details(`
 This removes mounts inside the node's tree. To unmount a folder of this machine, use lux9 umount.
 
@@ -19,6 +22,7 @@ Examples:
 
 async function unmount(first: string, second: string | undefined, options: Where): Promise<void> {
   try {
+    if (options.dryRun) return await preview(second ?? first, second && first, options);
     await control(["unmount", first, ...(second === undefined ? [] : [second])], options);
   } catch (thrown) {
     const mounted = mountedAt(realFolder(first));
@@ -29,4 +33,18 @@ async function unmount(first: string, second: string | undefined, options: Where
     }
     throw thrown;
   }
+}
+
+async function preview(at: string, source: string | undefined, where: Where): Promise<void> {
+  await using tree = await reach(where);
+  const mounts: { path: string; members: { label: string }[] }[] = JSON.parse(
+    await tree.readText("/ns.json"),
+  );
+  const path = cleanPath(at);
+  const gone = mounts.filter((one) => one.path === path).flatMap(({ members }) => members)
+    .filter(({ label }) => source === undefined || label === source);
+  if (gone.length === 0) {
+    refuse(`Nothing${source ? ` called ${source}` : ""} is mounted at ${at}: see lux9 ns`);
+  }
+  would(gone.map(({ label }) => `unmount ${label} from ${path}`));
 }

@@ -23,6 +23,7 @@ import { print, visible, warn } from "../output.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
 import { packageFolder } from "../../node/config/schema/package_pins.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface Options extends HomeOptions {
   readonly yes?: boolean;
@@ -42,6 +43,7 @@ export function defineInstall(command: Command): void {
     .option("--at <path>", "where to mount a server or driver (default: /NAME)")
     .option("--device <file>", "the device that a driver may use; it gets the path as its option device")
     .option("-y, --yes", "grant the rights without asking")
+    .option(...DRY_RUN)
     .details(`
 The package is pinned by its hash in lux9.yaml, so lux9 rollback undoes an installation or an update.
 
@@ -56,6 +58,7 @@ export function defineUpdate(command: Command): void {
   withHomeOption(command)
     .argument("[package...]", "installed packages (default: all)")
     .option("-y, --yes", "grant more rights without asking")
+    .option(...DRY_RUN)
     .details(`
 A package is updated only from the registry that it came from. A running server is swapped, and keeps its open files.
 
@@ -150,6 +153,7 @@ async function restore(node: Registries, pin: Installed): Promise<void> {
       `The registry ${registry} does not have ${name} ${version} with the pinned hash ${hash}`,
     );
   }
+  if (node.isDry) return would([`fetch ${name} ${version} again`]);
   const folder = `${node.home}/${packageFolder(pin)}`;
   const wasThere = exists(folder);
   await fetchPackage(verified, listed, folder);
@@ -177,6 +181,11 @@ async function activate(
   }
   if (isTranslator && (options.at ?? options.device) !== undefined) {
     throw new Exit("usage", `${name} is a translator, which takes neither --at nor --device`);
+  }
+  if (node.isDry) {
+    return would([
+      old ? `replace ${name} ${old.version} by ${version}` : `install ${name} ${version} from ${registry}`,
+    ]);
   }
   const pinned = packageFolder({ registry, name, version, hash });
   const folder = `${home}/${pinned}`;

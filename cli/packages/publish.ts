@@ -18,6 +18,7 @@ import { MANIFEST, readModuleFiles, WASM } from "../translators/modules/module_f
 import { print, printJson } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { REGISTRY } from "./registries.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 const DESCRIPTOR = "package.yaml";
 const DESCRIPTOR_BYTES_MAX = 64 * 1024;
@@ -67,11 +68,13 @@ export function defineWithdraw(command: Command): void {
     .argument("<package>", "its name")
     .argument("<version>", "a published version")
     .addOption(reasonOption())
+    .option(...DRY_RUN)
     .details('\nExamples:\n  lux9 registry withdraw weather 1.1.0 --reason "wrong units"')
     .action((name: string, version: string, options: PublishOptions & { reason: string }) =>
       publishing(REGISTRY, options, async (publisher) => {
         await withdrawPackage(publisher, name, version, options.reason);
-        if (options.json) printJson({ name, version, withdrawn: options.reason });
+        if (options.dryRun) would([`withdraw ${name} ${version}`], options.json);
+        else if (options.json) printJson({ name, version, withdrawn: options.reason });
         else print(`Withdrew ${name} ${version}`);
       })
     );

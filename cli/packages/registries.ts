@@ -51,6 +51,7 @@ export class Registries implements AsyncDisposable {
     readonly tree: Tree,
     readonly home: string,
     { registries, translators, servers }: Keys,
+    readonly isDry: boolean,
   ) {
     this.sources = new Map(Object.entries(registries ?? {}));
     const pinned = (name: string, path?: string) =>
@@ -63,13 +64,14 @@ export class Registries implements AsyncDisposable {
     ];
   }
 
-  static async reach({ home }: HomeOptions): Promise<Registries> {
+  static async reach({ home, dryRun = false }: HomeOptions): Promise<Registries> {
     await using stack = new AsyncDisposableStack();
     const tree = stack.use(await reach({ home }));
     const made = new Registries(
       tree,
       homeOf(home),
       parse(await tree.readText("/configuration/running.yaml"), { merge: true }) ?? {},
+      dryRun,
     );
     stack.move();
     return made;
@@ -129,7 +131,7 @@ export class Registries implements AsyncDisposable {
   async #volume(volume: string, isPinned: boolean) {
     for (const untilMs = performance.now() + ARRIVAL_MS_MAX;; await sleep(LOOK_MS)) {
       try {
-        const folder = await repositoryVolume(this.tree, volume, { isPinned, subscribe: true });
+        const folder = await repositoryVolume(this.tree, volume, { isPinned, subscribe: !this.isDry });
         if (folder === undefined) throw new NineError("ENOENT", `There is no volume ${volume}`);
         return treeStore(this.tree, folder);
       } catch (thrown) {

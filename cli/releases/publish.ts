@@ -10,6 +10,7 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { RELEASES } from "./kind.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function definePublish(command: Command): void {
   withPublishOptions(command, RELEASES)
@@ -28,6 +29,7 @@ export function defineWithdraw(command: Command): void {
   withPublishOptions(command, RELEASES)
     .argument("<version>", "a published version; it is withdrawn for every architecture")
     .addOption(reasonOption())
+    .option(...DRY_RUN)
     .details(`
 Channels skip it from now on. Nodes that run it keep it: publish a newer release, or use lux9 update rollback.
 
@@ -36,7 +38,8 @@ Examples:
     .action((version: string, options: PublishOptions & { reason: string }) =>
       publishing(RELEASES, options, async (publisher) => {
         await withdrawRelease(publisher, version, options.reason);
-        if (options.json) printJson({ version, withdrawn: options.reason });
+        if (options.dryRun) would([`withdraw the release ${version}`], options.json);
+        else if (options.json) printJson({ version, withdrawn: options.reason });
         else print(`Withdrew ${version}`);
       })
     );

@@ -8,6 +8,7 @@ import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { treePath } from "../paths/locate.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
   readonly in?: string;
@@ -30,6 +31,7 @@ export function define(command: Command): void {
     .option("--json", "as JSON")
     .option("--status", "show the state and size of the index")
     .option("--forget", "delete the index, until the next search")
+    .option(...DRY_RUN)
     .details(`
 Case and accents are ignored. The first search builds the index. Finding
 nothing is exit code 1.
@@ -45,9 +47,11 @@ async function run(words: readonly string[], options: Options): Promise<void> {
   if ([words.length > 0, options.status, options.forget].filter(Boolean).length !== 1) {
     throw new Exit("usage", "Give the words to search for, or --status, or --forget");
   }
+  dryRunNeeds("--forget", options.forget, options);
   await using tree = await reach(options);
   if (options.forget) {
     await using ctl = await tree.open("/search/ctl", O.WRONLY);
+    if (options.dryRun) return would(["delete the search index"], options.json);
     return void await ctl.write(0, new TextEncoder().encode("forget\n"));
   }
   if (options.status) {

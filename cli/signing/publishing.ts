@@ -100,6 +100,7 @@ export async function openPlace(
   const common = {
     keyFolder,
     command: `lux9 ${kind.command}`,
+    isDry: given.dryRun,
     validMs: given.valid && Math.ceil(given.valid) * 1000,
   };
   if (place.folder !== undefined) {

@@ -13,6 +13,7 @@ import {
   type RepositoryKind,
   withPublishOptions,
 } from "./publishing.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 const KEY_BYTES_MAX = 4096;
 
@@ -38,6 +39,7 @@ export function defineRekey(command: Command, kind: RepositoryKind): void {
   withPublishOptions(command, kind)
     .requiredOption("--root-key <file>", "the root key that init has written")
     .option("-y, --yes", "where the old key's folder is lost: sign the repository's contents without asking")
+    .option(...DRY_RUN)
     .details(`
 For a signing key that was stolen or lost, and for a root that expires after ten years. Nodes learn of the new key by
 themselves, and refuse the old one from then on. Only what was published from this key folder is signed again.
@@ -57,9 +59,15 @@ async function rekey(
   const { publisher, dropped } = await Publisher.rekey(options, rootKey, (targets) => {
     note(`This machine has no record of what was published. The repository lists:`);
     for (const [path, { sha256 }] of targets) note(`  ${visible(path)}  ${sha256}`);
-    confirmed("Sign all of these with the new key?", given.yes, "The key was not replaced");
+    confirmed("Sign all of these with the new key?", given.yes || given.dryRun, "The key was not replaced");
   });
   stack.use(publisher);
+  if (given.dryRun) {
+    return would([
+      `replace the signing key of ${options.store.label}`,
+      ...dropped.map((path) => `stop signing ${path}`),
+    ], given.json);
+  }
   await keepPlace(options.keyFolder, place);
   if (given.json) printJson({ signingKey: publisher.keyFile, dropped });
   else print(`The new signing key is ${visible(publisher.keyFile)}. Nodes refuse the old one from now on`);

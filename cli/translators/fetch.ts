@@ -4,12 +4,14 @@ import { checkName, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { reportInstalled } from "./install.ts";
+import { previewInstall, reportInstalled } from "./install.ts";
+import { DRY_RUN } from "../command_line/dry_run.ts";
 
 export function defineFetch(command: Command): void {
   withWhere(command)
     .argument("<name>", "a module that a recipe on a shared volume names")
     .argument("<hash>", "its SHA-256")
+    .option(...DRY_RUN)
     .details(`
 If another node has a module that this one lacks, reading the recipe's output fails with this command. The module is
 checked against the hash. It runs in the sandbox, and has no permissions until you allow them.
@@ -26,6 +28,7 @@ async function fetchModule(name: string, hash: string, where: Where): Promise<vo
     throw new Exit("usage", `${visible(hash)} is no SHA-256: write all 64 digits`);
   }
   await using tree = await reach(where);
+  if (where.dryRun) return await previewInstall(tree, name, hash);
   await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
   await reportInstalled(tree, name, hash);
 }

@@ -5,12 +5,13 @@ import type { Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { checkName, modulesOf, statusOf } from "../../faces/client/modules/mod.ts";
-import { checkForInstall, install } from "./modules/installed.ts";
+import { checkForInstall, install, requireUnpinned } from "./modules/installed.ts";
 import { isGalleryName } from "./modules/local_modules.ts";
 import { readModuleFiles, WASM } from "./modules/module_files.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 interface Options extends Where {
   name?: string;
@@ -25,6 +26,7 @@ export function defineInstall(command: Command): void {
     .argument("[what...]", "a translator's folder, a .wasm, or a name of the gallery (default: this folder)")
     .option("--name <name>", "the name to install it under (default: the manifest's, else the file's)")
     .option("--all", "install the whole gallery")
+    .option(...DRY_RUN)
     .details(`
 The modules of the gallery come with lux9, and work without being installed: ${GALLERY.join(", ")}.
 An installed copy stays the same when lux9 is updated.
@@ -67,9 +69,23 @@ export async function installAll(what: string[], { name, all, ...where }: Option
       );
       continue;
     }
+    if (where.dryRun) {
+      await previewInstall(tree, as, files.hash);
+      continue;
+    }
     await install(tree, as, files, manifest);
     await reportInstalled(tree, as, files.hash);
   }
+}
+
+export async function previewInstall(tree: Tree, name: string, hash: string): Promise<void> {
+  await requireUnpinned(tree, name);
+  const kind = (await modulesOf(tree)).get(name);
+  would([
+    `${
+      kind ? `replace the ${kind} translator ${name} by` : `install the translator ${name} with`
+    } sha256 ${hash}`,
+  ]);
 }
 
 export async function reportInstalled(tree: Tree, name: string, wanted: string): Promise<void> {

@@ -5,6 +5,8 @@ import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.t
 import { Exit } from "../exit.ts";
 import { print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { compareVersions } from "../../node/releases/manifest/mod.ts";
 
 const POLL_MS = 500;
 /** How long `--wait` bears a node that does not answer: it may be the one that restarts. */
@@ -44,6 +46,7 @@ Examples:
     .argument("<version>", "as in lux9 release list")
     .option("--canary <node>", "the node that tries it first (default: one that is there, and no voter)")
     .option("--wait", waitHelp)
+    .option(...DRY_RUN)
     .action((version: string, options: Options) =>
       give(["roll", version, ...options.canary === undefined ? [] : [options.canary]], options)
     );
@@ -60,7 +63,7 @@ Examples:
     "abort",
     "end the roll, and have channels skip its version",
     "A node on trial goes back. Updated nodes stay, until lux9 update rollback.\n\nExamples:\n  lux9 update abort",
-  ).action((options: Options) => give(["abort"], options));
+  ).option(...DRY_RUN).action((options: Options) => give(["abort"], options));
   subcommand(
     "rollback",
     "take the nodes with the newest version back to their previous one",
@@ -72,6 +75,7 @@ Examples:
   lux9 update rollback --wait`,
   )
     .option("--wait", waitHelp)
+    .option(...DRY_RUN)
     .action((options: Options) => give(["rollback"], options));
 }
 
@@ -79,9 +83,10 @@ Examples:
 async function give(words: readonly string[], { json, wait, canary: _, ...where }: Options): Promise<void> {
   if (words.length > 0) {
     await using tree = await reach(where);
-    await order(tree, ["update", ...words], "/ctl");
+    await order(tree, ["update", ...where.dryRun ? ["check"] : [], ...words], "/ctl");
   }
   let status = await readStatus(where);
+  if (where.dryRun) return would(effectsOf(words, status), json);
   if (wait) {
     if (status.warning) warn(status.warning);
     await follow(where, json ? () => {} : print);
@@ -92,6 +97,22 @@ async function give(words: readonly string[], { json, wait, canary: _, ...where 
   if (wait && (status.roll === undefined || status.roll.state === "stopped")) {
     throw new Exit("failed", status.roll?.reason ?? "The roll was aborted");
   }
+}
+
+/** The effects of an order that the node has checked. */
+function effectsOf([kind, wanted]: readonly string[], { nodes, roll }: UpdateStatus): string[] {
+  if (kind === "abort") {
+    return [
+      `end the roll of ${nodes.find(({ trying }) => trying)?.trying ?? roll?.version}, and skip that version`,
+    ];
+  }
+  if (kind === "roll") {
+    return nodes.filter(({ version }) => compareVersions(version, wanted) < 0)
+      .map(({ name, version }) => `update ${name} from ${version} to ${wanted}`);
+  }
+  const newest = nodes.map(({ version }) => version).sort(compareVersions).at(-1);
+  return nodes.filter(({ version, noWayBack }) => version === newest && noWayBack === undefined)
+    .map(({ name }) => `take ${name} back from ${newest} to its previous version`);
 }
 
 async function readStatus(where: Where): Promise<UpdateStatus> {

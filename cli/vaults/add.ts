@@ -6,6 +6,8 @@ import { type WhereAndJson, withWhere } from "../reach.ts";
 import { askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
 import type { VaultPlan } from "../../services/vaults/mod.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
 
 interface Options extends WhereAndJson {
   key?: string;
@@ -19,6 +21,7 @@ export function defineAdd(command: Command): void {
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
@@ -32,6 +35,14 @@ Examples:
 }
 
 async function add(volume: string, name: string, { key, newKey, json, ...where }: Options): Promise<void> {
+  dryRunNeeds("--new-key", newKey, where);
+  if (where.dryRun) {
+    await withNode(where, (tree) => volumeOf(tree, volume));
+    return would(
+      [`replace the paper key of ${volume} in ${name}, and use the new key for later vaults`],
+      json,
+    );
+  }
   const given = key === undefined ? undefined : await readPaperKey(key);
   const vault = vaultArgument(name);
   await withNode(where, async (tree) => {

@@ -8,6 +8,7 @@ import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { askVaults, readPaperKey, vaultArgument, vaultsOf } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
   key?: string;
@@ -24,6 +25,7 @@ export function defineRestore(command: Command): void {
     .option("--key <file>", KEY_HELP)
     .option("--as <name>", "the name of the restored volume")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 It needs only the vault and the paper key, and also works in a new home. It never replaces a volume that has files. It
 prints the date of the state: a vault could have kept a later one back. A vault node has its folder at vaults/stored in
@@ -59,8 +61,16 @@ async function restore(
 ): Promise<void> {
   const [volume, name] = second === undefined ? [undefined, first] : [first, second];
   const paperKey = await readPaperKey(key);
-  const command = { do: "restore", volume, vault: vaultArgument(name), as, paperKey };
+  // An older node refuses an unknown verb, but would ignore an unknown key and restore.
+  const command = {
+    do: where.dryRun ? "preview" : "restore",
+    volume,
+    vault: vaultArgument(name),
+    as,
+    paperKey,
+  };
   const rows = await withNode(where, (tree) => askVaults<RestoreRow[]>(tree, command));
+  if (where.dryRun) return preview(rows, json);
   report(
     rows,
     json,
@@ -69,6 +79,18 @@ async function restore(
         shellWord(name)
       } --key - goes on storing it there`,
   );
+}
+
+function preview(rows: readonly RestoreRow[], json: boolean | undefined): void {
+  const effects = rows.filter(({ problems }) => problems.length === 0)
+    .map(({ volume, vault, time }) =>
+      `restore the volume ${volume} from ${vault}, in the state of ${momentText(time!)}`
+    );
+  if (effects.length > 0) would(effects, json);
+  const problems = rows.flatMap(({ volume, vault, problems }) =>
+    problems.map((one) => `${volume} in ${vault}: ${one}`)
+  );
+  if (problems.length > 0) refuse(problems.join("; "));
 }
 
 async function check(

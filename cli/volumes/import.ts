@@ -11,6 +11,9 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { importTree } from "./archive/volume_import.ts";
 import { interruptible } from "../interrupt.ts";
+import { DRY_RUN, refuse } from "../command_line/dry_run.ts";
+import { previewImport } from "./archive/preview_import.ts";
+import { VOLUME_NAME } from "../../node/home/mod.ts";
 
 interface Options extends Where {
   over?: boolean;
@@ -25,6 +28,7 @@ export function defineImport(command: Command): void {
       "--encoding <name>",
       "convert names that are not UTF-8 from this encoding, as latin1 (default: keep their bytes)",
     )
+    .option(...DRY_RUN)
     .details(`
 Reads archives of tar, bsdtar and lux9 volume export, with times, modes, owners, extended attributes, hard links and
 all types of files. Paths that are absolute or contain .. are skipped, and symbolic links are not followed. If the
@@ -51,6 +55,12 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   await reader.peek();
   let found = (await volumesOf(tree)).find((one) => one.name === name);
   if (found === undefined) {
+    if (where.dryRun) {
+      if (!VOLUME_NAME.test(name)) {
+        refuse(`${JSON.stringify(name)} is not a volume name: see lux9 help volume create`);
+      }
+      return await previewImport(name, reader);
+    }
     await order(tree, ["volume", "create", name], "/ctl");
     found = (await volumesOf(tree)).find((one) => one.name === name);
   }
@@ -64,8 +74,9 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
       );
     }
   }
+  await using root = await tree.walk(at);
+  if (where.dryRun) return await previewImport(name, reader, root);
   await interruptible(() => "Stopped: everything imported so far is kept", async (signal) => {
-    await using root = await tree.walk(at);
     const { files, bytes, failed } = await importTree(root, reader, {
       principals: machinePrincipals(),
       signal,

@@ -4,6 +4,7 @@ import { Exit } from "../exit.ts";
 import { keepLocal } from "./local_globs.ts";
 import { note, print, printJson, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 interface Options extends Where {
   remove?: boolean;
@@ -16,6 +17,7 @@ export function defineLocal(command: Command): void {
     .argument("[globs...]", "folders to keep on this node, as in .gitignore")
     .option("--remove", "remove these globs")
     .option("--json", "print JSON")
+    .option(...DRY_RUN)
     .details(`
 New folders that match a glob, and new files in them, stay on this node. No copy gets them, and they have no history.
 Files that the volume already has stay in it. The command prints the globs in force.
@@ -28,8 +30,15 @@ Examples:
 
 async function local(name: string, globs: string[], { remove, json, ...where }: Options): Promise<void> {
   if (remove && globs.length === 0) throw new Exit("usage", "--remove needs the globs to remove");
+  dryRunNeeds("--remove", remove, where);
   await using tree = await reach(where);
-  await volumeOf(tree, name);
+  const { local: before = [] } = await volumeOf(tree, name);
+  if (where.dryRun) {
+    return would(
+      before.filter((glob) => globs.includes(glob)).map((glob) => `remove the glob ${glob} of ${name}`),
+      json,
+    );
+  }
   if (remove) await order(tree, ["volume", "unlocal", name, ...globs], "/ctl");
   else await keepLocal(tree, name, globs);
   const { local = [], localOrphans = [] } = await volumeOf(tree, name);

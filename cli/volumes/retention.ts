@@ -1,8 +1,10 @@
 import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { printJson, printTable } from "../output.ts";
+import { plural, printJson, printTable } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { retentionBounds } from "../../services/volumes/retention_bounds.ts";
 
 const SETTINGS = ["everything", "hourly", "daily", "size"] as const;
 
@@ -20,6 +22,7 @@ export function defineRetention(command: Command): void {
     .option("--size <bytes>", "the most that history may take, as 500MB or 10GiB, or none")
     .option("--reset", "use the node's bounds again")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. The oldest
 versions go first when history is larger than --size. Snapshots are kept, and do not count.
@@ -33,11 +36,28 @@ Examples:
 async function retention(name: string, options: Options): Promise<void> {
   await using tree = await reach(options);
   const words = SETTINGS.flatMap((key) => options[key] === undefined ? [] : [`${key}=${options[key]}`]);
+  if (options.dryRun) {
+    const before = new Map(Object.entries((await volumeOf(tree, name)).retention));
+    const changes = Object.entries(retentionBounds(words)).map(([key, value]) => {
+      const [setting, text] = rowOf(key, value);
+      return `change the bound "${setting}" of ${name}'s history from ${
+        rowOf(key, before.get(key))[1]
+      } to ${text}`;
+    });
+    return would(
+      [...options.reset ? [`give ${name} the node's bounds again`] : [], ...changes],
+      options.json,
+    );
+  }
   if (options.reset) words.unshift("reset");
   if (words.length > 0) await order(tree, ["volume", "retention", name, ...words], "/ctl");
   const { retention } = await volumeOf(tree, name);
   if (options.json) return printJson(retention);
   const { bytesMax, ...days } = retention;
-  const rows = Object.entries(days).map(([key, count]) => [key, `${count} ${count === 1 ? "day" : "days"}`]);
-  printTable([...rows, ["size", bytesMax === undefined ? "none" : bytesText(bytesMax)]]);
+  printTable(Object.entries({ ...days, bytesMax }).map(([key, value]) => rowOf(key, value)));
+}
+
+function rowOf(key: string, value: number | null | undefined): string[] {
+  if (key !== "bytesMax") return [key, plural(value!, "day")];
+  return ["size", typeof value === "number" ? bytesText(value) : "none"];
 }

@@ -6,4 +6,4 @@
 export { mcp } from "./http.ts";
 export { Journal, newSession, type Session } from "./journal.ts";
 export { serveStdio } from "./stdio.ts";
-export { changedPaths, undo } from "./undo.ts";
+export { changedPaths, previewUndo, undo } from "./undo.ts";

@@ -1,7 +1,7 @@
 /** Takes back a session's changes, and nobody else's. */
 import { ConditionFailed } from "../files/mod.ts";
 import { explained } from "../http/mod.ts";
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Agent, type Found, inspect, journaled, unchanged } from "./change.ts";
 import { type Change, type Journal, newSession, type Session, type State } from "./journal.ts";
 
@@ -19,6 +19,7 @@ export interface Undone {
   readonly kept: { readonly path: string; readonly reason: string }[];
 }
 
+const NOT_EMPTY = "it is not empty";
 const CHANGED = "somebody changed it since";
 const CHANGED_BETWEEN = "somebody changed it during the session; it is back at their version";
 
@@ -52,7 +53,6 @@ export function planUndo(changes: readonly Change[], now: State): { from: number
 /** A path that fails is reported, and the others go on. It can be run again, and be undone itself. */
 export async function undo(agent: Agent): Promise<Undone> {
   const { session, files, journal } = agent;
-  const open = journal.changes(session.id).filter(({ status }) => status !== "undone");
   const result: Undone = { undone: [], kept: [] };
   const { user, scopes, id } = session;
   const undoing = {
@@ -60,9 +60,7 @@ export async function undo(agent: Agent): Promise<Undone> {
     journal,
     session: newSession({ user, scopes, client: `undo of ${id}`, undoes: id }),
   };
-  // Newest first: files go before the folders that were made for them.
-  for (const [path, newestFirst] of Map.groupBy(open.toReversed(), ({ path }) => path)) {
-    const changes = newestFirst.toReversed();
+  for (const [path, changes] of openChanges(journal, session)) {
     try {
       const found = await inspect(files, path);
       const { from, restore } = planUndo(changes, found.state);
@@ -76,12 +74,47 @@ export async function undo(agent: Agent): Promise<Undone> {
       const reason = thrown instanceof ConditionFailed
         ? CHANGED
         : isFull
-        ? "it is not empty"
+        ? NOT_EMPTY
         : reasonOf(await explained(thrown, files.tree));
       result.kept.push({ path, reason });
     }
   }
   return journal.changes(undoing.session.id).length > 0 ? { ...result, session: undoing.session.id } : result;
+}
+
+/** The result that `undo` would have now. */
+export async function previewUndo({ session, files, journal }: Agent): Promise<Undone> {
+  const result: Undone = { undone: [], kept: [] };
+  const removed = new Set<string>();
+  for (const [path, changes] of openChanges(journal, session)) {
+    try {
+      const { state } = await inspect(files, path);
+      const { from, restore } = planUndo(changes, state);
+      for await (const { name } of restore && state === "directory" ? files.tree.list(path) : []) {
+        if (!removed.has(`${path}/${name}`)) throw new NineError("ENOTEMPTY", NOT_EMPTY);
+      }
+      if (restore?.before === "absent") removed.add(path);
+      if (from === 0) result.undone.push(path);
+      else {result.kept.push({
+          path,
+          reason: restore
+            ? "somebody changed it during the session; it would go back to their version"
+            : CHANGED,
+        });}
+    } catch (thrown) {
+      result.kept.push({ path, reason: reasonOf(thrown) });
+    }
+  }
+  return result;
+}
+
+/** The changes of each path that are not undone. The newest path comes first: files go before the folders that were made for them. */
+function openChanges(journal: Journal, { id }: Session): [string, Change[]][] {
+  const open = journal.changes(id).filter(({ status }) => status !== "undone");
+  return Array.from(
+    Map.groupBy(open.toReversed(), ({ path }) => path),
+    ([path, all]) => [path, all.toReversed()],
+  );
 }
 
 /** Once an undo is undone at a path, the changes that it took back hold again, and so on down the chain of undos. */

@@ -8,19 +8,19 @@ import { jsonText } from "../../node/service/status_text.ts";
 import { addDevice, listDevices, removeDevice } from "./device_control.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
-import { foldersOf, writeSecret } from "./server_home.ts";
-import { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
+import { foldersOf, hasSecret, writeSecret } from "./server_home.ts";
+import { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
 import { keepVersion } from "./versions.ts";
 import { DEVICE_ENTRY, DEVICE_NAME } from "./devices/settings.ts";
 
 const USAGE =
-  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], check-rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME";
+  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-rm and check-secret change nothing";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
   const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
   const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
-  if (verb !== "ls" && verb !== "dev-ls") {
+  if (verb !== "ls" && verb !== "dev-ls" && !verb.startsWith("check-")) {
     // The rest of the line may be a secret.
     const action = `server ${verb} ${name}`;
     servers.node.audit.recordCommand(user.name, action, "/servers.ctl");
@@ -35,12 +35,19 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
     case "add":
       return await add(servers, checked(SERVER_NAME, name, "The server's name"), rest);
     case "swap":
-    case "rollback": {
+    case "check-swap":
+    case "rollback":
+    case "check-rollback": {
+      const isSwap = verb.endsWith("swap");
       const server = servers.required(name);
-      const schema = verb === "swap" ? SWAP_ORDER : ROLLBACK_ORDER;
+      const schema = isSwap ? SWAP_ORDER : ROLLBACK_ORDER;
       const { probation, ...given } = checked(schema, parseJson(rest || "{}"), `The ${verb}`);
       const source = Object.keys(given).length > 0 ? checked(SERVER_ENTRY, given, "The swap") : undefined;
-      const swapped = await obeySwap(server, servers.node, verb === "swap" ? source : "previous", probation);
+      const wanted = isSwap ? source : "previous";
+      if (verb.startsWith("check-")) {
+        return { from: sourceOf(server.entry), to: sourceOf(await checkSwap(server, servers.node, wanted)) };
+      }
+      const swapped = await obeySwap(server, servers.node, wanted, probation);
       return { ...rowOf(server), ...swapped };
     }
     case "check-rm":
@@ -69,8 +76,10 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       return await addDevice(servers, name, checked(DEVICE_ENTRY, parseJson(rest), "The device"));
     case "dev-rm":
       return await removeDevice(servers, name);
+    case "check-secret":
     case "secret":
       checked(z.string().regex(VOLUME_NAME), name, "The secret's name");
+      if (verb === "check-secret") return { isStored: await hasSecret(servers.node.home, name) };
       await writeSecret(
         servers.node.home,
         name,

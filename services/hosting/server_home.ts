@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Errno, errnoOf, NineError, replaceFile } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, replaceFile, unless } from "../../os/mod.ts";
 
 /** The folders that a home has for one server. */
 export function foldersOf(
@@ -34,4 +34,8 @@ export async function writeSecret(home: string, name: string, value: string | nu
   const file = join(secretsFolder(home), name);
   if (value === null) return await Deno.remove(file);
   await replaceFile(file, value);
+}
+
+export async function hasSecret(home: string, name: string): Promise<boolean> {
+  return await unless(["ENOENT"], Deno.stat(join(secretsFolder(home), name))) !== undefined;
 }

@@ -147,7 +147,7 @@ async function prune(home: string, name: string): Promise<void> {
 }
 
 /** The module, or a program or script. One that is installed, or in a folder that the server may read, runs in place. */
-function sourceFile(home: string, { module, exec, grants }: WantedServer): string | undefined {
+export function sourceFile(home: string, { module, exec, grants }: WantedServer): string | undefined {
   const pathOf = (text: string) => resolve(home, withUserFolder(text));
   if (module !== undefined) return pathOf(module);
   const word = exec?.[codeIndex(exec)];

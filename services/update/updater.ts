@@ -123,9 +123,10 @@ export class Updater {
     return last?.kind === "failed" ? `${last.version} has failed here` : undefined;
   }
 
-  /** Takes the words of a line of `/ctl`. Resolves when the new order is final. */
+  /** Takes the words of a line of `/ctl`. Resolves when the new order is final. After `check` the order is only checked. */
   async command(words: readonly string[], signal: AbortSignal): Promise<void> {
-    const command = parseCommand(words);
+    const isCheck = words[0] === "check";
+    const command = parseCommand(isCheck ? words.slice(1) : words);
     const { agreed } = this.#host;
     for (let isDone = false; !isDone;) {
       await agreed.decide({ kind: "mark" }, signal);
@@ -140,7 +141,7 @@ export class Updater {
         present: new Set([files.name, ...presentPeers(agreed)]),
         newId: randomName(),
       });
-      isDone = await files.replace(ORDER_FILE, order, signal);
+      isDone = isCheck || await files.replace(ORDER_FILE, order, signal);
     }
   }
 

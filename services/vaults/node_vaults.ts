@@ -39,7 +39,7 @@ const COMMAND = z.discriminatedUnion("do", [
   z.object({ do: z.literal("sync"), volume: z.string().optional(), heals: z.boolean().optional() }),
   z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
   z.object({
-    ...{ do: z.enum(["restore", "check"]), vault: VAULT, paperKey: PAPER_KEY },
+    ...{ do: z.enum(["restore", "check", "preview"]), vault: VAULT, paperKey: PAPER_KEY },
     ...{ volume: z.string().optional(), as: z.string().optional() },
   }),
 ]);
@@ -153,6 +153,7 @@ export class NodeVaults {
           ...command,
           place,
           isCheck,
+          isPreview: command.do === "preview",
           signal,
           ...isCheck && { own: own?.file.folder },
         });

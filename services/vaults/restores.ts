@@ -34,6 +34,8 @@ export interface RestoreRequest {
   readonly as?: string;
   /** Deletes the replica again. */
   readonly isCheck: boolean;
+  /** Reads only the heads, and builds nothing. */
+  readonly isPreview?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -96,7 +98,13 @@ export class Restores {
       throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
     }
     if (volume !== undefined && chosen.length > 0) rows.length = 0;
-    for (const [folder, { name }] of chosen) rows.push(await this.#row(request, folder, request.as ?? name));
+    for (const [folder, described] of chosen) {
+      const name = request.as ?? described.name;
+      if (request.isPreview) {
+        const problems = await this.#checkFree(name).then(() => [], (thrown) => [reasonOf(thrown)]);
+        rows.push({ volume: name, vault, time: dateOf(described.time), problems });
+      } else rows.push(await this.#row(request, folder, name));
+    }
     return rows;
   }
 
@@ -153,14 +161,8 @@ export class Restores {
     name: string,
   ): Promise<Omit<RestoreRow, "volume" | "vault">> {
     const { volumes } = this.host;
-    const checkFree = async () => {
-      volumes.checkName(name);
-      if (await this.host.isUsed(name)) {
-        throw new NineError("EEXIST", `This node has a volume ${name}: choose another name with --as`);
-      }
-    };
     return this.#inTurn(async () => {
-      if (!isCheck) await checkFree();
+      if (!isCheck) await this.#checkFree(name);
       const { time, files, bytes, problems } = await this.#build(
         place,
         folder,
@@ -170,10 +172,17 @@ export class Restores {
       );
       const row = { time: dateOf(time), files, bytes, problems };
       if (isCheck) return row;
-      await checkFree();
+      await this.#checkFree(name);
       await volumes.mount(name, (await this.#install(name))[0]);
       return { ...row, at: volumes.placesOf(name) };
     });
+  }
+
+  async #checkFree(name: string): Promise<void> {
+    this.host.volumes.checkName(name);
+    if (await this.host.isUsed(name)) {
+      throw new NineError("EEXIST", `This node has a volume ${name}: choose another name with --as`);
+    }
   }
 
   #build(

@@ -1,8 +1,8 @@
-import { parseDurationIn, parseSize } from "../../lib/amounts.ts";
 import { type Call, type Later, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Volumes } from "./volumes.ts";
+import { retentionBounds } from "./retention_bounds.ts";
 
 export const VOLUME_USAGE =
   "volume create|serve|gc|rm NAME, volume purge NAME PATH, volume retention NAME reset|KEY=VALUE…, " +
@@ -68,7 +68,7 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
       ]);
     }
     if (command === "volume" && action === "retention" && words.length > 1) {
-      const bounds = boundsOf(words.slice(1).filter((word) => word !== "reset"));
+      const bounds = retentionBounds(words.slice(1).filter((word) => word !== "reset"));
       return await options.changeRetention(
         name,
         (before) => ({ ...!words.includes("reset", 1) && before, ...bounds }),
@@ -108,24 +108,6 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
     throw new NineError("EINVAL", `${JSON.stringify(line)}: write usage|purge VOLUME PATH`);
   }
   return await (await volumes.store(name)).report(about, namesIn(path));
-}
-
-/** Words such as `daily=30` and `size=2GB`. */
-function boundsOf(words: readonly string[]): RetentionConfig {
-  return Object.fromEntries(words.map((word) => {
-    const [, key, written = ""] = /^(everything|hourly|daily|size)=(.*)$/.exec(word) ?? [];
-    const text = written.trim();
-    if (key === "size") {
-      if (text === "none") return ["bytesMax", null];
-      if (Number.isSafeInteger(parseSize(text))) return ["bytesMax", parseSize(text)];
-    } else if (parseDurationIn("d", text) < 100_000) return [key, parseDurationIn("d", text)];
-    throw new NineError(
-      "EINVAL",
-      `${
-        JSON.stringify(word)
-      } is no bound: everything, hourly and daily take a number of days below 100000 or a time as 30min, 12h or 26w, and size takes none or a size as 500MB`,
-    );
-  }));
 }
 
 function checkSnapshotName(name: string): void {

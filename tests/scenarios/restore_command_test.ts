@@ -95,6 +95,13 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.equal(await sh("cat ../rc"), "one\n");
   });
 
+  await t.step("folder add without PATH takes a free /data/NAME, and keeps it when repeated", async () => {
+    await sh(
+      "for d in x y; do mkdir -p ../$d/notes; echo $d > ../$d/notes/$d; done; for d in x y x; do lux9 folder add ../$d/notes; done",
+    );
+    assert.equal(await sh("lux9 ls /data/notes; lux9 ls /data/notes-2; ls ../x/notes"), "x\ny\nx\n");
+  });
+
   await t.step("--dry-run changes nothing", async () => {
     await sh("lux9 snapshot create data dry");
     for (

@@ -92,6 +92,9 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
 
     await t.step("a rollback brings the configuration of that time", async () => {
       await run("serve", folder, "/extra");
+      assert.match(await run("update", "rollback", "--dry-run"), /^Would take .* back from 0\.2\.0/);
+      assert.match(await run("update", "roll", "0.2.0", "--dry-run"), /^Would change nothing/);
+      assert.equal(JSON.parse(await run("update", "status", "--json")).roll.kind, "roll");
       await run("update", "rollback", "--wait");
       await when("it is back", ({ version, trial }) => version === "0.1.0" && !trial);
       assert.equal(config(), YAML);

@@ -55,12 +55,16 @@ Deno.test("a vault's volumes are told apart by more than their names", async (t)
   await using node = await startNode();
   const { on, fails, usb, key } = node;
   await node.write("/data/note", "mine");
+  // Neither of these counts as a restored file.
+  await node.client.mkdir("/data/folder", 0o755);
+  await node.write("/data/gone", "removed");
+  await node.client.remove("/data/gone");
   await on("vault", "add", "data", usb, ...key);
   const own = `${usb}/${readdirSync(usb)[0]}`;
 
   await t.step("a restored copy does not take the place of its original", async () => {
     await fails(/name the folder above it/, "vault", "restore", own, ...key);
-    await on("vault", "restore", usb, "--as", "again", ...key);
+    assert.match(await on("vault", "restore", usb, "--as", "again", ...key), /, 1 file, /);
     await fails(/again is a copy of data.*lux9 vault rm data/, "vault", "add", "again", usb, ...key);
     assert.match(await on("vault", "ls"), /^data /m);
     await on("vault", "rm", "data", usb);

@@ -1,8 +1,8 @@
 import type { Command } from "../../command_line/command.ts";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import { rightsOf } from "../../../node/config/mod.ts";
-import { Errno, errnoOf, isWithin, unless } from "../../../os/mod.ts";
+import { rightsOf, withdrawnIn } from "../../../node/config/mod.ts";
+import { Errno, errnoOf, isWithin, NineError, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../order_mesh.ts";
@@ -12,6 +12,8 @@ import { askIn } from "../../policies/ask.ts";
 import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
+import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { deniedIn } from "../../../services/mesh/export_edits.ts";
 
 interface Options extends Where {
   write?: boolean;
@@ -103,6 +105,7 @@ export function defineDeny(command: Command): void {
     .option("--listen [host:port]", "these addresses to listen on, or all", collect)
     .option("--cpu", "running programs")
     .option("--dev [name]", "this device, or all", collect)
+    .option(...DRY_RUN)
     .details(`
 It holds at once, for open files, connections and running jobs too.
 
@@ -120,7 +123,7 @@ async function deny(node: string, typed: string | undefined, options: Options): 
   let noEntry: unknown;
   const all: AllowedNode[] = await withMesh(options, async (tree) => {
     if (path === undefined) await requireGrants(tree);
-    await orderMesh(tree, words).catch((thrown) => {
+    await (options.dryRun ? checkDeny(tree, node, path, options) : orderMesh(tree, words)).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       noEntry = thrown;
     });
@@ -128,17 +131,22 @@ async function deny(node: string, typed: string | undefined, options: Options): 
     return JSON.parse(await unless(["ENOENT"], tree.readText("/mesh/allowed.json")) ?? "[]");
   });
   const left = all.find((one) => one.node === node);
-  const paths = path === undefined ? [] : left?.paths ?? [];
+  const paths = path === undefined
+    ? []
+    : left?.paths.filter((one) => !options.dryRun || one.path !== path) ?? [];
   const wider = sentences({ node, paths: paths.filter((one) => isWithin(path!, one.path)) });
   const taken = visible(path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" "));
   if (wider.length > 0) {
-    const entry = noEntry ? `There is no entry for ${taken}` : `The entry for ${taken} is removed`;
+    const entry = noEntry
+      ? `There is no entry for ${taken}`
+      : `The entry for ${taken} ${options.dryRun ? "would be" : "is"} removed`;
     throw new Exit(
       "failed",
       `${entry}, but a wider one includes it: ${wider.join("; ")}. Deny that too`,
     );
   }
   if (noEntry) throw noEntry;
+  if (options.dryRun) return would([`take ${taken} from ${node}`]);
   print(`${visible(node)} is not allowed ${taken} any more`);
   // Whether another range has these addresses can depend on name lookups, so all are named.
   const ranges = { net: options.net && left?.net, listen: options.listen && left?.listen };
@@ -150,6 +158,24 @@ async function deny(node: string, typed: string | undefined, options: Options): 
     })
   ) {
     note(`Another entry stays: ${line}`);
+  }
+}
+
+/** Tries the node's edit on a copy of lux9.yaml, and throws ENOENT as the node would. */
+async function checkDeny(
+  tree: Tree,
+  node: string,
+  path: string | undefined,
+  options: Options,
+): Promise<void> {
+  await meshStatusOf(tree);
+  const text = await tree.readText("/configuration/running.yaml");
+  if (path === undefined) {
+    const [net, listen, dev] = [options.net, options.listen, options.dev]
+      .map((value) => value && (Array.isArray(value) ? value.flatMap((one) => one.split(",")) : []));
+    withdrawnIn(text, node, { net, listen, dev, cpu: options.cpu });
+  } else if (deniedIn(text, node, path) === undefined) {
+    throw new NineError("ENOENT", `${node} has no entry for ${path}: lux9 mesh allowed lists the entries`);
   }
 }
 

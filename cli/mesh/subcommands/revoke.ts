@@ -1,10 +1,11 @@
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
-import { DRY_RUN, refuse, would } from "../../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { checkAdmin } from "../check_admin.ts";
 
 interface Options extends Where {
   recovery?: boolean;
@@ -29,13 +30,7 @@ Examples:
 
 async function revoke(node: string, { recovery, ...where }: Options): Promise<void> {
   if (where.dryRun) {
-    const { members, role } = await withMesh(where, meshStatusOf);
-    if (!members.some(({ name }) => name === node)) {
-      refuse(`The mesh has no node ${node}: see lux9 mesh peers`);
-    }
-    if (role !== "admin" && !recovery) {
-      refuse("Only an admin may revoke a node: run this on one, or pass --recovery");
-    }
+    await checkAdmin(where, [node], recovery);
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);

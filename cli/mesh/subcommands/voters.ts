@@ -7,6 +7,8 @@ import { recoveryWords } from "../recovery_key.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
+import { DRY_RUN, dryRunNeeds, refuse, would } from "../../command_line/dry_run.ts";
+import { checkAdmin } from "../check_admin.ts";
 
 interface Options extends Where {
   json?: boolean;
@@ -21,6 +23,7 @@ export function defineVoters(command: Command): void {
     .option("--reset", "begin a new era from this node's last checkpoint, with this node as its only voter")
     .option("--recovery", "sign --reset with the recovery key, which is read from the standard input")
     .option("--json", "as JSON")
+    .option(...DRY_RUN)
     .details(`
 Voters make changes of /agreed final. Choose three machines that are always on.
 
@@ -45,6 +48,19 @@ async function voters(change: string | undefined, nodes: string[], options: Opti
   }
   if (reset ? change : recovery) {
     throw new Exit("usage", "--reset takes no nodes, and --recovery is for --reset");
+  }
+  dryRunNeeds("remove and --reset", reset || change === "remove", where);
+  if (where.dryRun) {
+    await checkAdmin(where, [], recovery);
+    const { voters }: VotersStatus = JSON.parse(
+      await withMesh(where, (tree) => readMesh(tree, "voters.json")),
+    );
+    const names = voters.map(({ name }) => name);
+    if (reset) return would([`replace the voters ${names.join(", ")} by this node, in a new era`], json);
+    const unknown = nodes.find((node) => !names.includes(node));
+    if (unknown !== undefined) refuse(`${unknown} is no voter: see lux9 mesh voters`);
+    if (names.every((name) => nodes.includes(name))) refuse("No voter would be left: add another first");
+    return would(nodes.map((node) => `remove ${node} from the voters`), json);
   }
   const words = await recoveryWords(recovery);
   await withMesh(where, async (tree) => {

@@ -95,7 +95,7 @@ export async function uninstall(tree: Tree, name: string, { dryRun = false } = {
 }
 
 /** The node would put a pinned translator back at its next start. */
-async function requireUnpinned(tree: Tree, name: string): Promise<void> {
+export async function requireUnpinned(tree: Tree, name: string): Promise<void> {
   if (!await exists(tree, `${TRANSLATORS}/${name}/${PIN_FILE}`).catch(() => false)) return;
   throw new NineError("EPERM", `${name} is a package of a registry: lux9 registry rm ${name} removes it`);
 }

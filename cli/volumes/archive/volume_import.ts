@@ -335,7 +335,7 @@ async function readOf(reader: TarReader, into: Uint8Array): Promise<number | nul
 }
 
 /** The names of a path in an archive. EINVAL for one that leads elsewhere, or that no file can have. */
-function namesOf(path: string): string[] {
+export function namesOf(path: string): string[] {
   const wrong = (why: string) =>
     new NineError("EINVAL", `Skipped: its path or target ${JSON.stringify(path.slice(0, 300))} ${why}`);
   if (path.startsWith("/")) throw wrong("is absolute");

@@ -24,6 +24,8 @@ export interface PublisherOptions {
   readonly nowMs?: number;
   /** `lux9 release` or `lux9 registry`, for messages. */
   readonly command?: string;
+  /** `sign` and `rekey` make their checks, and write nothing. */
+  readonly isDry?: boolean;
 }
 
 const RECORD = z.object({
@@ -145,10 +147,11 @@ export class Publisher implements Disposable {
   }
 
   static async #locked<T>(
-    { keyFolder }: PublisherOptions,
+    { keyFolder, isDry }: PublisherOptions,
     use: (record: SignedRecord | undefined, lock: Disposable) => Promise<T>,
   ): Promise<T> {
-    const lock = await lockFolder(keyFolder);
+    // Locking would make a missing folder.
+    const lock = isDry && !exists(keyFolder) ? new DisposableStack() : await lockFolder(keyFolder);
     try {
       const text = await unless(["ENOENT"], Deno.readTextFile(`${keyFolder}/signed.json`));
       return await use(
@@ -227,6 +230,7 @@ export class Publisher implements Disposable {
         `The root has expired by this machine's clock: ${this.#command} rekey renews it`,
       );
     }
+    if (this.#options.isDry) return;
     for (const [path, target] of this.targets) {
       // A clock that was ahead would else keep the release out of `stable` until that date.
       if (Number(target.custom.publishedMs) > nowMs + CLOCK_SLACK_MS) {
@@ -257,6 +261,7 @@ export class Publisher implements Disposable {
   }
 
   async #withNewKey(rootKey: SigningKey): Promise<this> {
+    if (this.#options.isDry) return this;
     const { roots } = this.#record;
     const oldFile = roots.length > 0 ? this.keyFile : undefined;
     const secret = newSecret();

@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
+export { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
 export { Swapper } from "./swapper.ts";
 export { codeOf } from "./version.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { duration } from "../../../lib/amount_schemas.ts";
-import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { keepVersion } from "../versions.ts";
+import { errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { keepVersion, sourceFile } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
@@ -25,12 +25,7 @@ export async function obeySwap(
   source: Code | "previous" | undefined,
   probationSeconds: number | undefined,
 ): Promise<Swapped> {
-  if (config.servers?.[name] === undefined) {
-    throw new NineError(
-      "EINVAL",
-      `${name} serves a mount of lux9.yaml with Lux9's own code: it has no other version`,
-    );
-  }
+  requireSwappable(name, config);
   async function copied(given: Code): Promise<Code> {
     const code = { ...codeOf(given), version: undefined };
     try {
@@ -46,4 +41,27 @@ export async function obeySwap(
       : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }));
   await swaps.recorder.written;
   return swapped;
+}
+
+/** The code that `obeySwap` would start. It is neither copied nor run. */
+export async function checkSwap(
+  { name, swaps }: { readonly name: string; readonly swaps: Swapper },
+  { home, config }: ServiceContext,
+  source: Code | "previous" | undefined,
+): Promise<Code> {
+  requireSwappable(name, config);
+  if (source === "previous") return swaps.previousCode();
+  const code = source ?? swaps.code;
+  const file = sourceFile(home, code);
+  if (file === undefined || await unless(["ENOENT"], Deno.stat(file))) return code;
+  throw new NineError("ENOENT", `The server ${name} cannot be swapped: there is no file ${file}`);
+}
+
+function requireSwappable(name: string, config: ServiceContext["config"]): void {
+  if (config.servers?.[name] === undefined) {
+    throw new NineError(
+      "EINVAL",
+      `${name} serves a mount of lux9.yaml with Lux9's own code: it has no other version`,
+    );
+  }
 }

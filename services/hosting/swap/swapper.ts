@@ -135,13 +135,15 @@ export class Swapper {
 
   /** A swap to the version before the last swap. */
   rollback(options: SwapOptions): Promise<Swapped> {
-    return this.swap(() => {
-      if (this.#state.previous) return this.#state.previous.code;
-      throw new NineError(
-        "ENOENT",
-        `The server ${this.#server.name} has no previous version: it was never swapped`,
-      );
-    }, options);
+    return this.swap(() => this.previousCode(), options);
+  }
+
+  previousCode(): Code {
+    if (this.#state.previous) return this.#state.previous.code;
+    throw new NineError(
+      "ENOENT",
+      `The server ${this.#server.name} has no previous version: it was never swapped`,
+    );
   }
 
   /** The instance for the supervisor to start now. */

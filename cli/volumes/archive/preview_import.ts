@@ -1,0 +1,27 @@
+import { NineError, reasonOf, type RemoteFile } from "../../../9p/mod.ts";
+import { unless } from "../../../os/mod.ts";
+import { would } from "../../command_line/dry_run.ts";
+import { Exit } from "../../exit.ts";
+import { plural, visible, warn } from "../../output.ts";
+import type { TarReader } from "../../tar/mod.ts";
+import { namesOf } from "./volume_import.ts";
+
+/** For `--dry-run`: names the files that an import would replace, and counts the new ones. A new volume has no `root`. */
+export async function previewImport(volume: string, reader: TarReader, root?: RemoteFile): Promise<void> {
+  let added = 0;
+  let hasFailed = false;
+  for (let entry; (entry = await reader.next());) {
+    try {
+      if ("refused" in entry) throw new NineError("EOPNOTSUPP", `Skipped: ${entry.refused}`);
+      const names = namesOf(entry.path);
+      await using there = root && await unless(["ENOENT", "ENOTDIR"], root.walk(names));
+      if (!there) added += Number(entry.kind !== "directory");
+      else if (!there.isDirectory || entry.kind !== "directory") would([`replace ${names.join("/")}`]);
+    } catch (thrown) {
+      hasFailed = true;
+      warn(`${visible(entry.path.slice(0, 300))}: ${reasonOf(thrown)}`);
+    }
+  }
+  would([`add ${plural(added, "file")} to the ${root ? "" : "new "}volume ${volume}`]);
+  if (hasFailed) throw new Exit("failed", "");
+}

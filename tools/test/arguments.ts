@@ -1,0 +1,49 @@
+import { parseArgs } from "node:util";
+
+const USAGE = `Usage: ./lux9 test [PATH…] [options]
+
+Runs the tests in the given files and folders, or else the light tests.
+
+  --filter TEXT  only tests with this text in their names
+  --checks       the short tier of CI
+  --all          every test
+  --part K/N     with --all: one of N parts
+  --again        with --all: repeat the jobs that have passed
+  --summary      print the results of --all so far
+  --record       with PATH: record the processor time of each file
+  --list         print the jobs, and run nothing
+  --verbose      also print the output of jobs that pass
+
+docs/design/testing.md describes the tiers.`;
+
+const CONFIG = {
+  allowPositionals: true,
+  options: {
+    help: { type: "boolean", short: "h" },
+    checks: { type: "boolean", default: false },
+    all: { type: "boolean", default: false },
+    part: { type: "string", default: "1/1" },
+    again: { type: "boolean", default: false },
+    summary: { type: "boolean", default: false },
+    filter: { type: "string" },
+    record: { type: "boolean", default: false },
+    list: { type: "boolean", default: false },
+    verbose: { type: "boolean", default: false },
+    // For .ci/run: a file that exists while the programs that tests call are being installed, and the seconds that it has used.
+    installing: { type: "string" },
+    spent: { type: "string", default: "0" },
+  },
+} as const;
+
+/** The runner's command line. Exits with the usage after `--help` or a mistake. */
+export function readArguments(args: string[]): ReturnType<typeof parseArgs<typeof CONFIG>> {
+  try {
+    const parsed = parseArgs({ ...CONFIG, args });
+    if (!parsed.values.help) return parsed;
+  } catch (thrown) {
+    console.error(`${(thrown as Error).message.split(". ")[0]}\n\n${USAGE}`);
+    Deno.exit(2);
+  }
+  console.log(USAGE);
+  Deno.exit(0);
+}
