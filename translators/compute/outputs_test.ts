@@ -13,6 +13,7 @@ import { WasmEngine } from "../engine/mod.ts";
 import { wasmOf } from "../wasmtime/wat.ts";
 import { Grants, Library } from "../library/mod.ts";
 import { Compute, type Opened, type Output, Outputs } from "./mod.ts";
+import { assertTook } from "../../tests/slowness.ts";
 
 const GALLERY = fileURLToPath(new URL("../gallery", import.meta.url));
 const never = new AbortController().signal;
@@ -420,13 +421,13 @@ test("Looks at many slow files at once begin few runs, which end soon after", {}
   );
   const begun = performance.now();
   strictEqual((await Promise.all(looks)).filter(({ size }) => size > 0).length, 0);
-  ok(performance.now() - begun < 2000);
+  assertTook(performance.now() - begun, 2000, "Looking at all");
   const { running } = computing.outputs.options.compute;
   ok(running <= 4, `${running} runs that nobody waits for`);
   // Nobody who reads waits for them: they give way.
   const opened = performance.now();
   strictEqual((await computing.text("q")).trim(), "quick");
-  ok(performance.now() - opened < 300, `${performance.now() - opened} ms`);
+  assertTook(performance.now() - opened, 300, "A quick read");
   await sleep(600);
   strictEqual(computing.outputs.options.compute.running, 0);
 });
