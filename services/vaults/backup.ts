@@ -84,16 +84,20 @@ export class Backup {
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
   }
 
-  /** Notices a disk that was unplugged or exchanged since the last update. */
+  /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
   async look(): Promise<void> {
     const [{ place }, settled] = [this.file, this.#settled];
-    if (!("path" in place) || settled === undefined || this.#trouble) return;
+    const wasAway = this.#trouble?.state === "away";
+    if (!("path" in place) || !wasAway && (settled === undefined || this.#trouble)) return;
     const vault = await connect(this.host, place, this.#stop.signal);
     try {
-      if (JSON.stringify([await this.#heads(vault), this.#members()]) === settled) return;
+      const found = JSON.stringify([await this.#heads(vault), this.#members()]);
+      if (!wasAway && found === settled) return;
+      if (this.#trouble?.state === "away") this.#trouble = undefined;
       if (this.#settled === settled) this.#settled = undefined;
     } catch (thrown) {
       this.#failed(thrown);
+      if (wasAway) return;
     } finally {
       vault.close();
     }
