@@ -1,7 +1,8 @@
 import { escapeJson, escapeLines, escapeText } from "../lib/text/escape.ts";
+import { shellWord } from "../lib/text/shell_word.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
-export { shellWord } from "../lib/text/shell_word.ts";
+export { shellWord };
 
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;
@@ -61,10 +62,17 @@ export function note(line: string): void {
 
 /**
  * Escapes untrusted text for a terminal. Backslashes are doubled, so that escapes are unambiguous, except in `\xf6`, the
- * notation for names that are not UTF-8.
+ * notation for names that are not UTF-8, and in `'\''`, the quote in a command that the user will copy.
  */
 export function visible(text: string): string {
-  return escapeText(text.replace(/\\(?!x)/g, "\\\\"));
+  return escapeText(text.replace(/\\(?!x|'')/g, "\\\\"));
+}
+
+/** A word for a printed command. Characters that `visible` would change are written as bytes, in the shell's `$'…'`. */
+export function printedWord(word: string): string {
+  if (visible(shellWord(word)) === shellWord(word)) return shellWord(word);
+  const escape = (text: string) => utf8.encode(text).toHex().replace(/../g, "\\x$&");
+  return `$'${word.replace(/[^\w ./-]+/g, escape)}'`;
 }
 
 /** Rows as columns, two blanks apart; `right` names the columns that hold numbers. */

@@ -1,6 +1,7 @@
 import { type Call, type ErrorReport, type FileServer, type Later, NineError, then } from "../9p/mod.ts";
 import { Namespace } from "../namespace/mod.ts";
-import { ctl, type CtlFile, splitWords } from "../servers/ctl/mod.ts";
+import { splitLines, splitWords } from "../lib/text/words.ts";
+import { ctl, type CtlFile } from "../servers/ctl/mod.ts";
 import { AuditLog } from "../node/audit/mod.ts";
 import { Configuration } from "../node/config/mod.ts";
 import { auditFolder } from "../node/home/mod.ts";
@@ -93,6 +94,7 @@ function control(services: RunningServices, { policies, audit }: ServiceContext)
   return {
     mode: 0o600,
     text: () => "",
+    splitLines,
     command(line: string, by: Call): Later<void> {
       const words = splitWords(line);
       const rule = policies.checkControl(words, by.user);

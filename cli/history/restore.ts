@@ -4,7 +4,7 @@ import { whereWords } from "../command_line/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
-import { plural, print, printLines, shellWord, visible } from "../output.ts";
+import { plural, print, printedWord, printLines, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
@@ -75,7 +75,7 @@ async function restore(
     return print("It did not exist before: to undo this, remove it");
   }
   // Without the path, it would also take back later work in the rest of the volume.
-  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(shellWord).join(" ");
+  const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(printedWord).join(" ");
   print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
   print(`That also takes back later changes of ${inside === "" ? "the whole volume" : what}`);
 }

@@ -18,6 +18,8 @@ import {
 
 /** Removals that follow each other within this time count as one `rm -r`. */
 const REMOVAL_GAP_MS = 2000;
+/** An empty version that is replaced within this time is part of a save: 9pfuse truncates a file before it opens it. */
+const SAVE_MS = 60_000;
 
 /** A state of the path, below `/snap`. A version of a file may belong to no kept moment. */
 export interface Source {
@@ -63,7 +65,15 @@ export async function sourceOf(
   if (last && (await lstat(files, pathAt(past, last)))?.type !== "file") {
     return sourceAt(past, await beforeRemoval(files, past, last));
   }
-  for (const { source } of (await unless(["ENOENT"], historyOf(tree, path)))?.versions ?? []) {
+  const versions = (await unless(["ENOENT"], historyOf(tree, path)))?.versions ?? [];
+  const { saved = [], truncated = [] } = Object.groupBy(
+    versions,
+    ({ size, time }, i) =>
+      size === 0 && versions[i - 1]?.size && Date.parse(versions[i - 1].time) - Date.parse(time) < SAVE_MS
+        ? "truncated"
+        : "saved",
+  );
+  for (const { source } of [...saved, ...truncated]) {
     // Saving a file unchanged makes a version too.
     const isPresent = present &&
       await isEqual(files, present, { ...await files.stat(source), mode: present.mode });
@@ -75,6 +85,7 @@ export async function sourceOf(
     `History has no earlier version of ${visible(path)}${
       past.more ? " among its latest changes: name a time" : ""
     }. ` +
+      (present ? "If it was renamed, try its old name. " : "") +
       "lux9 restore lists the files that were removed lately. After a lost disk, use lux9 vault restore",
   );
 }

@@ -1,10 +1,11 @@
 import { volumesOf } from "../../faces/client/control/mod.ts";
+import { historyOf } from "../../faces/client/history/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
 import { joinPath, unless } from "../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
-import { pastOf, pathAt, stepsOf } from "./past.ts";
+import { pastOf, stepsOf } from "./past.ts";
 
 const SHOWN_MAX = 30;
 
@@ -39,7 +40,7 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
   const seen = new Set<string>();
   const gone = new Set<string>();
   const past = await pastOf(files, root);
-  for await (const { before, time, differences } of stepsOf(files.tree, past)) {
+  for await (const { time, differences } of stepsOf(files.tree, past)) {
     for (const one of differences) {
       const path = joinPath(root, one.path);
       const isRemoved = one.kind === "removed";
@@ -54,12 +55,18 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
       }
       if (isRemoved === (await files.find(path, { follow: false }) !== undefined)) continue;
       if (isRemoved) gone.add(path);
-      // A new file is empty before its first write.
-      else if ((await files.find(pathAt(past, before) + one.path))?.size === 0) continue;
+      else if (await isNew(files, path)) continue;
       if (losses.push({ time, change: isRemoved ? "removed" : "replaced", path }) === SHOWN_MAX) {
         return losses;
       }
     }
   }
   return losses;
+}
+
+/** A new file changes too: it is empty at first, and a large one is written in parts. */
+async function isNew(files: Files, path: string): Promise<boolean> {
+  if ((await files.find(path, { follow: false }))?.type !== "file") return false;
+  const history = await unless(["ENOENT", "EOPNOTSUPP"], historyOf(files.tree, path));
+  return history?.versions.slice(1).every(({ size }) => size === 0) ?? false;
 }

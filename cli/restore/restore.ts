@@ -11,7 +11,7 @@ import { transfer } from "../copy/transfer.ts";
 import { Exit } from "../exit.ts";
 import { TIMES_HELP } from "../history/moment.ts";
 import { interruptible } from "../interrupt.ts";
-import { note, plural, print, printJson, printLines, shellWord, visible } from "../output.ts";
+import { note, plural, print, printedWord, printJson, printLines, shellWord, visible } from "../output.ts";
 import { locate, treePath } from "../paths/locate.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { confirmed } from "../terminal/confirmed.ts";
@@ -136,7 +136,7 @@ async function inPlace(
   const before = `before-restore-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   await order(files.tree, ["snapshot", "create", volume, before], "/ctl");
   const isClear = await treePath(path, options, USE).then((found) => found === path, () => false);
-  const undo = `lux9 restore ${shellWord(isClear ? path : `/${path}`)} ${before} --exact${
+  const undo = `lux9 restore ${printedWord(isClear ? path : `/${path}`)} ${before} --exact${
     changes.length > 1 ? " --yes" : ""
   }${whereWords(options)}`;
   try {

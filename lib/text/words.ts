@@ -22,6 +22,11 @@ export function splitWords(line: string): string[] {
   return words;
 }
 
+/** The lines for `splitWords`. A newline in a quoted word, as in a file's name, ends no line. */
+export function splitLines(text: string): string[] {
+  return text.match(/(?:(?<!\S)'(?:[^']|'')*'(?!\S)|[^\n])+/g) ?? [];
+}
+
 /** The word as `splitWords` reads it back. */
 export function quoteWord(word: string): string {
   return word !== "" && !/[\s']/.test(word) ? word : `'${word.replaceAll("'", "''")}'`;

@@ -14,6 +14,8 @@ export interface CtlFile {
   readonly isDialogue?: boolean;
   /** The most that one write may have; absent: 8 KiB. */
   readonly lineBytesMax?: number;
+  /** Divides a write into commands, for a file whose commands may contain newlines. */
+  readonly splitLines?: (text: string) => string[];
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
   readonly mode?: number;
   /** For a file beside another server's: it vanishes with its directory, so removing it succeeds and does nothing. */
@@ -103,7 +105,8 @@ export function writeCtl(
     );
   }
   const count = data.byteLength;
-  const lines = textOf(data, name).split("\n").filter((line) => line.trim() !== "");
+  const text = textOf(data, name);
+  const lines = (file.splitLines?.(text) ?? text.split("\n")).filter((line) => line.trim() !== "");
   const take = (line: string) =>
     file.answer
       ? then(file.answer(line, call), (text) => void (handle.bytes = utf8.encode(text)))

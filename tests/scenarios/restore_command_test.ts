@@ -11,7 +11,7 @@ Deno.test("commands in a synced folder", async (t) => {
   Deno.mkdirSync(cwd);
   const env = { XDG_DATA_HOME: `${top}/home`, PATH: `${PROGRAM_ROOT}:${Deno.env.get("PATH")}` };
   const sh = async (script: string, expected = 0): Promise<string> => {
-    const { code, stdout } = await new Deno.Command("sh", {
+    const { code, stdout } = await new Deno.Command("bash", {
       args: ["-ec", `exec 2>&1; ${script}`],
       cwd,
       env,
@@ -118,6 +118,30 @@ Deno.test("commands in a synced folder", async (t) => {
       assert.match(await sh(`lux9 ${words} --dry-run`), /^Would /);
     }
     assert.match(await sh("lux9 snapshot diff data dry; cat ../copy"), /^No changes.*\none\n$/);
+  });
+
+  for (const name of [`"it's"`, "'a\\b'", "$'new\\nline'"]) {
+    await t.step(`${name} goes back, and the printed command undoes it`, async () => {
+      await sh(`echo one > ${name}; lux9 folder scan .; echo two > ${name}`);
+      const output = await sh(`lux9 restore ${name}; cat ${name}`);
+      assert.match(output, /\none\n$/);
+      await undo(output);
+      assert.equal(await sh(`cat ${name}`), "two\n");
+    });
+  }
+
+  await t.step("a save that first empties the file, as through 9pfuse, is one version", async () => {
+    await sh("for text in one '' two; do printf %s $text > saved; lux9 folder scan .; done");
+    assert.match(
+      await sh("lux9 restore; lux9 restore saved; cat saved"),
+      /replaced +\/data\/p\/saved\n.*\none$/s,
+    );
+  });
+
+  await t.step("status notices that a vault's disk is back", async () => {
+    await sh("lux9 vault add data ../usb; lux9 status --wait; mv ../usb ../unplugged");
+    assert.match(await sh("lux9 status --short"), /usb: away/);
+    assert.match(await sh("mv ../unplugged ../usb; lux9 status --wait"), /usb: backed up/);
   });
 
   await t.step("an error has its reason or a next step", async () => {
