@@ -21,7 +21,10 @@ export function backupLines(facts: Facts): Line[] {
       return {
         ...line(name, state + holds),
         level: finding ? "attention" : "ok",
-        command: finding ? remedyText(finding) : `${commandOf("vault", "add", name, "DIR")} # ${DIR_HINT}`,
+        // A share would publish the volume, and take a further step on another node.
+        command: finding && finding.remedy.argv[1] !== "share"
+          ? remedyText(finding)
+          : `${commandOf("vault", "add", name, "DIR")} # ${DIR_HINT}`,
       };
     }),
     ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))

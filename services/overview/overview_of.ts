@@ -143,11 +143,14 @@ function vaultLine(row: VaultRow, health: Health | undefined, now: Date): Line {
   if (own || state === "behind") {
     return line("working", bytes ? `backing up, ${bytesText(bytes)} so far` : "lacks the latest changes");
   }
-  if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {
-    return { ...line("attention", incident.text), command: "lux9 vault ls" };
-  }
   if (health?.volumes.find(({ name }) => name === volume)?.gaps?.some(({ stage }) => stage === "volume")) {
     return line("unknown", "may lack contents, as this node fetches them on demand");
+  }
+  if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {
+    const text = `has the latest changes, but had trouble on ${
+      incident.time.slice(0, 10)
+    } (${incident.text}). This warning lasts a week`;
+    return { ...line("attention", text), isSent: true, command: commandOf("vault", "check", volume, vault) };
   }
   if (state === "away" || state === "paused") {
     return line("ok", `${state}, and nothing has changed since its last backup`);

@@ -64,6 +64,17 @@ Deno.test("overviewOf: the verdict names the files that no vault has", () => {
   const verdictOf = (facts: object) => overviewOf({ failures: [], ...vault(), ...facts }).verdict;
   assert.match(verdictOf({ served: ["/films"], unmounted: ["attic"] }), /no backup of attic, \/films$/);
   const health = { volumes: [{ name: "notes", at: ["/notes"], names: 1, otherCopies: 0 }] };
-  const advice = { findings: [{ id: "only-copy:notes", remedy: { argv: [] } }], unchecked: [] };
+  const advice = {
+    findings: [{ id: "only-copy:notes", remedy: { argv: ["lux9", "share", "notes"] } }],
+    unchecked: [],
+  };
   assert.equal(verdictOf({ health, advice }), "1 thing needs attention: notes is not backed up");
+  const { lines } = overviewOf({ failures: [], health, advice } as unknown as Facts);
+  assert.match(lines[0].command!, /^lux9 vault add notes DIR/);
+});
+
+Deno.test("overviewOf: a repaired vault warns, but has been sent everything", () => {
+  const incident = { time: new Date().toISOString(), text: "1 object is missing" };
+  const [{ level, isSent, command }] = overviewOf({ failures: [], ...vault({ incident }) }).lines;
+  assert.deepEqual([level, isSent, command], ["attention", true, "lux9 vault check data /usb"]);
 });
