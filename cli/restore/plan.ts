@@ -51,7 +51,12 @@ export async function sourceOf(
     return sourceAt(past, await findMoment(tree, volume, when, (await volumeOf(tree, volume)).snapshots));
   }
   if (present?.type === "symlink") {
-    throw new Exit("failed", `${visible(path)} is a symbolic link: restore its target, or name a time`);
+    throw new Exit(
+      "failed",
+      `${visible(path)} is a symbolic link to ${
+        visible(present.target!)
+      }: restore that, or name a time to restore the link itself`,
+    );
   }
   if (when !== undefined) {
     return await withMoment(

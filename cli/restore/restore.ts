@@ -1,7 +1,6 @@
 import { namesOf, remoteSide } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { checkNoJournal } from "../../faces/restore/mod.ts";
 import { resolvePath, unless } from "../../os/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import type { Command } from "../command_line/command.ts";
@@ -18,6 +17,7 @@ import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { applyChanges } from "./apply.ts";
 import { awaitFolders, scanLinks } from "./await_folders.ts";
+import { checkDatabases, checkLinkTarget } from "./checks.ts";
 import { type Past, pastOf } from "./past.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
@@ -100,7 +100,7 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   }
   const source = await sourceOf(files, past, when);
   const report = to === undefined
-    ? await inPlace(files, past, source, options)
+    ? await inPlace(files, past, source, when, options)
     : await asCopy(files, past, source, to, options);
   try {
     if (!options.dryRun) await awaitFolders(tree, report.path, "Only the volume is restored");
@@ -116,6 +116,7 @@ async function inPlace(
   files: Files,
   past: Past,
   source: Source | undefined,
+  when: string | undefined,
   options: Options,
 ): Promise<Report> {
   const { path, volume } = past;
@@ -123,7 +124,8 @@ async function inPlace(
   const planned = source ? await changesTo(files, past, source, isExact) : await removedFrom(files, past);
   const changes = planned.map(({ action, below }) => ({ action, path: path + below }));
   const lost = changes.filter(({ action }) => action !== "create");
-  for (const one of lost) await checkNoJournal(files, one.path);
+  await checkDatabases(files, past, planned, options);
+  if (source && when && changes.length === 0) await checkLinkTarget(files, past, source, when, options);
   if (options.dryRun || changes.length === 0) return { path, changes };
   if (lost.length > 1) {
     const effect = `${isExact ? "replaces or removes" : "replaces"} ${plural(lost.length, "file")} in ${

@@ -75,6 +75,25 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.doesNotMatch(await sh("lux9 rm /data/db-wal; lux9 restore /data --dry-run"), /db-wal/);
   });
 
+  await t.step("the refusal of a database prints a command that restores it with its journal", async () => {
+    await sh(
+      String.raw`printf '\x37\x7f\x06\x82%0100d' 0 | lux9 put - /data/db-wal`,
+    );
+    const refusal = await sh("lux9 restore /data/db empty", 1);
+    await sh(/lux9 snapshot restore.*/.exec(refusal)![0]);
+    await sh("lux9 stat /data/db-wal", 1);
+  });
+
+  await t.step(
+    "a file that was overwritten through a symbolic link is not reported as restored",
+    async () => {
+      await sh("ln -s d/b latest; lux9 folder scan .; lux9 snapshot create data linked; echo bad > latest");
+      const refusal = await sh("lux9 restore latest linked", 1);
+      await sh(/lux9 restore .*/.exec(refusal)![0]);
+      assert.match(await sh("lux9 restore latest linked; cat latest"), /Nothing to restore.*\none\n$/);
+    },
+  );
+
   await t.step("no path is guessed for a destructive command", async () => {
     assert.match(await sh("lux9 restore data/x first", 2), /two meanings: \/data\/x .* \/data\/p\/data\/x/);
     assert.match(await sh("lux9 rm a", 1), /write \/data\/p\/a\n/);

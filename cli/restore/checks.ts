@@ -1,0 +1,53 @@
+/** The refusals of a restore, each with the command that helps. */
+import type { Files } from "../../faces/files/mod.ts";
+import { checkNoJournal, compareEntries } from "../../faces/restore/mod.ts";
+import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
+import { whereWords } from "../command_line/where_words.ts";
+import { Exit } from "../exit.ts";
+import { note, printedWord, visible } from "../output.ts";
+import type { Where } from "../reach.ts";
+import { type Past, pathAt } from "./past.ts";
+import type { Change, Source } from "./plan.ts";
+
+/** A database whose journal holds changes may be open. */
+export async function checkDatabases(
+  files: Files,
+  past: Past,
+  changes: readonly Change[],
+  where: Where,
+): Promise<void> {
+  for (const { action, below, source } of changes) {
+    if (action === "create") continue;
+    await checkNoJournal(files, past.path + below).catch((thrown) => {
+      if (errnoOf(thrown) !== Errno.EBUSY || action === "remove" || source.moment === undefined) throw thrown;
+      // The reason ends with the name of the command.
+      const words = [past.volume, source.moment, past.path + below].map((word) => printedWord(word));
+      throw new Exit("failed", visible(`${reasonOf(thrown)} ${words.join(" ")}${whereWords(where)}`));
+    });
+  }
+}
+
+/** An unchanged symbolic link may lead to changed contents, and `lux9 history` lists their versions under its name. */
+export async function checkLinkTarget(
+  files: Files,
+  past: Past,
+  source: Source,
+  when: string,
+  where: Where,
+): Promise<void> {
+  const target = (await files.find(past.path, { follow: false }))?.target;
+  if (target === undefined) return;
+  const path = target.startsWith("/") ? target : joinPath(past.path, "..", target);
+  const message = visible(
+    `${past.path} is a symbolic link, and is unchanged. To restore its target: ` +
+      `lux9 restore ${printedWord(path)} ${printedWord(when)}${whereWords(where)}`,
+  );
+  // The link may dangle, loop or leave the volume.
+  const [then, now] = await Promise.all(
+    [source.path, pathAt(past, past.moments[0].name)].map((link) => files.find(link).catch(() => undefined)),
+  );
+  if (!then || target.startsWith("/")) note(message);
+  else if ((await compareEntries(files, then, now)).some(({ from }) => from)) {
+    throw new Exit("failed", message);
+  }
+}
