@@ -41,8 +41,9 @@ export async function inFolder(
   given: string,
   folders: NodeFolders | undefined,
   isInTree: (path: string) => Promise<boolean>,
+  keepsLink = false,
 ): Promise<Meaning | undefined> {
-  const real = realPathOf(given);
+  const real = realPathOf(given, keepsLink);
   for (const { root, path } of folders?.synced ?? []) {
     const below = real.slice(root.length);
     if (isWithin(real, root)) return { root, path: below === "" ? path : joinPath(path, below) };

@@ -17,8 +17,8 @@ interface Attached {
 }
 
 /** For a path in Lux9's own mount, 9pfuse or v9fs. Its end need not exist: a removed file has a history. */
-export async function inMount(given: string): Promise<Meaning | undefined> {
-  const [folder, ...rest] = splitAtRealFolder(given);
+export async function inMount(given: string, keepsLink = false): Promise<Meaning | undefined> {
+  const [folder, ...rest] = splitAtRealFolder(given, keepsLink);
   const mount = readMounts().findLast(({ path }) => isWithin(folder, path));
   if (mount === undefined) return undefined;
   const { path: root, type, source } = mount;
@@ -41,21 +41,30 @@ export async function inMount(given: string): Promise<Meaning | undefined> {
 }
 
 /** The absolute path, without links among its folders. */
-export function realPathOf(given: string): string {
-  return joinPath(...splitAtRealFolder(given));
+export function realPathOf(given: string, keepsLink = false): string {
+  return joinPath(...splitAtRealFolder(given, keepsLink));
 }
 
 /** The real path of the nearest existing folder, and the names below it. */
-function splitAtRealFolder(given: string): string[] {
+function splitAtRealFolder(given: string, keepsLink: boolean): string[] {
   const rest: string[] = [];
   try {
     const names = resolvePath(given).split("/");
+    if (keepsLink && isLink(given)) rest.push(names.pop()!);
     while (names.length > 1 && !statIfThere(joinPath("/", ...names))?.isDirectory) rest.unshift(names.pop()!);
     return [Deno.realPathSync(joinPath("/", ...names)), ...rest];
   } catch {
     // The working directory is removed, so only the shell knows its path.
     const path = given.startsWith("/") ? given : joinPath(Deno.env.get("PWD") ?? "/", given);
-    return path !== given && path.startsWith("/") ? splitAtRealFolder(path) : ["/", given];
+    return path !== given && path.startsWith("/") ? splitAtRealFolder(path, keepsLink) : ["/", given];
+  }
+}
+
+function isLink(path: string): boolean {
+  try {
+    return !/\/\.?$/.test(path) && Deno.lstatSync(path).isSymlink;
+  } catch {
+    return false;
   }
 }
 

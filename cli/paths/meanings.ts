@@ -23,7 +23,11 @@ export async function chooseMeanings(
   where: Where,
 ): Promise<Located> {
   const { addr, home, aname } = where;
-  const mounted = await Promise.all(given.map(({ path, use }) => use && inMount(path)));
+  const mounted = await Promise.all(
+    given.map(async ({ path, use }) =>
+      use && (use.keepsLink && await inMount(path, true) || await inMount(path))
+    ),
+  );
   const hasMounts = mounted.some(Boolean);
   // The folders of another machine are not ours, and a part of a tree has other paths.
   const hasFolders = aname === undefined && !addr?.startsWith("mesh!") && addressOf(where).net === "unix";
@@ -78,7 +82,9 @@ async function choose(
   const startsHere = exists(isRelative ? given.split("/")[0] : pathOf(names.slice(0, 2)));
   if (use.prefersHere && mounted?.isOwnMount && isRelative && startsHere) return mounted;
   if (!startsHere && !use.isStrict && await node.has(names.slice(0, 1))) return undefined;
-  const here = mounted ?? await inFolder(given, await node.folders(), (path) => node.has(namesOf(path)));
+  const inFolders = async (keepsLink: boolean) =>
+    await inFolder(given, await node.folders(), (path) => node.has(namesOf(path)), keepsLink);
+  const here = mounted ?? (use.keepsLink && await inFolders(true) || await inFolders(false));
   if (here === undefined) return undefined;
   if (names.length === 0 && use.needsVolume) return here;
   if (!await isOfTree(given, use, here, node)) return here;

@@ -16,6 +16,8 @@ export interface PathUse {
   readonly prefersHere?: boolean;
   /** The tree's root is in no volume, so `.` means the working directory. */
   readonly needsVolume?: boolean;
+  /** A symbolic link to a folder means the link itself, if the tree has it and no slash follows. */
+  readonly keepsLink?: boolean;
   /** A mount of another node does not redirect the command. */
   readonly keepsNode?: boolean;
 }

@@ -10,7 +10,7 @@ export async function machinePathRefusals(
   options: Where,
 ): Promise<Map<string, Exit>> {
   const refusals = new Map<string, Exit>();
-  const { paths, where } = await locate(given, options, { changes: true });
+  const { paths, where } = await locate(given, options, { changes: true, keepsLink: true });
   const node = where.addr === options.addr ? "" : whereWords(where);
   for (const [i, path] of given.entries()) {
     if (paths[i] === path) continue;

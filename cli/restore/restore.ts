@@ -37,7 +37,7 @@ interface Report {
   readonly undo?: string;
 }
 
-const USE = { changes: true, isStrict: true, needsVolume: true };
+const USE = { changes: true, isStrict: true, needsVolume: true, keepsLink: true };
 const WORDS = {
   create: ["Brought back", "Would bring back"],
   replace: ["Replaced", "Would replace"],

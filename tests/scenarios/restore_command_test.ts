@@ -94,6 +94,13 @@ Deno.test("commands in a synced folder", async (t) => {
     },
   );
 
+  await t.step("a symbolic link to a folder goes back, and that folder stays", async () => {
+    await sh("ln -s d run; lux9 folder scan .; lux9 snapshot create data run; mkdir new; echo new > new/f");
+    await sh("ln -sfn new run; lux9 restore run run --exact --yes");
+    assert.equal(await sh("readlink run; cat new/f"), "d\nnew\n");
+    assert.match(await sh("lux9 rm -r run", 1), /write \/data\/p\/run\n/);
+  });
+
   await t.step("no path is guessed for a destructive command", async () => {
     assert.match(await sh("lux9 restore data/x first", 2), /two meanings: \/data\/x .* \/data\/p\/data\/x/);
     assert.match(await sh("lux9 rm a", 1), /write \/data\/p\/a\n/);
