@@ -2,10 +2,11 @@ import type { Command } from "../command_line/command.ts";
 import { momentText } from "../text/field_text.ts";
 import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
-import { printJson, printTable, visible, warn } from "../output.ts";
+import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { versionsOf } from "../../faces/client/history/mod.ts";
+import { historyOf, versionsOf } from "../../faces/client/history/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -25,7 +26,19 @@ Where the volume has other copies, each line ends with the node that wrote the v
 async function history(given: string, { json, ...options }: WhereAndJson): Promise<void> {
   const { paths: [path], where } = await locate([given], options, { prefersHere: true, needsVolume: true });
   await using tree = await reach(where);
-  const { versions, more } = await onPath(path, () => versionsOf(tree, path));
+  const { versions, more } = await onPath(path, () => versionsOf(tree, path)).catch(async (thrown) => {
+    const isFolder = errnoOf(thrown) === Errno.EOPNOTSUPP &&
+      (await historyOf(tree, path).catch(() => undefined))?.type === "directory";
+    if (!isFolder) throw thrown;
+    throw new NineError(
+      "EOPNOTSUPP",
+      visible(
+        `${path} is a folder, and only files have versions: lux9 restore ${
+          shellWord(path)
+        } --dry-run lists its removed files`,
+      ),
+    );
+  });
   if (json) return printJson(versions);
   const rows = versions.map((
     { version, time, by, size, node },

@@ -178,6 +178,7 @@ Deno.test("commands in a synced folder", async (t) => {
       "lux9: /data/no/a: No such file or directory: see lux9 ls /data\n",
     );
     assert.match(await sh("lux9 put a /data/no/a", 1), /no folder \/data\/no: create it/);
+    assert.match(await sh("lux9 history .", 1), /is a folder.*lux9 restore \/data\/p --dry-run/);
     assert.match(await sh("lux9 mkdir /new", 1), /root of the tree.*lux9 volume ls/);
     assert.match(await sh("lux9 folder pause .; lux9 restore a", 1), /Nothing was restored.*folder resume/);
   });
