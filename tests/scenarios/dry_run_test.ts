@@ -206,7 +206,8 @@ async function furnish(home: string): Promise<void> {
   execFileSync("tar", ["-cf", `${home}/b.tar`, "-C", `${home}/b`, "."]);
   const lines = `apply ~/http.yaml,
     put ~/a/name /data/note, put ~/a/name /data/name, snapshot create data first, put ~/c/name /data/note,
-    put ~/a/name /data/gone, rm /data/gone, mcp < ~/agent, volume create spare, bind /data /bound,
+    put ~/a/name /data/gone, history /data/gone, rm /data/gone,
+    mcp < ~/agent, volume create spare, bind /data /bound,
     volume local data target, folder add ~.synced /data/synced, vault add data ~/a/usb --key ~/paper,
     translator install head --name mine, server add kv --lazy, search note,
     release init --repository ~/releases.web --root-key ~/release.key, release publish ~/bundle,

@@ -17,14 +17,22 @@ export async function overview(me: Person): Promise<void> {
   await lab.second("join", /lux9a\w+/.exec(await lab.lux9("invite"))![0], "--name", "laptop");
   await lab.second("subscribe", "data");
   await lab.lux9("vault", "add", "data", `${scratch.path}/usb`);
-  assert.match(await lab.lux9("status", "--wait", "--check"), /^All is in sync and backed up\n.*laptop: data is in sync/s);
+  assert.match(
+    await lab.lux9("status", "--wait", "--check"),
+    /^All is in sync and backed up\n.*laptop: data is in sync/s,
+  );
   await page.goto(lab.url);
   await me.sees("All is in sync and backed up");
   await me.check("overview");
 
   async function refused(order: object): Promise<void> {
     const status = await page.evaluate(
-      async (body) => (await fetch("/api/v1/overview/folder", { method: "POST", headers: { "Content-Type": "application/json" }, body })).status,
+      async (body) =>
+        (await fetch("/api/v1/overview/folder", {
+          method: "POST",
+          headers: { "Content-Type": "application/json" },
+          body,
+        })).status,
       JSON.stringify({ folder, ...order }),
     );
     assert.equal(status, 400);
@@ -33,8 +41,17 @@ export async function overview(me: Person): Promise<void> {
   await refused({ action: "confirm", held: 20 });
   for (const token of [await lab.newToken("/:write"), await lab.newToken("/:write", "nobody")]) {
     const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
-    for (const [route, body] of [["overview"], ["mesh/routes"], ["overview/folder", JSON.stringify({ folder, action: "pause" })]]) {
-      const response = await fetch(`${lab.url}/api/v1/${route}`, { method: body ? "POST" : "GET", headers, body });
+    for (
+      const [route, body] of [["overview"], ["mesh/routes"], [
+        "overview/folder",
+        JSON.stringify({ folder, action: "pause" }),
+      ]]
+    ) {
+      const response = await fetch(`${lab.url}/api/v1/${route}`, {
+        method: body ? "POST" : "GET",
+        headers,
+        body,
+      });
       assert.equal(response.status, 403, `${route}: ${await response.text()}`);
     }
   }
@@ -65,7 +82,10 @@ export async function overview(me: Person): Promise<void> {
 
   await me.follow("Mesh");
   await me.find("img", "Routes. desk to laptop: direct").waitFor();
-  assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{ name: "laptop", routes: [{ to: "desk", way: "direct" }] }]);
+  assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{
+    name: "laptop",
+    routes: [{ to: "desk", way: "direct" }],
+  }]);
   await me.check("routes");
   await me.follow("Overview");
   await lab.lux9("status", "--wait");
