@@ -27,11 +27,11 @@ async function history(given: string, { json, ...options }: WhereAndJson): Promi
   const { paths: [path], where } = await locate([given], options, { prefersHere: true, needsVolume: true });
   await using tree = await reach(where);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path)).catch(async (thrown) => {
-    const isFolder = errnoOf(thrown) === Errno.EOPNOTSUPP &&
+    const isFolder = errnoOf(thrown) === Errno.ENODATA &&
       (await historyOf(tree, path).catch(() => undefined))?.type === "directory";
     if (!isFolder) throw thrown;
     throw new NineError(
-      "EOPNOTSUPP",
+      "ENODATA",
       visible(
         `${path} is a folder, and only files have versions: lux9 restore ${
           shellWord(path)

@@ -45,7 +45,7 @@ export function momentNamed(
   const now = new Date();
   const time = timeOf(text, now);
   if (time === undefined) {
-    checkSnapshot(volume, text, snapshots);
+    checkSnapshot(volume, text, snapshots, '. Write a time as "3 days ago", 14:30 or 2026-11-25');
     return text;
   }
   if (time > now) throw new Exit("usage", `${JSON.stringify(text)} is in the future: name an earlier time`);

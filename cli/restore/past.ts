@@ -1,6 +1,6 @@
 import { namesOf, pathOf, type Tree } from "../../9p/mod.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
-import type { Files } from "../../faces/files/mod.ts";
+import { type Files, isPartName } from "../../faces/files/mod.ts";
 import { isWithin, NineError } from "../../os/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { differencesOf } from "../history/diff.ts";
@@ -49,7 +49,13 @@ export async function* stepsOf(tree: Tree, { volume, inside, moments }: Past): A
   for (const [i, { name: before }] of moments.slice(1).entries()) {
     const differences = (await differencesOf(tree, volume, before, moments[i].name))
       .filter((one) => isWithin(one.path, inside) && (one.kind !== "changed" || one.what.join() !== "time"))
-      .map((one) => ({ ...one, path: one.path.slice(inside.length) }));
+      .map((one) => ({ ...one, path: one.path.slice(inside.length) }))
+      .filter((one) => !one.path.split("/").some(isPartName));
     if (differences.length > 0) yield { before, time: moments[i].time, differences };
   }
+}
+
+/** The targets of a step's renames. Many programs save by renaming a new file over the old one, which shows as a removal. */
+export function renameTargets(differences: readonly Difference[]): Set<string> {
+  return new Set(differences.filter(({ kind }) => kind === "moved").map(({ path }) => path));
 }

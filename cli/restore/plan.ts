@@ -7,7 +7,7 @@ import { Exit } from "../exit.ts";
 import { findMoment } from "../history/moment.ts";
 import { onPath } from "../on_path.ts";
 import { shellWord, visible, warn } from "../output.ts";
-import { type Past, pathAt, stepsOf } from "./past.ts";
+import { type Past, pathAt, renameTargets, stepsOf } from "./past.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,
@@ -191,12 +191,13 @@ export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
   const changes = new Map<string, Change | undefined>();
   for await (const { before, differences } of stepsOf(files.tree, past)) {
     const source = sourceAt(past, before);
+    const targets = renameTargets(differences);
     for (const one of differences) {
       const { kind, path: below } = one;
       const isOtherKind = one.kind === "changed" && one.what.includes("kind");
       if (kind !== "removed" && !isOtherKind || changes.has(below)) continue;
       // An old journal would undo later transactions of its database.
-      const isWanted = await files.tree.stat(past.path + below).then(() =>
+      const isWanted = !targets.has(below) && await files.tree.stat(past.path + below).then(() =>
         false, (thrown) =>
         errnoOf(thrown) === Errno.ENOENT) &&
         await databaseOf(files, source.path, below) === undefined;

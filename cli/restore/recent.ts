@@ -5,7 +5,7 @@ import { joinPath, unless } from "../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
-import { pastOf, stepsOf } from "./past.ts";
+import { pastOf, renameTargets, stepsOf } from "./past.ts";
 
 const SHOWN_MAX = 30;
 
@@ -41,12 +41,12 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
   const gone = new Set<string>();
   const past = await pastOf(files, root);
   for await (const { time, differences } of stepsOf(files.tree, past)) {
+    const targets = renameTargets(differences);
     for (const one of differences) {
       const path = joinPath(root, one.path);
-      const isRemoved = one.kind === "removed";
-      if (seen.has(path) || !isRemoved && !(one.kind === "changed" && one.what.includes("contents"))) {
-        continue;
-      }
+      const isRemoved = one.kind === "removed" && !targets.has(one.path);
+      const isLoss = one.kind === "removed" || one.kind === "changed" && one.what.includes("contents");
+      if (seen.has(path) || !isLoss) continue;
       seen.add(path);
       // A removed folder stands for its files.
       if (gone.has(joinPath(path, ".."))) {

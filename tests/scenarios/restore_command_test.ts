@@ -164,6 +164,25 @@ Deno.test("commands in a synced folder", async (t) => {
     );
   });
 
+  await t.step("a save by renaming replaces a file, and does not remove it", async () => {
+    await sh("lux9 mkdir /data/r; for f in will new; do echo $f | lux9 put - /data/r/$f; done");
+    assert.match(await sh("lux9 mv /data/r/new /data/r/will; lux9 restore"), /replaced +\/data\/r\/will\n/);
+    assert.doesNotMatch(
+      await sh("lux9 mv /data/r/will /data/r/sorted; lux9 restore; lux9 restore /data/r --dry-run"),
+      /will/,
+    );
+  });
+
+  await t.step("the remains of a failed copy are not offered", async () => {
+    const part = `/data/r/.lux9-part-${"0".repeat(24)}`;
+    await sh(`lux9 mkdir ${part}; lux9 put a ${part}/half; lux9 rm -r ${part}`);
+    assert.doesNotMatch(await sh("lux9 restore; lux9 restore /data/r --dry-run"), /lux9-part/);
+  });
+
+  await t.step("an unknown time gets examples", async () => {
+    assert.match(await sh("lux9 restore a 'last week'", 1), /no snapshot.*"3 days ago"/);
+  });
+
   await t.step("status notices that a vault's disk is back", async () => {
     await sh("lux9 vault add data ../usb; lux9 status --wait; mv ../usb ../unplugged");
     assert.match(await sh("lux9 status --short"), /usb: away/);

@@ -37,11 +37,14 @@ export function checkSnapshot(
   volume: string,
   name: string,
   snapshots: readonly { readonly name: string }[],
+  advice = "",
 ): void {
   if (snapshots.some((one) => one.name === name)) return;
   const names = snapshots.slice(-10).map(({ name }) => name).join(", ");
   throw new NineError(
     "ENOENT",
-    `The volume ${volume} has no snapshot ${JSON.stringify(name)}; the latest ones are ${names || "none"}`,
+    `The volume ${volume} has no snapshot ${JSON.stringify(name)}; the latest ones are ${
+      names || "none"
+    }${advice}`,
   );
 }
