@@ -1,5 +1,4 @@
-import { dirname } from "node:path";
-import { Errno, errnoOf, NineError, reasonOf } from "../os/mod.ts";
+import { Errno, errnoOf, joinPath, NineError, reasonOf } from "../os/mod.ts";
 import { note, shellWord, visible } from "./output.ts";
 
 let isAdvised = false;
@@ -12,7 +11,7 @@ export function adviseIfFull(thrown: unknown, local?: string): void {
     return note(
       visible(
         `The target's disk is full: free space there, or choose another. See df -h ${
-          shellWord(dirname(local))
+          shellWord(joinPath(local, ".."))
         }`,
       ),
     );
