@@ -3,6 +3,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { LogDamage } from "./damage.ts";
 import { LogReader, type LogRecord } from "./log_reader.ts";
+import { encodeTrailer, PADDING_BYTES_MAX, TRAILER_BYTES, writeZeros } from "./padding.ts";
 import { PAYLOAD_MAX, RECORD_HEADER, seal } from "./record.ts";
 import { type KeptSegment, recover, type TornTail } from "./recovery.ts";
 import { encodeHeader, SEGMENT_HEADER, segmentName, writeMark } from "./segment.ts";
@@ -30,6 +31,11 @@ const SEGMENT_BYTES = 64 << 20;
 const SEPARATE_BODY_MIN = 16384;
 const BLOCK_BYTES = 4096;
 const SCRATCH = RECORD_HEADER + SEPARATE_BODY_MIN;
+/** Padding begins after this many small fsyncs in a row. For larger ones, writing twice costs more than it saves. */
+const SMALL_FSYNCS_MIN = 8;
+const SMALL_FSYNC_BYTES_MAX = 96 << 10;
+/** The padding has room for this many more fsyncs like the last. */
+const PADDED_FSYNCS = 32;
 
 /**
  * The operation log, a write-ahead log of consecutively numbered records in segment files. A record is a type
@@ -49,17 +55,23 @@ export class Log {
   readonly #salt: () => number;
   readonly #segments = new Map<number, KeptSegment>();
   readonly #spools: Spools;
-  /** Segments with records that are not durable, oldest first, without the current one. */
+  /** Segments that may have changes that are not durable, oldest first, without the current one. */
   #unsyncedSegments: KeptSegment[] = [];
   #current!: KeptSegment;
   #nextSegment: number;
   #isFolderDirty = false;
   #last: number;
   #synced: number;
+  /** The size of the current segment with its padding, or 0 if it has none. */
+  #paddedEnd = 0;
+  #isHeaderBehind = false;
+  #smallFsyncs = 0;
+  #bytesSinceFsync = 0;
   #running: Promise<void> | undefined;
   #waiting: Promise<void> | undefined;
   #failed: NineError | undefined;
-  readonly #scratch = new Uint8Array(SCRATCH);
+  readonly #scratch = new Uint8Array(SCRATCH + TRAILER_BYTES);
+  readonly #trailer = this.#scratch.subarray(SCRATCH);
 
   /** Opens or creates a log. Truncates a torn tail, and removes the segments that are no longer needed. */
   constructor(
@@ -88,7 +100,7 @@ export class Log {
       this.#roll();
     } else {
       this.#unsyncedSegments = found.segments.filter((segment) =>
-        segment !== last && segment.last > found.synced
+        segment !== last && segment.last >= found.synced
       );
       // The folder may not have been synced since the last segment was created.
       this.#isFolderDirty = true;
@@ -113,7 +125,7 @@ export class Log {
 
   /** The total size of all segments and spools. */
   get bytes(): number {
-    let bytes = this.#spools.bytes;
+    let bytes = this.#spools.bytes + Math.max(0, this.#paddedEnd - this.#current.end);
     for (const { end } of this.#segments.values()) bytes += end;
     return bytes;
   }
@@ -133,6 +145,7 @@ export class Log {
       segment = this.#roll();
     }
     const offset = segment.end;
+    if (offset + RECORD_HEADER + length + TRAILER_BYTES > this.#paddedEnd) this.#unpad();
     const number = this.#last + 1;
     try {
       this.#write(segment, number, type, head, body);
@@ -142,6 +155,7 @@ export class Log {
     }
     segment.end = offset + RECORD_HEADER + length;
     segment.last = number;
+    this.#bytesSinceFsync += RECORD_HEADER + length;
     this.#last = number;
     return { number, segment: segment.index, offset: offset + RECORD_HEADER };
   }
@@ -179,7 +193,23 @@ export class Log {
    * runs at a time, and all callers that arrive meanwhile share the next. After a failure, `sync` and
    * `append` always fail, because the kernel may have dropped any unsynced page.
    */
-  sync(): Promise<void> {
+  async sync(): Promise<void> {
+    await this.#joinSync();
+    if (this.#isHeaderBehind) this.#markHeader(this.#current);
+  }
+
+  /** Like `sync`, for a client that waits. Many small ones make the log pad its segment, which takes up to 2 MiB. */
+  fsync(): Promise<void> {
+    const bytes = this.#bytesSinceFsync;
+    if (bytes > 0 && this.#failed === undefined) {
+      this.#bytesSinceFsync = 0;
+      this.#smallFsyncs = bytes > SMALL_FSYNC_BYTES_MAX ? 0 : this.#smallFsyncs + 1;
+      if (this.#smallFsyncs >= SMALL_FSYNCS_MIN) this.#pad(Math.max(bytes, BLOCK_BYTES));
+    }
+    return this.#joinSync();
+  }
+
+  #joinSync(): Promise<void> {
     if (this.#failed !== undefined) return Promise.reject(this.#failed);
     if (this.#running === undefined) {
       return this.#synced >= this.#last ? Promise.resolve() : this.#running = this.#sync();
@@ -187,7 +217,7 @@ export class Log {
     return this.#waiting ??= this.#running.then(() => {
       this.#waiting = undefined;
       // Another caller may just have started a sync. That one covers all of this caller's records.
-      return this.#running ?? this.sync();
+      return this.#running ?? this.#joinSync();
     });
   }
 
@@ -247,7 +277,7 @@ export class Log {
       if (end > 2 * BLOCK_BYTES) file.punch?.(BLOCK_BYTES, end - BLOCK_BYTES);
       segment = this.#roll();
     }
-    this.#mark(segment, this.#synced);
+    this.#markHeader(segment);
     // After a power loss, a first segment without its header would look like a torn tail.
     await Promise.all([segment.file.sync(), this.#disk.syncFolder(this.#folder)]);
     if (this.#failed === undefined) this.drop(upTo);
@@ -255,6 +285,11 @@ export class Log {
 
   /** Closes the log's files without syncing them. */
   close(): void {
+    try {
+      this.#unpad();
+    } catch {
+      // Recovery truncates the padding.
+    }
     for (const { file } of this.#segments.values()) file.close();
     this.#spools.close();
     this.#failed ??= new NineError("EBADF", `The log in ${this.#folder} is closed`);
@@ -274,29 +309,64 @@ export class Log {
     const { salt, end: offset, file } = segment;
     const isSeparate = body !== undefined && body.length >= SEPARATE_BODY_MIN;
     const size = RECORD_HEADER + head.length + (body === undefined || isSeparate ? 0 : body.length);
-    const record = size <= SCRATCH ? this.#scratch : new Uint8Array(size);
+    const record = size <= SCRATCH ? this.#scratch : new Uint8Array(size + TRAILER_BYTES);
+    const isPadded = this.#paddedEnd > 0;
     record.set(head, RECORD_HEADER);
     if (isSeparate) {
       // Two writes cost less than a copy of this size. The body goes first: without its header it is ignored.
       seal(record, { salt, offset, number, type, head: head.length, body });
+      if (isPadded) this.#writeTrailer(offset + size + body.length);
       file.pwrite(body, offset + size);
     } else {
       if (body !== undefined) record.set(body, RECORD_HEADER + head.length);
       seal(record, { salt, offset, number, type, head: size - RECORD_HEADER, body: undefined });
+      if (isPadded) encodeTrailer(record, size, salt + offset + size, this.#synced);
     }
-    file.pwrite(record.subarray(0, size), offset);
+    file.pwrite(record.subarray(0, isPadded && !isSeparate ? size + TRAILER_BYTES : size), offset);
+  }
+
+  #writeTrailer(offset: number): void {
+    const { file, salt } = this.#current;
+    encodeTrailer(this.#trailer, 0, salt + offset, this.#synced);
+    file.pwrite(this.#trailer, offset);
+  }
+
+  /** Extends the padding if two more fsyncs of `bytes` would not fit. */
+  #pad(bytes: number): void {
+    const { file, end } = this.#current;
+    const start = Math.max(this.#paddedEnd, end + TRAILER_BYTES);
+    const paddedEnd = Math.min(end + PADDED_FSYNCS * bytes, end + PADDING_BYTES_MAX, this.#segmentBytes);
+    if (start > end + 2 * bytes || paddedEnd <= start) return;
+    this.#paddedEnd = paddedEnd;
+    try {
+      this.#writeTrailer(end);
+      writeZeros(file, start, paddedEnd);
+    } catch {
+      // The fsync needs no padding, so a full disk must not fail it.
+      this.#smallFsyncs = 0;
+      this.#discardPartial(this.#current);
+    }
+  }
+
+  #unpad(): void {
+    if (this.#paddedEnd === 0) return;
+    this.#markHeader(this.#current);
+    this.#current.file.truncate(this.#current.end);
+    this.#paddedEnd = 0;
   }
 
   /** Truncates the bytes that a failed append left after the last record. */
   #discardPartial(segment: KeptSegment): void {
     try {
-      segment.file.truncate(segment.end);
+      if (this.#paddedEnd > 0) this.#unpad();
+      else segment.file.truncate(segment.end);
     } catch {
       // The bytes are not a whole record, so recovery truncates them, or the next append overwrites them.
     }
   }
 
   #roll(): KeptSegment {
+    this.#unpad();
     const index = this.#nextSegment;
     const salt = this.#salt() >>> 0;
     const first = this.#last + 1;
@@ -312,7 +382,8 @@ export class Log {
       throw thrown;
     }
     const before = this.#current;
-    if (before !== undefined && before.last > this.#synced) this.#unsyncedSegments.push(before);
+    // Even if its records are durable: the truncation of its padding must be, before a later record is.
+    if (before !== undefined) this.#unsyncedSegments.push(before);
     this.#nextSegment = index + 1;
     this.#isFolderDirty = true;
     this.#current = { index, salt, first, hasSpools, file, last: first - 1, end: SEGMENT_HEADER };
@@ -344,12 +415,19 @@ export class Log {
     }
     this.#unsyncedSegments = this.#unsyncedSegments.filter((segment) => !behind.includes(segment));
     this.#synced = last;
-    this.#mark(current, last);
+    if (this.#paddedEnd === 0) return this.#markHeader(current);
+    this.#isHeaderBehind = true;
+    try {
+      this.#writeTrailer(this.#current.end);
+    } catch {
+      this.#markHeader(current);
+    }
   }
 
-  #mark(segment: KeptSegment, last: number): void {
+  #markHeader(segment: KeptSegment): void {
+    this.#isHeaderBehind = false;
     try {
-      writeMark(segment.file, last);
+      writeMark(segment.file, this.#synced);
     } catch {
       // Durability does not depend on the mark. At worst, recovery mistakes a recent bit flip for a torn
       // tail.

@@ -186,7 +186,8 @@ export class LogReader {
           return;
         }
         const { file, header } = this.#segment(next);
-        if (found === "bad" || header!.first !== expected) {
+        // Bad bytes between consecutive records are padding whose truncation a power loss undid.
+        if (header!.first !== expected) {
           report({ segment, offset, bytes, first: expected, last: header!.first - 1 });
         }
         segment = next;

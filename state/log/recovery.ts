@@ -1,6 +1,7 @@
 import type { Disk, DiskFile } from "../disk/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { LogDamage } from "./damage.ts";
+import { recoverPadded } from "./padding.ts";
 import { Scan } from "./scan.ts";
 import {
   readHeader,
@@ -68,7 +69,9 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
   const all = segmentsIn(disk, folder).map((index): Found => {
     const path = `${folder}/${segmentName(index)}`;
     const file = disk.open(path);
-    return { index, path, file, size: file.size(), header: readHeader(file, path), synced: readMark(file) };
+    const header = readHeader(file, path);
+    if (header !== undefined) recoverPadded(file, header.salt, readMark(file));
+    return { index, path, file, size: file.size(), header, synced: readMark(file) };
   });
   const nextSegment = (all.at(-1)?.index ?? 0) + 1;
   const found = withoutApplied(disk, all, after);

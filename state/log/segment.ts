@@ -11,7 +11,8 @@ import { get32, get64, put32, put64 } from "./record.ts";
  *
  * `first` is the number of the segment's first record. `synced` is the mark: all records up to it, in this
  * and earlier segments, were durable when it was written. Recovery uses the mark to tell a torn tail from
- * damage. The mark is written after each sync, and is not synced itself.
+ * damage. The mark is written after each sync, and is not synced itself. A padded segment has a newer one
+ * in its trailer.
  */
 export const SEGMENT_HEADER = 128;
 const MARK_AT = 32;

@@ -279,9 +279,9 @@ export class VolumeStore {
     await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
   }
 
-  async sync(ino?: number): Promise<void> {
+  sync(ino?: number): Promise<void> {
     if (ino !== undefined) this.#writer.synced(ino);
-    await this.log.sync();
+    return this.#space.isAmple ? this.log.fsync() : this.log.sync();
   }
 
   behind(): Promise<void> | undefined {

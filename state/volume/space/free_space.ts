@@ -15,6 +15,7 @@ const RESUME_BYTES = 1024 * 1024;
  */
 const OWED_OF_FREE = 1 / 4;
 const OWED_OF_RESERVE = 1 / 16;
+const AMPLE_BYTES = 64 * 1024 * 1024;
 
 /**
  * Decides which operations the disk has room for. An operation in the log still needs room in packs and in the database,
@@ -71,6 +72,11 @@ export class FreeSpace {
   get isTight(): boolean {
     const { free, reserve } = this.#room;
     return this.owed > Math.max(free * OWED_OF_FREE, reserve * OWED_OF_RESERVE);
+  }
+
+  /** Whether the log may take room only to be faster. */
+  get isAmple(): boolean {
+    return this.#room.free > AMPLE_BYTES;
   }
 
   /** Whether new data is refused, or waits in the log. */
