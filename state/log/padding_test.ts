@@ -77,7 +77,8 @@ Deno.test("kills and power losses of a padded log lose no synced record, and sho
     let disk = new SimulatedDisk({ seed });
     let log = new Log(disk, "log", options);
     for (let life = 0; life < 3; life++) {
-      for (let syncs = random.below(20), left = syncs + random.below(4); left > 0; left--) {
+      let syncs = random.below(20);
+      for (let left = syncs + random.below(4); left > 0; left--) {
         if (random.chance(0.1)) log.endSegment();
         log.append(1, new Uint8Array(0), bodyOf(log.last + 1));
         if (syncs-- > 0) await log.fsync();
