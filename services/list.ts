@@ -29,6 +29,7 @@ export { links as "330" } from "./links/service.ts";
 export { folders as "340" } from "./folders/service.ts";
 export { update as "350" } from "./update/service.ts";
 export { vaults as "360" } from "./vaults/service.ts";
+export { publishers as "365" } from "./publishers/service.ts";
 export { advice as "370" } from "./advice/service.ts";
 export { overview as "380" } from "./overview/service.ts";
 // These stay last: clients must find the whole tree.

@@ -23,7 +23,7 @@ const KEEPERS = Object.values({
   "they print contents in their own format": `cat, tail, run, volume export, server logs, translator schema,
     completions`,
   "they add": `serve, mkdir, bind, import, init, join, share, subscribe, folder add, link add, volume create,
-    volume clone, snapshot create, mesh init, mesh allow, translator new, translator allow, server new,
+    volume clone, snapshot create, mesh init, mesh allow, translator new, translator allow, translator trust, server new,
     server add, dev add, share-link create, token create, release init, release publish, release refresh,
     registry add, registry init, registry publish, registry refresh`,
   "they start, stop or hasten work": `up, down, open, forward, exec, folder pause, folder resume, folder scan,

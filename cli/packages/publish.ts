@@ -14,6 +14,7 @@ import {
 import { sourceFiles } from "../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
+import { currentModule } from "../translators/modules/current_module.ts";
 import { MANIFEST, readModuleFiles, WASM } from "../translators/modules/module_files.ts";
 import { print, printJson } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
@@ -84,7 +85,7 @@ type Described = Omit<Package, "files" | "publisher"> & { paths: string[] };
 
 /** The folder, or a temporary copy if older nodes could not read its manifest. */
 async function portableTranslator(folder: string, held: DisposableStack): Promise<string> {
-  const { manifestText = "", bytes } = await readModuleFiles(folder);
+  const { manifestText = "", bytes } = await currentModule(folder);
   if (portableManifest(manifestText) === manifestText) return folder;
   const copy = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-" });
   held.defer(() => Deno.removeSync(copy, { recursive: true }));

@@ -34,8 +34,12 @@ Examples:
     .action(build);
 }
 
+export function buildOptions(): BuildOptions {
+  return Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE;
+}
+
 export async function build(dir: string): Promise<void> {
-  await buildTranslator(dir, Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE);
+  await buildTranslator(dir, buildOptions());
   const { path, bytes, hash } = await readModuleFiles(dir);
   await wasmShape(bytes, path);
   print(`${visible(path)}: ${bytesText(bytes.byteLength)}, sha256 ${hash}`);

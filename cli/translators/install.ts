@@ -4,10 +4,12 @@ import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
-import { checkName, modulesOf, statusOf } from "../../faces/client/modules/mod.ts";
+import { askPublishers, checkName, modulesOf, statusOf } from "../../faces/client/modules/mod.ts";
 import { checkForInstall, install, requireUnpinned } from "./modules/installed.ts";
 import { isGalleryName } from "./modules/local_modules.ts";
-import { readModuleFiles, WASM } from "./modules/module_files.ts";
+import { currentModule } from "./modules/current_module.ts";
+import { printDeliveries } from "./modules/deliveries.ts";
+import { WASM } from "./modules/module_files.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -16,6 +18,7 @@ import { DRY_RUN, would } from "../command_line/dry_run.ts";
 interface Options extends Where {
   name?: string;
   all?: boolean;
+  mesh?: boolean;
 }
 
 /** These names have always meant the gallery's modules. A user may have had any other name before the gallery did. */
@@ -23,27 +26,32 @@ const FIRST_NAMES = ["csv2json", "grep", "gunzip", "gzip", "head", "jq", "md2htm
 
 export function defineInstall(command: Command): void {
   withWhere(command)
-    .argument("[what...]", "a translator's folder, a .wasm, or a name of the gallery (default: this folder)")
+    .argument(
+      "[what...]",
+      "a .ts or .js file, a translator's folder, a .wasm, or a name of the gallery (default: this folder)",
+    )
     .option("--name <name>", "the name to install it under (default: the manifest's, else the file's)")
     .option("--all", "install the whole gallery")
+    .option("--mesh", "also on every node that trusts this one: see translator trust")
     .option(...DRY_RUN)
     .details(`
 The modules of the gallery come with lux9, and work without being installed: ${GALLERY.join(", ")}.
 An installed copy stays the same when lux9 is updated.
 
-Module and manifest are checked before they are sent. A module that is already installed under the name is replaced
+A script is built first; a stale module of another language is refused. Module and manifest are checked before they are sent. A module that is already installed under the name is replaced
 atomically. ./NAME is always a folder. NAME is the gallery's module if there is no such folder with a module, or if it
 is one of ${FIRST_NAMES.join(", ")}. Only those are replaced by --all.
 
 Examples:
   lux9 translator install
+  lux9 translator install shout.ts --mesh
   lux9 translator install jq csv2json
   lux9 translator install ./build/tool.wasm --name tidy
   lux9 translator install --all`)
     .action(installAll);
 }
 
-export async function installAll(what: string[], { name, all, ...where }: Options): Promise<void> {
+export async function installAll(what: string[], { name, all, mesh, ...where }: Options): Promise<void> {
   const wanted = all ? [...what, ...GALLERY] : what.length === 0 ? ["."] : what;
   if (name !== undefined && wanted.length > 1) {
     throw new Exit("usage", `--name ${name} works with one module, not with ${wanted.length}`);
@@ -54,11 +62,13 @@ export async function installAll(what: string[], { name, all, ...where }: Option
   for (const [i, one] of wanted.entries()) {
     const [isByAll, mayBeOwn] = [all === true && i >= what.length, !FIRST_NAMES.includes(one)];
     const isOwnFolder = mayBeOwn && !isByAll && existsSync(join(one, WASM));
-    const files = await readModuleFiles(isGalleryName(one) && !isOwnFolder ? galleryFolder(one) : one);
+    const files = await currentModule(isGalleryName(one) && !isOwnFolder ? galleryFolder(one) : one);
     const as = name ?? files.name;
     checked.push({ files, as, manifest: await checkForInstall(files, as), yields: isByAll && mayBeOwn });
   }
   await using tree = await reach(where);
+  for (const { as } of mesh ? checked : []) await askPublishers(tree, "publish", as, true);
+  let hasFailed = false;
   for (const { files, as, manifest, yields } of checked) {
     if (
       yields && (await modulesOf(tree)).get(as) === "installed" &&
@@ -71,11 +81,14 @@ export async function installAll(what: string[], { name, all, ...where }: Option
     }
     if (where.dryRun) {
       await previewInstall(tree, as, files.hash);
+      if (mesh) would([`publish ${as} to the nodes that trust this one`]);
       continue;
     }
     await install(tree, as, files, manifest);
     await reportInstalled(tree, as, files.hash);
+    if (mesh && !printDeliveries(await askPublishers(tree, "publish", as), "node")) hasFailed = true;
   }
+  if (hasFailed) throw new Exit("failed", "");
 }
 
 export async function previewInstall(tree: Tree, name: string, hash: string): Promise<void> {

@@ -1,6 +1,8 @@
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
+import { askPublishers, modulesOf } from "../../faces/client/modules/mod.ts";
+import { printDeliveries } from "./modules/deliveries.ts";
 import { uninstall } from "./modules/installed.ts";
 import { print, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -9,6 +11,7 @@ import { DRY_RUN, would } from "../command_line/dry_run.ts";
 export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<name...>", "which")
+    .option("--mesh", "also from the nodes that took it from this one")
     .option(...DRY_RUN)
     .details(`
 Modules that come with lux9 cannot be removed.
@@ -22,11 +25,20 @@ Examples:
     .action(remove);
 }
 
-async function remove(names: string[], where: Where): Promise<void> {
+async function remove(names: string[], { mesh, ...where }: Where & { mesh?: boolean }): Promise<void> {
   await using tree = await reach(where);
   let failed = 0;
   for (const name of names) {
     try {
+      if (mesh) {
+        const deliveries = await askPublishers(tree, "withdraw", name, where.dryRun);
+        if (where.dryRun) would([`withdraw ${name} from the nodes that trust this one`]);
+        else print(`Withdrew ${name}`);
+        if (
+          !printDeliveries(deliveries.filter(({ state }) => state !== "untrusted" && state !== "old"), "node")
+        ) failed++;
+        if ((await modulesOf(tree)).get(name) !== "installed") continue;
+      }
       if (await uninstall(tree, name, where)) print(`Removed ${name}; the built-in ${name} is used again`);
       if (where.dryRun) would([`remove the translator ${name}`]);
     } catch (thrown) {

@@ -9,7 +9,8 @@ import { homeOf } from "../home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
 import { requestOf } from "./modules/local_run.ts";
-import { type ModuleFiles, readModuleFiles } from "./modules/module_files.ts";
+import { currentModule } from "./modules/current_module.ts";
+import type { ModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
 import { print, printJson, visible } from "../output.ts";
 import { styled } from "../terminal/mod.ts";
@@ -61,7 +62,7 @@ Examples:
 
 export async function test(dir: string, { home, json }: Options): Promise<void> {
   const cases = await loadCases(dir);
-  const module = await readModuleFiles(dir);
+  const module = await currentModule(dir);
   await wasmShape(module.bytes, module.path);
   const where = homeOf(home);
   await using folder = await runFolder(where);

@@ -12,6 +12,7 @@ import { defineRemove } from "./remove.ts";
 import { defineRevoke } from "./revoke.ts";
 import { defineSchema } from "./schema.ts";
 import { defineTest } from "./test.ts";
+import { defineTrust, defineUntrust } from "./trust.ts";
 
 /** In the order in which a translator's author needs them. */
 const COMMANDS: readonly SubcommandRow[] = [
@@ -26,6 +27,8 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["rm", "remove installed modules", defineRemove],
   ["allow", "grant a module the permissions that it requests", defineAllow],
   ["revoke", "revoke a module's permissions", defineRevoke],
+  ["trust", "take the translators that a member publishes", defineTrust],
+  ["untrust", "end that trust, and remove the member's translators", defineUntrust],
   ["schema", "print the JSON Schema of manifest.yaml", defineSchema],
 ];
 
@@ -35,9 +38,9 @@ A translator is a function in TypeScript, or a program for WASI preview 1 in any
 output. Once it is installed as NAME, use it by path (/x/NAME/data/file) or in recipes.
 
 Examples:
-  lux9 translator new shout --lang ts && cd shout
+  lux9 translator install shout.ts && lux9 cat /x/shout/data/notes.md
+  lux9 translator new tidy --lang rust && cd tidy
   lux9 translator build && lux9 translator test
-  lux9 translator install && lux9 cat /x/shout/data/notes.md
   lux9 help translator install`);
   addSubcommands(command, COMMANDS);
 }

@@ -3,6 +3,7 @@ import type { Config } from "./schema/config.ts";
 
 /** With the keys of services that give rights. */
 type WithRights = Config & {
+  readonly translatorsFrom?: readonly string[];
   readonly devices?: object;
   readonly links?: readonly { file: string; trusted?: boolean }[];
 };
@@ -32,6 +33,7 @@ const RIGHTS: Readonly<Record<string, (config: WithRights) => string[]>> = {
       ...groups.map((group) => `${name} is in ${group}`),
     ]),
   groups: ({ groups }) => Object.entries(groups).map(([name, gid]) => `${name} has gid ${gid}`),
+  translatorsFrom: ({ translatorsFrom = [] }) => [...translatorsFrom],
   listen: ({ listen }) => listen,
   http: ({ http = [] }) => http,
   devices: ({ devices = {} }) => Object.keys(devices),

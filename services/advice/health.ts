@@ -1,3 +1,4 @@
+import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
 
@@ -10,6 +11,8 @@ export interface Health {
   readonly crashes: readonly Crashes[];
   readonly certificates: readonly CertificateHealth[];
   readonly mesh?: MeshHealth;
+  /** The installed translators of which other members have another version. */
+  readonly translators?: readonly VersionDifference[];
   /** The live tokens that have scopes. */
   readonly tokens: readonly TokenHealth[];
   readonly hasUnappliedEdits: boolean;

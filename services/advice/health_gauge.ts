@@ -2,6 +2,7 @@ import { readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { User } from "../../9p/mod.ts";
 import { isLive, Tokens } from "../../faces/access/mod.ts";
+import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import {
@@ -35,6 +36,7 @@ export interface Gauged {
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
   voters(): readonly string[] | undefined;
+  translatorDifferences(isQuick: boolean): Promise<VersionDifference[]>;
   isServer(child: object): boolean;
   httpListeners(): readonly string[];
   hasUnappliedEdits(): boolean;
@@ -93,6 +95,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
       ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
       certificates: await certificatesOf(node.httpListeners()),
       ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
+      ...mesh && { translators: await node.translatorDifferences(isQuick) },
       tokens: tokensOf(node),
       hasUnappliedEdits: node.hasUnappliedEdits(),
       rulesChangedMs: rulesChangedMs(home),

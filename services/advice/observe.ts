@@ -12,6 +12,7 @@ import { notSynced } from "./checks/not_synced.ts";
 import { oldConflicts } from "./checks/old_conflicts.ts";
 import { onlyCopy } from "./checks/only_copy.ts";
 import { repeatedRefusal } from "./checks/repeated_refusal.ts";
+import { translatorVersions } from "./checks/translator_versions.ts";
 import { unappliedEdits } from "./checks/unapplied_edits.ts";
 import type { Health } from "./health.ts";
 
@@ -25,6 +26,7 @@ export const CHECKS: readonly Check[] = [
   loneVoter,
   oldConflicts,
   repeatedRefusal,
+  translatorVersions,
   unappliedEdits,
 ];
 

@@ -7,6 +7,7 @@ import { agreed } from "../agreed/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
+import { publishers } from "../publishers/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
@@ -19,7 +20,7 @@ const ROOMY_BYTES = 1e9;
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
-  needs: { volumes, mesh, agreed, servers, vaults, folders },
+  needs: { volumes, mesh, agreed, servers, vaults, folders, publishers },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
@@ -27,7 +28,7 @@ export const advice = declareService({
     "health.json": { kind: "control" },
   },
   home: ["advice.muted"],
-  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders }) {
+  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers }) {
     let samples: readonly DiskSample[] = [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
@@ -66,6 +67,7 @@ export const advice = declareService({
             )),
           vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
           ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
+          translatorDifferences: publishers.differences,
           mesh: () => mesh.running,
           voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
           ...{ httpListeners, hasUnappliedEdits },

@@ -1,7 +1,8 @@
 import { userInfo } from "node:os";
-import { isAbsolute, join, normalize } from "node:path";
+import { basename, dirname, isAbsolute, join, normalize } from "node:path";
 import { z } from "zod";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import { recordBuild, sourcesOf } from "./build_record.ts";
 import { bundle, type RunTool } from "./script/bundle.ts";
 
 /** How a translator's folder becomes a module: its `build.json`. */
@@ -79,7 +80,9 @@ export async function buildTranslator(
   const run: RunTool = (words, more) =>
     runIn(folder, words, { ...common, ...more, ...environment }, onOutput);
   if (script !== undefined) {
-    await Deno.writeFile(module, await bundle(folder, script, run));
+    const sources = await sourcesOf(folder);
+    await Deno.writeFile(module, (await bundle(folder, script, run)).bytes);
+    await recordBuild(folder, sources);
     return module;
   }
   const code = await run(command, {});
@@ -87,7 +90,32 @@ export async function buildTranslator(
   const built = join(folder, output);
   await checkModule(built);
   if (built !== module) await Deno.copyFile(built, module);
+  // Afterwards, since a command may generate sources.
+  await recordBuild(folder, await sourcesOf(folder));
   return module;
+}
+
+/** The module and manifest of a script that has no project. Nothing is written beside it. Its exports say which kind it is. */
+export async function buildScriptFile(
+  file: string,
+  name: string,
+  { onOutput, environment }: BuildOptions = {},
+): Promise<{ bytes: Uint8Array<ArrayBuffer>; manifest: string }> {
+  const run: RunTool = (words, more) => runIn(dirname(file), words, { ...environment, ...more }, onOutput);
+  const { bytes, exports } = await bundle(dirname(file), basename(file), run, { isAlone: true });
+  const isTree = exports.includes("list") && (exports.includes("read") || !exports.includes("default"));
+  if (!isTree && !exports.includes("default")) {
+    throw new NineError(
+      "EINVAL",
+      `${file} exports no translator: write export default (input: Lux9.Input) => input.text()`,
+    );
+  }
+  const lines = [
+    `name: "${name}"`,
+    ...isTree ? ["tree: true"] : [],
+    ...exports.includes("inverse") ? ["inverse: true"] : [],
+  ];
+  return { bytes, manifest: `${lines.join("\n")}\n` };
 }
 
 async function runIn(

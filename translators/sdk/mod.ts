@@ -6,5 +6,6 @@
 export { type Language, type LanguageName, LANGUAGES, RUST_TARGET } from "./languages.ts";
 export { findTool } from "./find_tool.ts";
 export { newTranslator } from "./new_translator.ts";
-export { type BuildOptions, buildTranslator, readRecipe } from "./build.ts";
+export { type BuildOptions, buildScriptFile, buildTranslator, readRecipe } from "./build.ts";
+export { changedSource } from "./build_record.ts";
 export { sourceChanges } from "./source_watch.ts";

@@ -39,12 +39,19 @@ export async function* sourceChanges(folder: string, signal: AbortSignal): Async
   }
 }
 
-async function stampsBelow(folder: string, stamps: Map<string, string>): Promise<Map<string, string>> {
-  for (const { name, isDirectory } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
+export async function stampsBelow(
+  folder: string,
+  stamps: Map<string, string>,
+  wanted = /./,
+): Promise<Map<string, string>> {
+  for (
+    const { name, isDirectory }
+      of await unless(["ENOENT", "EACCES"], Array.fromAsync(Deno.readDir(folder))) ?? []
+  ) {
     if (MADE.has(name) || NO_SOURCE.test(name)) continue;
     const path = join(folder, name);
-    const info = isDirectory ? undefined : statIfThere(path);
-    if (isDirectory) await stampsBelow(path, stamps);
+    const info = isDirectory || !wanted.test(name) ? undefined : statIfThere(path);
+    if (isDirectory) await stampsBelow(path, stamps, wanted);
     else if (info?.isFile) stamps.set(path, `${path} ${info.ino} ${info.size} ${info.ctime?.getTime()}`);
     if (stamps.size > FILES_MAX) {
       throw new NineError("E2BIG", `There are more than ${FILES_MAX} files to watch, the last in ${folder}`);
@@ -53,7 +60,7 @@ async function stampsBelow(folder: string, stamps: Map<string, string>): Promise
   return stamps;
 }
 
-async function hashOf(path: string, stamp: string): Promise<string> {
+export async function hashOf(path: string, stamp: string): Promise<string> {
   if ((statIfThere(path)?.size ?? 0) > HASHED_BYTES_MAX) return stamp;
   return await Deno.readFile(path).then(
     (bytes) => createHash("sha256").update(bytes).digest("hex"),

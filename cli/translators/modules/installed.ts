@@ -8,6 +8,7 @@ import {
   exists,
   noTranslators,
   notThere,
+  statusOf,
   TRANSLATORS,
 } from "../../../faces/client/modules/mod.ts";
 import { readErrors } from "../../../faces/client/control/mod.ts";
@@ -16,7 +17,7 @@ import { removeTree } from "../../tree_paths.ts";
 import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
-import { PIN_FILE } from "../../../node/config/schema/package_pins.ts";
+import { PIN_FILE, PUBLISHER_FILE } from "../../../node/config/schema/package_pins.ts";
 
 /**
  * Checks before installing that the engine can run the module, and that its manifest is valid under the new name. Returns
@@ -51,6 +52,8 @@ export async function install(
     if (errnoOf(thrown) === Errno.ENOENT) throw noTranslators();
     if (errnoOf(thrown) !== Errno.EEXIST) throw await withReason(tree, folder, thrown);
   }
+  // From now on the name is local, and no publisher replaces it.
+  if (await exists(tree, `${folder}/${PUBLISHER_FILE}`)) await tree.remove(`${folder}/${PUBLISHER_FILE}`);
   // The manifest first: without a module it has no effect.
   if (manifest !== undefined) {
     await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(portableManifest(manifest)));
@@ -83,6 +86,7 @@ export async function uninstall(tree: Tree, name: string, { dryRun = false } = {
       `${name} comes with lux9 and cannot be removed: to replace it, install another module under the same name`,
     );
   }
+  await requireOwn(tree, name);
   if (dryRun) return false;
   try {
     // The module first: the files that the node generates beside it disappear with it.
@@ -92,6 +96,19 @@ export async function uninstall(tree: Tree, name: string, { dryRun = false } = {
     throw await withReason(tree, folder, thrown);
   }
   return await exists(tree, `${BUILT_IN}/${name}`);
+}
+
+/** The node would fetch a publisher's translator again. */
+async function requireOwn(tree: Tree, name: string): Promise<void> {
+  const mark = await tree.readText(`${TRANSLATORS}/${name}/${PUBLISHER_FILE}`).then(JSON.parse).catch(() =>
+    undefined
+  );
+  if (!mark?.modules?.includes((await statusOf(tree, name)).hash)) return;
+  const node = escapeLines(String(mark.node));
+  throw new NineError(
+    "EPERM",
+    `${name} comes from ${node}: run lux9 translator rm ${name} --mesh there, or lux9 translator untrust ${node} here`,
+  );
 }
 
 /** The node would put a pinned translator back at its next start. */

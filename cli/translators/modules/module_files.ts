@@ -15,7 +15,7 @@ const statOf = (path: string) => unless(["ENOENT", "ENOTDIR"], Deno.stat(path));
 /** A module as it stands on this machine: its folder, or a `.wasm` alone. */
 export interface ModuleFiles {
   readonly name: string;
-  /** Of the `.wasm`. */
+  /** Of the `.wasm`, or of a script that was built in memory. */
   readonly path: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** SHA-256, hex. */
@@ -41,11 +41,19 @@ export async function readModuleFiles(path: string): Promise<ModuleFiles> {
     throw new NineError("EFBIG", `${wasm} has ${info.size} bytes; the limit is ${MODULE_BYTES_MAX}`);
   }
   const bytes = await Deno.readFile(wasm);
-  const hash = createHash("sha256").update(bytes).digest("hex");
   // A manifest belongs only to `module.wasm`, not to other modules in its folder.
   const manifestText = basename(wasm) === WASM
     ? await readManifest(join(dirname(wasm), MANIFEST))
     : undefined;
+  return moduleFrom(wasm, bytes, manifestText);
+}
+
+export function moduleFrom(
+  wasm: string,
+  bytes: Uint8Array<ArrayBuffer>,
+  manifestText: string | undefined,
+): ModuleFiles {
+  const hash = createHash("sha256").update(bytes).digest("hex");
   const manifest = manifestText === undefined
     ? defaultManifest(nameFrom(wasm))
     : parseManifest(manifestText, join(dirname(wasm), MANIFEST));
@@ -53,8 +61,10 @@ export async function readModuleFiles(path: string): Promise<ModuleFiles> {
 }
 
 /** The default name, from the file or its folder. `--name` overrides it. */
-function nameFrom(wasm: string): string {
-  const file = basename(wasm) === WASM ? basename(dirname(resolve(wasm))) : basename(wasm, ".wasm");
+export function nameFrom(wasm: string): string {
+  const file = basename(wasm) === WASM
+    ? basename(dirname(resolve(wasm)))
+    : basename(wasm).replace(/\.(wasm|m?[jt]s)$/, "");
   const name = file.toLowerCase().replace(/[^a-z0-9-]+/g, "-").replace(/^[^a-z]+/, "").slice(0, 32);
   return NAME.test(name) ? name : "module";
 }

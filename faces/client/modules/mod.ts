@@ -18,3 +18,13 @@ export {
   TRANSLATORS,
   TRANSLATORS_CTL,
 } from "./status.ts";
+export {
+  askPublishers,
+  type Delivery,
+  differenceLines,
+  type ModuleVersion,
+  type Outcome,
+  OUTCOME_STATES,
+  type VersionDifference,
+  versionDifferences,
+} from "./publishers.ts";

@@ -10,6 +10,9 @@ const FOLDER = /^packages\/([a-z][a-z0-9-]*)\/([a-z][a-z0-9-]*)@([\w.-]+)\/([0-9
 /** In the folder of an installed translator that a pin put there. It holds the package's folder. */
 export const PIN_FILE = ".package";
 
+/** In the folder of an installed translator that came from a trusted node. It is JSON, with `node` and the hashes `modules`. */
+export const PUBLISHER_FILE = ".publisher";
+
 export interface Pin {
   readonly registry: string;
   readonly name: string;

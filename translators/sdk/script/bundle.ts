@@ -1,26 +1,35 @@
-/** Makes a module of TypeScript or JavaScript by `deno bundle`, which fetches esbuild from the npm registry at its first use. */
+/** Makes a module of TypeScript or JavaScript by `deno bundle`. */
 import { join, relative, resolve } from "node:path";
 import { exists, NineError } from "../../../os/mod.ts";
 import { scriptModule } from "../../script/mod.ts";
 import { bundlerCache } from "./bundler_cache.ts";
-import { typeOf, writeDeclarations } from "./declarations.ts";
+import { typeOf, writeDeclarations, writeLoneConfig } from "./declarations.ts";
 import { placesOf } from "./places.ts";
 
 /** Runs a program in the translator's folder, and gives its exit code. */
 export type RunTool = (command: readonly string[], environment: Record<string, string>) => Promise<number>;
 
-/** Checks the types, and gives the bytes of module.wasm. They name no path of this machine. */
-export async function bundle(folder: string, script: string, run: RunTool): Promise<Uint8Array> {
+/** Checks the types, and gives the bytes of module.wasm. They name no path of this machine. `isAlone`: the folder is no project. */
+export async function bundle(
+  folder: string,
+  script: string,
+  run: RunTool,
+  { isAlone = false } = {},
+): Promise<{ bytes: Uint8Array<ArrayBuffer>; exports: string[] }> {
   if (!exists(join(folder, script))) {
-    throw new NineError("ENOENT", `${join(folder, script)} is missing: build.json names it as the script`);
+    throw new NineError(
+      "ENOENT",
+      `${join(folder, script)} is missing${isAlone ? "" : ": build.json names it as the script"}`,
+    );
   }
-  const parameters = await writeDeclarations(folder);
-  const cache = await bundlerCache(Deno.env);
+  const parameters = isAlone ? [] : await writeDeclarations(folder);
   await using work = new AsyncDisposableStack();
+  const cache = await bundlerCache(Deno.env, work);
   const temporary = await Deno.makeTempDir({ dir: cache, prefix: "bundle-" });
   work.defer(() => Deno.remove(temporary, { recursive: true }));
   const output = join(temporary, "bundle.js");
   const flags = ["--quiet", "--check", "--platform=browser", "--sourcemap=external", `--output=${output}`];
+  if (isAlone) flags.push("--no-lock", `--config=${await writeLoneConfig(temporary)}`);
   // The launcher has replaced it by the one that Lux9's own packages came from.
   const registry = Deno.env.get("LUX9_USERS_REGISTRY");
   const code = await run([Deno.execPath(), "bundle", ...flags, `./${script}`], {
@@ -45,10 +54,13 @@ export async function bundle(folder: string, script: string, run: RunTool): Prom
   const text = (await Deno.readTextFile(output)).replace(packages, "npm:");
   refuseImports(text);
   const types = parameters.flatMap((one) => typeOf(one) === "string" ? [] : [[one.name, typeOf(one)]]);
-  return scriptModule(text, Object.fromEntries(types), placesOf(files, mappings));
+  const bytes = scriptModule(text, Object.fromEntries(types), placesOf(files, mappings)).slice();
+  // esbuild ends the bundle with `export { main_default as default, inverse };`.
+  const exports = text.match(/^export \{[^}]*\};$/gm)?.at(-1)?.match(/[\w$]+(?=,|\s*\})/g) ?? [];
+  return { bytes, exports };
 }
 
-const FIRST_BUILD = "The first build fetches esbuild (10 MB) from the npm registry: " +
+const FIRST_BUILD = "This Deno fetches its own esbuild (10 MB) from the npm registry: " +
   "for a proxy set HTTPS_PROXY, for a mirror NPM_CONFIG_REGISTRY";
 
 /** esbuild leaves the imports of Node's modules in the bundle, each on a line of its own below its file's name. */

@@ -10,11 +10,23 @@ export async function writeDeclarations(folder: string): Promise<readonly Parame
   const source = await unless(["ENOENT"], Deno.readFile(manifest));
   const parameters = source === undefined ? [] : parseManifest(source, manifest).parameters;
   const fields = parameters.length === 0 ? "" : `\n${parameters.map(fieldOf).join("")}  `;
-  const template = await Deno.readTextFile(new URL("./lux9.d.txt", import.meta.url));
-  const text = template.replace("__PARAMETERS__", () => fields);
+  const text = await declarationsWith(fields);
   const path = join(folder, DECLARATIONS);
   if (await unless(["ENOENT"], Deno.readTextFile(path)) !== text) await Deno.writeTextFile(path, text);
   return parameters;
+}
+
+/** Writes the types and the deno.json for a script that has no project, and returns the path of the latter. */
+export async function writeLoneConfig(folder: string): Promise<string> {
+  await Deno.writeTextFile(join(folder, DECLARATIONS), await declarationsWith("[name: string]: string"));
+  const compilerOptions = { lib: ["esnext"], types: [`./${DECLARATIONS}`], noImplicitAny: false };
+  await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify({ compilerOptions }));
+  return join(folder, "deno.json");
+}
+
+async function declarationsWith(fields: string): Promise<string> {
+  const template = await Deno.readTextFile(new URL("./lux9.d.txt", import.meta.url));
+  return template.replace("__PARAMETERS__", () => fields);
 }
 
 /** The type of its value in JavaScript. */

@@ -1,0 +1,36 @@
+import { basename, dirname, extname, join, normalize } from "node:path";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { exists, NineError, statIfThere } from "../../../os/mod.ts";
+import { buildScriptFile, buildTranslator, changedSource, readRecipe } from "../../../translators/sdk/mod.ts";
+import { note, visible } from "../../output.ts";
+import { buildOptions } from "../build.ts";
+import { type ModuleFiles, moduleFrom, nameFrom, readModuleFiles, WASM } from "./module_files.ts";
+
+/** The module of a script, a folder or a `.wasm`, as its sources are now. */
+export async function currentModule(path: string): Promise<ModuleFiles> {
+  if (statIfThere(path)?.isDirectory) await freshen(path);
+  else if (basename(path) === WASM) await freshen(dirname(path));
+  else if (/^\.m?[jt]s$/.test(extname(path))) {
+    const { script = "" } = await readRecipe(dirname(path)).catch(() => ({ script: "" }));
+    if (normalize(script) === basename(path)) return await currentModule(dirname(path));
+    const { bytes, manifest } = await buildScriptFile(path, nameFrom(path), buildOptions());
+    return moduleFrom(path, bytes, manifest);
+  }
+  return await readModuleFiles(path);
+}
+
+/** Builds a stale script. A folder may be a stranger's, so its command or environment takes an explicit build. */
+async function freshen(folder: string): Promise<void> {
+  if (!exists(join(folder, "build.json"))) return;
+  const isBuilt = exists(join(folder, WASM));
+  const changed = isBuilt ? await changedSource(folder) : undefined;
+  if (isBuilt && changed === undefined) return;
+  const { script, environment } = await readRecipe(folder);
+  const reason = `${join(folder, changed ?? "")} has changed since the last build`;
+  if (script !== undefined && Object.keys(environment).length === 0) {
+    if (isBuilt) note(`${visible(reason)}: building again`);
+    await buildTranslator(folder, buildOptions());
+  } else if (isBuilt) {
+    throw new NineError("ESTALE", `${reason}: run lux9 translator build ${shellWord(folder)}`);
+  }
+}

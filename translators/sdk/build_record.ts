@@ -1,0 +1,79 @@
+/** Tells whether a folder's module was built from its present sources. */
+import { createHash } from "node:crypto";
+import { dirname, join, relative, resolve } from "node:path";
+import { z } from "zod";
+import { statIfThere } from "../../os/mod.ts";
+import { hashOf, stampsBelow } from "./source_watch.ts";
+
+const RECORD_FILE = ".built.json";
+const RECORD = z.object({ module: z.string(), sources: z.record(z.string(), z.string()) });
+const CODE =
+  /\.([cm]?[jt]sx?|[ch](pp|xx)?|cc|s|rs|go|zig|wat|swift|nim|py|rb|sh|mk)$|(^|\/)(build\.json|deno\.jsonc?|Cargo\.toml|go\.mod|Makefile)$/;
+/** `import "../lib.ts"`, `#include "table.inc"`, `path = "../crate"`, `//go:embed words.txt`, `replace a => ../a` */
+const MENTION = /["']([^"'\n\0]{1,255})(?=["'])|(?:go:embed |=> (?=\.\.))(\S+)/g;
+const NO_SOURCE = /\.wasm$|(^|\/)lux9\.d\.ts$/;
+const SCANNED_BYTES_MAX = 4 * 1024 * 1024;
+const SOURCES_MAX = 10_000;
+/** A checkout or a copy writes the module and its sources in any order. */
+const COPY_MS = 500;
+
+type Sources = Record<string, string>;
+
+/** The hash of each source by its path from the folder: the code in it, and the files that code names. Samples and notes are none. */
+export async function sourcesOf(folder: string): Promise<Sources> {
+  const top = await Deno.realPath(folder);
+  const codeBelow = async (dir: string) => [...(await stampsBelow(dir, new Map(), CODE)).keys()];
+  const paths = new Set(await codeBelow(top));
+  const sources = new Map<string, string>();
+  for (const path of paths) {
+    const info = statOf(path);
+    if (!info?.isFile || NO_SOURCE.test(path) || sources.size >= SOURCES_MAX) continue;
+    sources.set(relative(top, path), await hashOf(path, `${info.size} ${info.mtime?.getTime()}`));
+    if (!CODE.test(path) || info.size > SCANNED_BYTES_MAX) continue;
+    const text = await Deno.readTextFile(path).catch(() => "");
+    // A script's module has the types of the manifest's parameters.
+    if (path === join(top, "build.json") && /"script"\s*:/.test(text)) paths.add(join(top, "manifest.yaml"));
+    for (const [, quoted, bare] of text.matchAll(MENTION)) {
+      const name = quoted ?? bare;
+      const named = resolve(dirname(path), name);
+      if (/^(\.\.\/)+[^.]/.test(name) && /\.(toml|mod|jsonc?)$/.test(path) && statOf(named)?.isDirectory) {
+        for (const one of await codeBelow(named)) paths.add(one);
+      } else if (name.startsWith("/") ? CODE.test(name) : name.includes(".")) paths.add(named);
+    }
+  }
+  return Object.fromEntries(sources);
+}
+
+export async function recordBuild(folder: string, sources: Sources): Promise<void> {
+  await Deno.writeTextFile(
+    join(folder, RECORD_FILE),
+    JSON.stringify({ module: await moduleHash(folder), sources }),
+  );
+}
+
+/** A source that has changed since module.wasm was built. Contents decide, or times if another tool has built it. */
+export async function changedSource(folder: string): Promise<string | undefined> {
+  const now = await sourcesOf(folder);
+  const file = join(folder, RECORD_FILE);
+  const record = (statOf(file)?.size ?? 0) > SCANNED_BYTES_MAX
+    ? undefined
+    : await Deno.readTextFile(file).then((text) => RECORD.parse(JSON.parse(text))).catch(() => undefined);
+  if (record?.module === await moduleHash(folder)) {
+    return Object.keys({ ...now, ...record.sources }).find((path) => now[path] !== record.sources[path]);
+  }
+  const changedMs = (path: string) => statOf(`${folder}/${path}`)?.mtime?.getTime() ?? 0;
+  return Object.keys(now).find((path) => changedMs(path) > changedMs("module.wasm") + COPY_MS);
+}
+
+async function moduleHash(folder: string): Promise<string> {
+  return createHash("sha256").update(await Deno.readFile(join(folder, "module.wasm"))).digest("hex");
+}
+
+/** Most quoted texts are no paths, and fail in many ways. */
+function statOf(path: string): Deno.FileInfo | undefined {
+  try {
+    return statIfThere(path);
+  } catch {
+    return undefined;
+  }
+}
