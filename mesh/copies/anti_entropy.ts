@@ -149,6 +149,10 @@ export class AntiEntropy implements Disposable {
         this.#heads();
         this.#runDue();
       }),
+      store.state.waking.subscribe((isLocal) => {
+        this.#schedule.announce(isLocal, performance.now());
+        this.#runDue();
+      }),
       store.events.wanted.subscribe((search) => openFetchChannels({ met: this.#met, holders }, search)),
       store.events.closing.subscribe(() => this[Symbol.dispose]()),
       store.events.damaged.subscribe(() => {
@@ -302,6 +306,7 @@ export class AntiEntropy implements Disposable {
   #heard(met: ConnectedPeer, hint: Hint): void {
     this.#schedule.heard(met.peer.key, hint, performance.now());
     this.#compared(met, hint.has);
+    if (hint.wakes && !this.#isClosed) this.#options.store.state.wake();
     this.#runDue();
   }
 

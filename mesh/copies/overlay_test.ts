@@ -72,6 +72,22 @@ function withRing(count: number, act: (ring: Ring) => Promise<void>): Promise<vo
   });
 }
 
+Deno.test("the first change after a rest starts the Workers of all copies ahead of their exchanges", async () => {
+  await withRing(4, async (ring) => {
+    const stores = ring.nodes.map(({ store }) => store);
+    await ring.rest();
+    await until("all Workers rest", () => {
+      for (const { state } of stores) state.rest();
+      return stores.every(({ state }) => state.isAsleep);
+    });
+    const woken = new Map<number, boolean>();
+    stores.forEach(({ state }, i) => state.waking.subscribe((isLocal) => void woken.set(i, isLocal)));
+    put(stores[0], "new", "text");
+    await until("all have the file", () => stores.every((store) => get(store, "new") === "text"));
+    assert.deepEqual(stores.map((_, i) => woken.get(i)), [true, false, false, false]);
+  });
+});
+
 Deno.test("two replicas that dial each other at once keep one stream, and converge", async () => {
   await withRing(2, async (ring) => {
     for (let round = 1; round <= 3; round++) {

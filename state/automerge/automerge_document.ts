@@ -1,9 +1,13 @@
 import { createHash } from "node:crypto";
-import { getBackend, init } from "@automerge/automerge";
+import { createRequire } from "node:module";
+import { fileURLToPath } from "node:url";
+import type * as Automerge from "@automerge/automerge";
 import { BadDocument, type DocId, type DocumentCore, type Key, type TreeDocument } from "../tree/mod.ts";
 import { PendingValues } from "./pending_values.ts";
 
-type Backend = ReturnType<typeof getBackend>;
+type Backend = ReturnType<typeof Automerge.getBackend>;
+
+let library: typeof Automerge | undefined;
 
 /**
  * Above this fraction of a document's keys, reading or writing all keys at once is faster than one by one.
@@ -196,7 +200,10 @@ class AutomergeDocument implements TreeDocument {
   }
 }
 
+/** Loads Automerge at the first saved document: a Worker that wakes for a few changes may need none. */
 function backendOf(actor: string): Backend {
+  library ??= createRequire(import.meta.url)(fileURLToPath(import.meta.resolve("@automerge/automerge")));
+  const { getBackend, init } = library!;
   return getBackend(init({ actor }));
 }
 

@@ -1,4 +1,4 @@
-import { z } from "zod";
+import { count, flag, hexKey, object, oneOf, optional, text } from "./schema.ts";
 import type { Ending, Summary } from "../sync/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Conflict } from "../documents/mod.ts";
@@ -10,7 +10,13 @@ import type { Conflict } from "../documents/mod.ts";
 export const CONTENTS = ["whole", "on-demand"] as const;
 export type ContentsChoice = typeof CONTENTS[number];
 
-const wish = z.strictObject({
+const KINDS = ["sync", "conflicts", "clone", "state", "rejoin", "fetch", "choose"] as const;
+
+/**
+ * The request in an exchange's first frame. It comes from the carrier: the client that relays frames between
+ * the two replicas.
+ */
+export type Wish = {
   /**
    * The kind of exchange:
    *
@@ -21,37 +27,45 @@ const wish = z.strictObject({
    * - `fetch`, on both sides, stays open and serves on-demand reads in both directions.
    * - `choose` only sets this replica's `contents`.
    */
-  do: z.enum(["sync", "conflicts", "clone", "state", "rejoin", "fetch", "choose"]),
+  do: typeof KINDS[number];
   /** Also list the conflicts that only their names identify, which takes a scan of all names. */
-  all: z.boolean().default(false),
+  all: boolean;
   /** The new replica's public key, in hexadecimal. */
-  key: z.string().regex(/^[0-9a-f]{64}$/).optional(),
+  key?: string;
   /** This replica's display name. */
-  name: z.string().max(80).default(""),
+  name: string;
   /**
    * The member that holds the other replica, as 64 hexadecimal digits, if the connection has authenticated
    * it.
    */
-  peer: z.string().regex(/^[0-9a-f]{64}$/).optional(),
+  peer?: string;
   /** Only report how much there is to send and to receive. */
-  isDry: z.boolean().default(false),
+  isDry: boolean;
   /** First turn pending writes to open files into versions, so that the exchange includes them. */
-  settles: z.boolean().default(false),
+  settles: boolean;
   /** Scan for damaged chunks, and request them from the peer. */
-  heals: z.boolean().default(false),
+  heals: boolean;
   /** Send this replica's statement only, and none of the others'. */
-  isBrief: z.boolean().optional(),
+  isBrief?: boolean;
   /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
-  contents: z.enum(CONTENTS).optional(),
+  contents?: ContentsChoice;
   /** With `choose`: evict the contents of files that have not changed since this transaction. */
-  evictsUpTo: z.int().min(0).optional(),
-});
+  evictsUpTo?: number;
+};
 
-/**
- * The request in an exchange's first frame. It comes from the carrier: the client that relays frames between
- * the two replicas.
- */
-export type Wish = z.infer<typeof wish>;
+const wish = object<Wish>({
+  do: oneOf(KINDS),
+  all: optional(flag, false),
+  key: optional(hexKey),
+  name: optional(text(80), ""),
+  peer: optional(hexKey),
+  isDry: optional(flag, false),
+  settles: optional(flag, false),
+  heals: optional(flag, false),
+  isBrief: optional(flag),
+  contents: optional(oneOf(CONTENTS)),
+  evictsUpTo: optional(count),
+});
 
 /**
  * What the carrier must do next. `again`: this replica has taken a new author, and another session continues
@@ -108,7 +122,7 @@ const WISH_BYTES_MAX = 1024;
 export function parseWish(payload: Uint8Array): Wish {
   const isShort = payload.byteLength <= WISH_BYTES_MAX;
   try {
-    return wish.parse(isShort ? JSON.parse(new TextDecoder().decode(payload)) : undefined);
+    return wish(isShort ? JSON.parse(new TextDecoder().decode(payload)) : undefined, "request");
   } catch (thrown) {
     throw new NineError(
       "EINVAL",

@@ -1,4 +1,4 @@
-import { z } from "zod";
+import { count, list, object, text } from "./schema.ts";
 import { NineError } from "../../os/mod.ts";
 
 /**
@@ -20,18 +20,23 @@ export interface PackPlace {
   readonly offset: number;
 }
 
-const head = z.strictObject({
-  format: z.number().int().nonnegative(),
-  volume: z.string().min(1).max(64),
+export interface Head {
+  format: number;
+  volume: string;
   /** The tables that follow, with their columns. */
-  tables: z.array(z.strictObject({ name: z.string().max(64), columns: z.array(z.string().max(64)).max(64) }))
-    .max(64),
+  tables: { name: string; columns: string[] }[];
   /** Totals, for progress reports. */
-  files: z.number().int().nonnegative(),
-  bytes: z.number().int().nonnegative(),
-});
+  files: number;
+  bytes: number;
+}
 
-export type Head = z.infer<typeof head>;
+const head = object<Head>({
+  format: count,
+  volume: text(64, 1),
+  tables: list(object<Head["tables"][number]>({ name: text(64), columns: list(text(64), 64) }), 64),
+  files: count,
+  bytes: count,
+});
 
 const HEAD_BYTES_MAX = 64 * 1024;
 const PACK_AT = 13;
@@ -51,7 +56,7 @@ export function packHead(value: Head): Uint8Array {
 export function parseHead(message: Uint8Array): Head {
   try {
     if (message[0] !== STATE.head || message.byteLength > HEAD_BYTES_MAX) throw new Error("none came");
-    return head.parse(JSON.parse(new TextDecoder().decode(message.subarray(1))));
+    return head(JSON.parse(new TextDecoder().decode(message.subarray(1))), "head");
   } catch (thrown) {
     throw new NineError(
       "EINVAL",

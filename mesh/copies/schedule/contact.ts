@@ -34,6 +34,8 @@ export class Contact {
   /** When the stream is closed unless it is used again. */
   closeMs = 0;
   purpose: Purpose = PURPOSE.none;
+  /** The next hint announces a change. */
+  isWakeDue = false;
   /** No dial before this time. */
   notBeforeMs = 0;
 

@@ -51,6 +51,7 @@ export interface Hint {
   readonly isQuiet?: boolean;
   readonly pulls?: boolean;
   readonly follows?: boolean;
+  readonly wakes?: boolean;
 }
 
 /** The hellos on a new stream. */
@@ -121,6 +122,16 @@ export class StreamSchedule {
       if (own.isLocal ? this.#others.isDirect(key, nowMs) : this.#others.isBranch(key, nowMs)) {
         contact.intend(PURPOSE.exchange);
       } else this.#tellLater(contact, nowMs);
+    }
+  }
+
+  /** A change is about to come: tells the holders that `changed` will send it to. */
+  announce(isLocal: boolean, nowMs: number): void {
+    for (const contact of this.#others.contacts.values()) {
+      const { key } = contact;
+      if (!(isLocal ? this.#others.isDirect(key, nowMs) : this.#others.isBranch(key, nowMs))) continue;
+      contact.isWakeDue = true;
+      contact.intend(PURPOSE.compare);
     }
   }
 
@@ -417,14 +428,19 @@ export class StreamSchedule {
 
   /** Does what the stream was opened for. Returns the hint that tells the peer. */
   #carryOut(contact: Contact, nowMs: number): Hint {
-    const { key, purpose } = contact;
+    const { key, purpose, isWakeDue } = contact;
+    contact.isWakeDue = false;
     contact.purpose = PURPOSE.none;
     if (purpose >= PURPOSE.exchange && this.#activate(contact, nowMs) && contact.has !== undefined) {
       this.#exchanges.heard(key, contact.has, [], false, nowMs);
     }
     if (purpose === PURPOSE.force) this.#exchanges.want(key);
     contact.closeMs = Math.max(contact.closeMs, nowMs + IDLE_MS.comparison);
-    return { ...this.#hint(contact, nowMs), ...purpose === PURPOSE.pull && { pulls: true } };
+    return {
+      ...this.#hint(contact, nowMs),
+      ...purpose === PURPOSE.pull && { pulls: true },
+      ...isWakeDue && { wakes: true },
+    };
   }
 
   #hint(contact: Contact, nowMs: number, lacks?: true): Hint {

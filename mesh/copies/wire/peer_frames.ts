@@ -75,6 +75,8 @@ export const knownSchema = z.object({
   pulls: z.boolean().optional(),
   /** Whether the sender wants every change of the receiver at once, although the tree has no branch between them. */
   follows: z.boolean().optional(),
+  /** A change is about to come, so the receiver should start its Worker. Older versions ignore this. */
+  wakes: z.boolean().optional(),
 });
 export const openSchema = z.discriminatedUnion("do", [
   /** Both sides exchange the records that the other lacks. */

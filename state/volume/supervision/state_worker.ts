@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
-import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import type { FromWorker, KeeperOptions, Rights, ToWorker } from "../messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 
@@ -41,6 +41,8 @@ export interface StateWorkerListener {
 export class StateWorker implements Limited {
   /** Set by the idle watch. */
   idleSinceMs: Limited["idleSinceMs"] = () => undefined;
+  /** A Worker starts after a rest, for operations in the log or for a change that a peer has announced. */
+  readonly waking = new Subscribers<[isLocal: boolean]>();
   readonly #child: Child;
   #name = "";
   #listener: StateWorkerListener | undefined;
@@ -77,6 +79,11 @@ export class StateWorker implements Limited {
     return this.#child.state.phase.name === "running" && !this.#isResting;
   }
 
+  /** There is no Worker, because there was no work. */
+  get isAsleep(): boolean {
+    return this.#child.state.phase.name === "resting";
+  }
+
   /** Starts the first Worker, before `listen`. Until then it hears only `ask`, and is not restarted. */
   open(): Promise<Answer<"opened">> {
     const opened = this.#answer("opened");
@@ -111,7 +118,17 @@ export class StateWorker implements Limited {
     if (this.isRunning) return;
     if (kind === "logged") this.#undelivered = this.#undelivered.filter((old) => old.kind !== kind);
     this.#undelivered.push(message);
+    const isChange = this.isAsleep && kind === "logged" &&
+      message.last > (this.#listener?.applied() ?? Infinity);
     this.#child.send("need");
+    if (isChange) this.waking.emit(true);
+  }
+
+  /** Starts a Worker ahead of a peer's change, so that the Workers of all copies start at the same time. */
+  wake(): void {
+    if (!this.isAsleep) return;
+    this.#child.send("need");
+    this.waking.emit(false);
   }
 
   /** Asks the Worker to exit as soon as it has nothing to do. */

@@ -1,16 +1,5 @@
-import {
-  type Attr,
-  type Call,
-  Errno,
-  errnoOf,
-  type FileServer,
-  type Later,
-  NineError,
-  O,
-  Qt,
-  S,
-  then,
-} from "../../../../9p/mod.ts";
+import { Errno, errnoOf, NineError, O, Qt, S, then } from "../../../../9p/interface/mod.ts";
+import type { Attr, Call, FileServer, Later } from "../../../../9p/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, Xattrs } from "../types.ts";

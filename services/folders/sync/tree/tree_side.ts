@@ -1,4 +1,5 @@
-import { type Attr, Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../../../9p/mod.ts";
+import { Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../../../9p/interface/mod.ts";
+import type { Attr } from "../../../../9p/mod.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { type Later, NineError, O, S, then } from "../../../../9p/mod.ts";
+import { NineError, O, S, then } from "../../../../9p/interface/mod.ts";
+import type { Later } from "../../../../9p/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, parseTime, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { entryOf, type Found, type Held, type TreeFiles } from "./tree_files.ts";
