@@ -12,9 +12,10 @@ export {
   type MountQuestion,
 } from "./borrowing.ts";
 export { RemoteFile } from "./client/remote_file.ts";
-export { namesOf, pathOf } from "./client/path.ts";
+export { namesOf, pathOf, splitPath } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";
 export { Tree } from "./client/tree.ts";
+export { writeAll } from "./client/writing.ts";
 export { isSameFile } from "./identity.ts";
 export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";

@@ -38,10 +38,10 @@ const trapsFor = (names: readonly string[]) =>
 }`;
 
 /** The modules of ours that ran, by V8's coverage. */
-async function modulesOf(args: readonly string[], trapped = LAZY_GLOBALS): Promise<string[]> {
+async function modulesOf(args: readonly string[]): Promise<string[]> {
   const folder = await Deno.makeTempDir();
   try {
-    await Deno.writeTextFile(`${folder}/traps.js`, trapsFor(trapped));
+    await Deno.writeTextFile(`${folder}/traps.js`, trapsFor(LAZY_GLOBALS));
     const { success, stderr } = await new Deno.Command(Deno.execPath(), {
       args: [
         "run",
@@ -93,17 +93,15 @@ Deno.test("cat and ls load only the 9P client", async () => {
   }
 });
 
-Deno.test("put and get of one file load no package and no slow module of Node", async () => {
+Deno.test("put and get of one file load no package, no module of Node and no engine", async () => {
   await using there = await served(mem());
   const file = await Deno.makeTempFile();
   try {
     for (const command of [["put", file, "/file"], ["get", "/file", file]]) {
-      const modules = await modulesOf([...command, "--addr", formatAddress(there.address)], ["process"]);
+      const modules = await modulesOf([...command, "--addr", formatAddress(there.address)]);
       assert.ok(modules.includes("cli/copy/transfer.ts"), "the coverage names the modules");
-      assert.deepEqual(
-        modules.flatMap(foreignImports).filter((name) => !/^node:(path|buffer|timers)/.test(name)),
-        [],
-      );
+      assert.deepEqual(modules.flatMap(foreignImports), []);
+      assert.ok(!modules.includes("9p/mod.ts"), "import 9p/client_only.ts or 9p/interface/mod.ts");
     }
   } finally {
     await Deno.remove(file);

@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { concatenate } from "../../lib/concatenate.ts";
 import { O, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Answers, Request } from "../../mesh/agreed/mod.ts";
@@ -23,7 +23,7 @@ export async function ask<R extends Request>(
     );
   });
   try {
-    const bytes = Buffer.from(JSON.stringify(request));
+    const bytes = new TextEncoder().encode(JSON.stringify(request));
     for (let at = 0; at < bytes.length;) {
       at += await file.write(at, bytes.subarray(at, at + file.iounit), signal);
     }
@@ -31,7 +31,7 @@ export async function ask<R extends Request>(
     do parts.push(await file.readBytes(0, file.iounit, signal)); while (
       (parts.at(-1)!.at(-1) ?? 0x0a) !== 0x0a
     );
-    const answer = JSON.parse(Buffer.concat(parts).toString());
+    const answer = JSON.parse(new TextDecoder().decode(concatenate(parts)));
     if (answer.error) throw new NineError(answer.error, answer.reason);
     return answer;
   } finally {

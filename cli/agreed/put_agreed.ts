@@ -1,6 +1,7 @@
-import { Buffer } from "node:buffer";
-import { Errno, errnoOf, NineError, O, S, splitPath, type Tree, writeAll } from "../../9p/mod.ts";
-import { reasonOnPath } from "../../faces/client/control/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { O, S, splitPath, writeAll } from "../../9p/client_only.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { loadControl } from "../load_control.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
@@ -29,7 +30,7 @@ export async function putAgreed(
     return void await ask(tree, {
       kind: "write",
       path,
-      data: bytes.toString("base64"),
+      data: bytes.toBase64(),
       mode,
       ifVersion,
       ifHeld: fence,
@@ -44,7 +45,7 @@ export async function putAgreed(
     // Prints warnings. The reason for a failure goes with the error.
     await remarks?.[Symbol.asyncDispose]();
   } catch (thrown) {
-    const reason = await reasonOnPath(tree, target, thrown);
+    const reason = await (await loadControl()).reasonOnPath(tree, target, thrown);
     throw reason === undefined ? thrown : new NineError(errnoOf(thrown), reason);
   }
 }
@@ -78,13 +79,13 @@ async function openToWrite(tree: Tree, path: string, mode: number) {
   }
 }
 
-async function readSource(source: string): Promise<{ bytes: Buffer; mode: number }> {
+async function readSource(source: string): Promise<{ bytes: Uint8Array; mode: number }> {
   using file = source === "-" ? undefined : await onPath(source, () => Deno.open(source));
   const info = await file?.stat();
   if (info?.isDirectory) {
     throw new Exit("usage", `${visible(source)} is a directory: add -r to copy it with everything in it`);
   }
-  const bytes = Buffer.alloc(FILE_BYTES_MAX + 1);
+  const bytes = new Uint8Array(FILE_BYTES_MAX + 1);
   for (let size = 0; size < bytes.length;) {
     const count = await (file ?? Deno.stdin).read(bytes.subarray(size));
     if (count === null) {

@@ -1,15 +1,12 @@
-import {
-  type CopySide,
-  type FileServer,
-  namesOf,
-  type Place,
-  S,
-  serverSide,
-  type Source,
-} from "../../9p/mod.ts";
-import { type Bulk, serverBulk } from "../../faces/bulk/mod.ts";
-import { loadUsers } from "../../node/users/mod.ts";
+import { namesOf, S } from "../../9p/client_only.ts";
+import { serverSide } from "../../9p/client/copy/mod.ts";
+import type { CopySide, FileServer, Place, Source } from "../../9p/mod.ts";
+import type { Bulk } from "../../faces/bulk/mod.ts";
+import { loadUsers } from "../../node/users/users.ts";
 import { host } from "../../servers/host/mod.ts";
+
+const loadBulk = (): Promise<typeof import("../../faces/bulk/mod.ts")> =>
+  import(import.meta.resolve("../../faces/bulk/mod.ts"));
 
 /** Kept small: a copy visits each file once, and cached entries only burden the garbage collector. */
 const PLACES_MAX = 256;
@@ -24,11 +21,12 @@ export interface MachineSide extends CopySide, Disposable {
 /** The files of this machine as one side of a copy, with all attributes that the host server supports. */
 export function machineSide(): MachineSide {
   const { principals, owner } = loadUsers({ users: {}, groups: {} });
-  const server = host("/", { principals, placesMax: PLACES_MAX });
+  const server = host("/", { principals, placesMax: PLACES_MAX, closesIdle: false });
   const files = server as FileServer<object>;
   const call = { user: owner, signal: new AbortController().signal };
   return Object.assign(serverSide(files, call), {
     async bulk(folder: string) {
+      const { serverBulk } = await loadBulk();
       const names = namesOf(await Deno.realPath(folder));
       let dir = await files.attach("", call);
       for (const name of names) dir = await files.walk(dir, name, call);

@@ -1,4 +1,5 @@
-import { type Place, S } from "../../9p/mod.ts";
+import { S } from "../../9p/client_only.ts";
+import type { Place } from "../../9p/mod.ts";
 import { joinPath, NineError } from "../../os/mod.ts";
 import { print, visible } from "../output.ts";
 

@@ -1,7 +1,9 @@
-import { posix } from "node:path";
 import type { Command } from "../command_line/command.ts";
-import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../../9p/mod.ts";
-import { type Ends, streamTree } from "./stream_tree.ts";
+import { copyTree, moveTree } from "../../9p/client/copy/mod.ts";
+import { joinPath, reasonOf } from "../../os/mod.ts";
+import { S } from "../../9p/client_only.ts";
+import type { CopyOptions, Place, Tree } from "../../9p/mod.ts";
+import type { Ends } from "./stream_tree.ts";
 import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
 import { note, print, visible, warn } from "../output.ts";
@@ -10,6 +12,9 @@ import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
 import { previewCopy } from "./preview.ts";
 import { Pace } from "../terminal/pace.ts";
+
+const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>
+  import(import.meta.resolve("./stream_tree.ts"));
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -86,15 +91,15 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       contentsOnly: !recursive,
       skipsExisting: options.clobber === false,
       onCopied: options.verbose
-        ? (path: string) => printCopied(path, posix.join(target.path, path.slice(source.path.length)))
+        ? (path: string) => printCopied(path, joinPath(target.path, path.slice(source.path.length)))
         : undefined,
     } satisfies CopyOptions;
     const streamed = options.ends && isDirectory && !keepsAll
-      ? await streamTree(options.ends, source, target, how)
+      ? await (await loadStreamTree()).streamTree(options.ends, source, target, how)
       : undefined;
     const { failed } = streamed ?? await copyTree(source, target, how);
     if (failed === 0) return;
-    const folder = posix.dirname(target.path);
+    const folder = joinPath(target.path, "..");
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
     throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
   }, {
@@ -118,7 +123,7 @@ export async function transferWithReason(
     if (last) {
       const paths = {
         source: last.path,
-        target: posix.join(target.path, last.path.slice(source.path.length)),
+        target: joinPath(target.path, last.path.slice(source.path.length)),
       };
       for (const side of inTree) {
         const reason = await loggedReason(tree, paths[side], last.thrown);

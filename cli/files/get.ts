@@ -1,6 +1,7 @@
-import { resolve } from "node:path";
+import { resolvePath } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
-import { remoteSide, S } from "../../9p/mod.ts";
+import { remoteSide } from "../../9p/client/copy/mod.ts";
+import { S } from "../../9p/client_only.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { sourcePath } from "../copy/source_path.ts";
@@ -47,7 +48,7 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
     return;
   }
   using machine = machineSide();
-  const target = { side: machine, path: resolve(operands.target) };
+  const target = { side: machine, path: resolvePath(operands.target) };
   const isInto = async () => (((await machine.stat(target.path, true))?.mode ?? 0) & S.IFMT) === S.IFDIR;
   await eachSource(operands, {
     isDirectory: isInto,

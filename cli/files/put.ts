@@ -1,7 +1,8 @@
-import { basename, resolve } from "node:path";
 import type { Command } from "../command_line/command.ts";
-import { type Place, reasonOf, remoteSide, type Tree } from "../../9p/mod.ts";
-import { reasonOnPath } from "../../faces/client/control/mod.ts";
+import { reasonOf, resolvePath } from "../../os/mod.ts";
+import { remoteSide } from "../../9p/client/copy/mod.ts";
+import type { Place, Tree } from "../../9p/mod.ts";
+import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
@@ -82,7 +83,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
     });
   }
   const isInto = () => isDirectory(tree, target.path);
-  const nameOf = (file: string) => basename(resolve(file));
+  const nameOf = (file: string) => resolvePath(file).split("/").at(-1)!;
   await eachSource(operands, {
     isDirectory: isInto,
     nameOf,
@@ -90,7 +91,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
       if (isOneChange && !options.dryRun) {
         return await putAgreed(tree, file, (await into(target, nameOf(file), isInto)).path, options);
       }
-      const source = await onPath(file, () => machineSource(machine, resolve(file), isTree));
+      const source = await onPath(file, () => machineSource(machine, resolvePath(file), isTree));
       const to = await into(target, nameOf(file), isInto);
       const how = { ...options, ends: { tree, machine } };
       await (remarks ? transfer(source, to, how) : transferWithReason(tree, ["target"], source, to, how));
@@ -104,7 +105,7 @@ async function putInput(tree: Tree, input: Place, target: Place, options: Transf
   try {
     await transfer(input, target, { ...options, onFailure: (thrown) => failure = thrown });
   } catch (thrown) {
-    const reason = failure ? await reasonOnPath(tree, target.path, failure) : undefined;
+    const reason = failure ? await (await loadControl()).reasonOnPath(tree, target.path, failure) : undefined;
     if (reason && !reasonOf(failure).includes(reason)) note(`    ${reason}`);
     throw thrown;
   }

@@ -1,5 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
-import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
+import type { LoggedError } from "../../faces/client/control/mod.ts";
+import { loadControl } from "../load_control.ts";
 import { warn } from "../output.ts";
 
 const CHECKED = /^\/(policies|agreed\/policies|quota|proc)(\/|$)/;
@@ -10,6 +11,7 @@ const CHECKED = /^\/(policies|agreed\/policies|quota|proc)(\/|$)/;
  */
 export async function nodeRemarks(tree: Tree, target: string): Promise<AsyncDisposable | undefined> {
   if (!CHECKED.test(target)) return undefined;
+  const { readErrors } = await loadControl();
   const logged = () => readErrors(tree).catch(() => []);
   const before = new Set((await logged()).map((error) => JSON.stringify(error)));
   const isRemark = ({ path = "", request }: LoggedError) =>

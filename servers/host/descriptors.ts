@@ -1,5 +1,6 @@
-import { Errno, NineError, type User } from "../../9p/mod.ts";
-import { resolve } from "node:path";
+import { Errno, NineError } from "../../9p/interface/mod.ts";
+import type { User } from "../../9p/mod.ts";
+import { resolvePath } from "../../os/mod.ts";
 import { AT, c, errno, F_DUPFD_CLOEXEC, failure, OPEN, RLIMIT_NOFILE } from "../../os/libc/mod.ts";
 import { closeApart } from "./last_close.ts";
 import { component, path } from "./libc/cstring.ts";
@@ -42,9 +43,9 @@ export class Descriptors {
   #sweep: ReturnType<typeof setInterval> | undefined;
   #closed = false;
 
-  constructor(tree: Served, sizeMax: number) {
+  constructor(tree: Served, sizeMax: number, readonly closesIdle = true) {
     this.#tree = tree;
-    const shared = path(resolve(tree.folder));
+    const shared = path(resolvePath(tree.folder));
     this.#path = shared.slice(0, shared.indexOf(0) + 1);
     this.#sizeMax = sizeMax;
   }
@@ -209,7 +210,7 @@ export class Descriptors {
     // Where files leave none below it, the cache must not fill the reserve.
     if (fd >= this.#limit - this.#reserve / 2) this.#relieve();
     else if (this.#cached.size > this.#sizeMax) this.#evict();
-    this.#sweep ??= this.#startSweep();
+    if (this.closesIdle) this.#sweep ??= this.#startSweep();
   }
 
   #use(place: Place, now: number): void {
@@ -243,7 +244,7 @@ export class Descriptors {
   }
 
   #rest(): void {
-    clearInterval(this.#sweep);
+    if (this.#sweep !== undefined) clearInterval(this.#sweep);
     this.#sweep = undefined;
   }
 }

@@ -1,15 +1,5 @@
-import {
-  canWrite,
-  Errno,
-  errnoOf,
-  type FileServer,
-  NineError,
-  O,
-  type StatFs,
-  type U64,
-  type Watch,
-  type Watcher,
-} from "../../9p/mod.ts";
+import { canWrite, Errno, errnoOf, NineError, O } from "../../9p/interface/mod.ts";
+import type { FileServer, StatFs, U64, Watch, Watcher } from "../../9p/mod.ts";
 import { c, errno, failure, OPEN, SIG_IGN, SIGXFSZ } from "../../os/libc/mod.ts";
 import { setattr } from "./operations/change.ts";
 import { create, make } from "./operations/creation.ts";

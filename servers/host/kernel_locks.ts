@@ -1,4 +1,5 @@
-import { Errno, type FileLocks, type Lock, type LockRequest, LockTable, LockType, O } from "../../9p/mod.ts";
+import { Errno, LockTable, LockType, O } from "../../9p/interface/mod.ts";
+import type { FileLocks, Lock, LockRequest } from "../../9p/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
 

@@ -1,5 +1,6 @@
-import { type Attr, Errno, NineError, pathOfBytes, type Principals, type Qid } from "../../9p/mod.ts";
-import { resolve } from "node:path";
+import { Errno, NineError, pathOfBytes } from "../../9p/interface/mod.ts";
+import type { Attr, Principals, Qid } from "../../9p/mod.ts";
+import { resolvePath } from "../../os/mod.ts";
 import { AT, c, errno, failure, OPEN, PATH_MAX } from "../../os/libc/mod.ts";
 import { Descriptors, descriptorsMax, openErrno, stale } from "./descriptors.ts";
 import type { Handle } from "./handle.ts";
@@ -21,6 +22,8 @@ export interface HostOptions {
   readonly onHidden?: (directory: string) => void;
   /** Bound on O_PATH descriptors kept for places; a quarter of RLIMIT_NOFILE, at most 4096. */
   readonly descriptorsMax?: number;
+  /** False keeps unused descriptors up to that bound: the first timer would slow the start of a command. */
+  readonly closesIdle?: boolean;
   /** Bound on places that nobody holds but that can be found again without asking; 16,384. */
   readonly placesMax?: number;
   /** Bound on entries of all cached directory listings together; 200,000. */
@@ -55,7 +58,7 @@ export class Tree {
     this.principals = options.principals;
     this.onHidden = options.onHidden;
     this.#ownMounts = options.ownMounts;
-    this.descriptors = new Descriptors(this, options.descriptorsMax ?? descriptorsMax());
+    this.descriptors = new Descriptors(this, options.descriptorsMax ?? descriptorsMax(), options.closesIdle);
     this.listings = new Listings(options.listedMax ?? 200_000);
     this.places = new Places(
       this.inodes,
@@ -90,7 +93,7 @@ export class Tree {
   /** Whether the node's own tree is mounted on the folder, or above it: then what is below the mount is served. */
   isCovered(): boolean {
     if (this.#ownMounts === undefined || this.#ownMounts.isEmpty) return false;
-    return this.#ownMounts.covers(resolve(this.folder)) || this.#ownMounts.covers(this.#realFolder());
+    return this.#ownMounts.covers(resolvePath(this.folder)) || this.#ownMounts.covers(this.#realFolder());
   }
 
   /** Another folder has taken the path of the one that was served. `stat` shows it, and the root has its descriptor. */
@@ -101,7 +104,7 @@ export class Tree {
 
   #realFolder(): string {
     const size = c.readlinkat(AT.FDCWD, procfd(this.root.fd), folderPath, folderPath.length);
-    return (size < 0 ? undefined : pathOfBytes(folderPath.subarray(0, size))) ?? resolve(this.folder);
+    return (size < 0 ? undefined : pathOfBytes(folderPath.subarray(0, size))) ?? resolvePath(this.folder);
   }
 
   /** A descriptor of the directory, for names in it. */

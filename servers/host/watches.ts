@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Invalidation, Later, Watcher } from "../../9p/mod.ts";
 import { DISK_MAGICS, OVERLAYFS_SUPER_MAGIC, TMPFS_MAGIC, ZFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
 import type { Inode } from "./inodes/inode.ts";
@@ -108,7 +107,7 @@ export class Watches {
       if (this.#isClosed) return;
       this.#isBusy = false;
       this.gather();
-      await sleep(GATHER_MS, undefined, { ref: false });
+      await new Promise((resolve) => setTimeout(resolve, GATHER_MS).unref());
     }
   }
 

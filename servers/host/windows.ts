@@ -1,4 +1,5 @@
-import { Errno, type Lent, NineError } from "../../9p/mod.ts";
+import { Errno, NineError } from "../../9p/interface/mod.ts";
+import type { Lent } from "../../9p/mod.ts";
 import { c, DISK_MAGICS, errno, MAP_SHARED, PROT_READ } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
 import { stat, statFd } from "./libc/statx.ts";

@@ -1,4 +1,4 @@
-import { Errno, Qt, S } from "../../../9p/mod.ts";
+import { Errno, Qt, S } from "../../../9p/interface/mod.ts";
 import { AT, c, errno, failure, SYS } from "../../../os/libc/mod.ts";
 import type { Device } from "./device.ts";
 import { procfd, procfdChild } from "../libc/cstring.ts";

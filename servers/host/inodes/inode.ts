@@ -1,4 +1,5 @@
-import { pathOfText, type Qid, qidType, S } from "../../../9p/mod.ts";
+import { pathOfText, qidType, S } from "../../../9p/interface/mod.ts";
+import type { Qid } from "../../../9p/mod.ts";
 import type { Device } from "./device.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { readDevice } from "./device.ts";

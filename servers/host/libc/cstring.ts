@@ -1,4 +1,4 @@
-import { bytesOfName, bytesOfPath, NineError } from "../../../9p/mod.ts";
+import { bytesOfName, bytesOfPath, NineError } from "../../../9p/interface/mod.ts";
 import { PATH_MAX } from "../../../os/libc/mod.ts";
 
 /**

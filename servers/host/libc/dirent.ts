@@ -1,4 +1,5 @@
-import { nameOfBytes, type U64 } from "../../../9p/mod.ts";
+import { nameOfBytes } from "../../../9p/interface/mod.ts";
+import type { U64 } from "../../../9p/mod.ts";
 
 /** One record of getdents64(2). `name` is undefined where 9P has no text for it. */
 export interface Dirent {

@@ -1,4 +1,4 @@
-import { nameOfBytes } from "../../../9p/mod.ts";
+import { nameOfBytes } from "../../../9p/interface/mod.ts";
 import { c, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 import { procfd } from "./cstring.ts";
 

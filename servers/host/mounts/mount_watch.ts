@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { concatenate } from "../../../lib/concatenate.ts";
 import { AT, c, errno, failure, OPEN, POLLERR } from "../../../os/libc/mod.ts";
 import { path } from "../libc/cstring.ts";
 import { type Mounted, MOUNTINFO, parseMountinfo } from "./mount_table.ts";
@@ -31,7 +31,7 @@ export class MountWatch implements Disposable {
       const piece = new Uint8Array(PIECE_BYTES);
       const count = c.pread(fd, piece, piece.length, BigInt(at));
       if (count < 0) throw failure(errno(), `Read ${MOUNTINFO}`);
-      if (count === 0) return parseMountinfo(Buffer.concat(pieces));
+      if (count === 0) return parseMountinfo(concatenate(pieces));
       pieces.push(piece.subarray(0, count));
       at += count;
     }

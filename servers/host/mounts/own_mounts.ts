@@ -1,4 +1,5 @@
-import { bytesOfPath, type FileServer, NineError } from "../../../9p/mod.ts";
+import { bytesOfPath, NineError } from "../../../9p/interface/mod.ts";
+import type { FileServer } from "../../../9p/mod.ts";
 import { AT, c, SYS } from "../../../os/libc/mod.ts";
 import { isWithin } from "../../../os/mod.ts";
 import { within } from "../../../lib/async/pause.ts";

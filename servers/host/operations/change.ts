@@ -1,13 +1,5 @@
-import {
-  canWrite,
-  type Change,
-  NineError,
-  NOBODY,
-  O,
-  type Principal,
-  S,
-  type Timestamp,
-} from "../../../9p/mod.ts";
+import { canWrite, NineError, NOBODY, O, S } from "../../../9p/interface/mod.ts";
+import type { Change, Principal, Timestamp } from "../../../9p/mod.ts";
 import { AT, c, errno, failure, interrupted, UTIME_NOW, UTIME_OMIT } from "../../../os/libc/mod.ts";
 import { writeFlags } from "../inodes/flags.ts";
 import type { Handle } from "../handle.ts";

@@ -1,4 +1,5 @@
-import { type Call, type Created, type Creation, Errno, NineError, S } from "../../../9p/mod.ts";
+import { Errno, NineError, S } from "../../../9p/interface/mod.ts";
+import type { Call, Created, Creation } from "../../../9p/mod.ts";
 import { AT, c, errno, failure, OPEN, SYS } from "../../../os/libc/mod.ts";
 import { openErrno } from "../descriptors.ts";
 import { writeFlags } from "../inodes/flags.ts";

@@ -1,4 +1,5 @@
-import { type Call, Errno, type Later, NineError, O, S } from "../../../9p/mod.ts";
+import { Errno, NineError, O, S } from "../../../9p/interface/mod.ts";
+import type { Call, Later } from "../../../9p/mod.ts";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
 import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";

@@ -1,4 +1,5 @@
-import { type Attr, type Entry, Errno, NineError, NOBODY, plainAttr, S, type U64 } from "../../../9p/mod.ts";
+import { Errno, NineError, NOBODY, plainAttr, S } from "../../../9p/interface/mod.ts";
+import type { Attr, Entry, U64 } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
 import { GRAIN_MS } from "../../../lib/time/clock_grain.ts";
 import { stale } from "../descriptors.ts";

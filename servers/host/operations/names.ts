@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError, pathOfBytes, S } from "../../../9p/mod.ts";
+import { Errno, errnoOf, NineError, pathOfBytes, S } from "../../../9p/interface/mod.ts";
 import { AT, c, errno, failure, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "../../../os/libc/mod.ts";
 import { mayCloseApart } from "../last_close.ts";
 import { component, EMPTY } from "../libc/cstring.ts";

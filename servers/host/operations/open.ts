@@ -1,4 +1,5 @@
-import { type Call, canWrite, Errno, type Later, NineError, O, Qt, S } from "../../../9p/mod.ts";
+import { canWrite, Errno, NineError, O, Qt, S } from "../../../9p/interface/mod.ts";
+import type { Call, Later } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, OPEN } from "../../../os/libc/mod.ts";
 import { openErrno, stale } from "../descriptors.ts";
 import { Handle } from "../handle.ts";

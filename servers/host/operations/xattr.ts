@@ -1,20 +1,18 @@
 import {
   answerSeek,
   bytesOfName,
-  type Call,
   checkListable,
   Errno,
   formatIdentity,
   IDENTITY_XATTR,
   isRelayedFileSystem,
-  type Later,
   machineIdentity,
   nameOfBytes,
   NineError,
   O,
   UPTIME_XATTR,
-  type Whence,
-} from "../../../9p/mod.ts";
+} from "../../../9p/interface/mod.ts";
+import type { Call, Later, Whence } from "../../../9p/mod.ts";
 import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../../os/libc/mod.ts";
 import { FLAGS_XATTR } from "../inodes/flags.ts";
 import { attribute, procfd } from "../libc/cstring.ts";

@@ -1,0 +1,9 @@
+/**
+ * Copies and moves files between two sides. Commands enter here, so that they load no engine.
+ *
+ * @module
+ */
+export { copyTree } from "./copy.ts";
+export { moveTree } from "./move.ts";
+export { remoteSide } from "./remote_side.ts";
+export { serverSide } from "./server_side.ts";
