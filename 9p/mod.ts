@@ -32,6 +32,7 @@ export {
   ABSENT_XATTR,
   answerSeek,
   checkListable,
+  CONTENT_XATTR,
   DISK_FREE_XATTR,
   MESSAGES_XATTR,
   OTHERS_CHANGE_XATTR,

@@ -55,6 +55,9 @@ export const BULK_XATTR = "lux9.bulk";
  */
 export const ABSENT_XATTR = "user.lux9.absent";
 
+/** Of a volume's file: the descriptor of its contents in hex, which all copies share. Empty while writes are unsettled. It is in no list. */
+export const CONTENT_XATTR = "lux9.content";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

@@ -57,6 +57,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   computing: [
     ["translator", "write, test and install translators", "./translators/translator.ts"],
     ["run", "run translators on a file or the standard input, without a node", "./translators/run.ts"],
+    ["compute", "make all outputs below a path now", "./translators/compute.ts"],
     ["explain", "show how a file is computed", "./translators/explain.ts"],
     ["server", "write, run and swap file servers", "./hosting/server.ts"],
     ["dev", "show serial lines, meters, sensors and disks as files", "./devices/dev.ts"],

@@ -70,12 +70,6 @@ export async function loggedReason(tree: Tree, path: string, thrown: unknown): P
     import.meta.resolve("../faces/client/control/mod.ts")
   );
   const reason = await reasonOnPath(tree, clean, thrown);
-  if (errnoOf(thrown) === Errno.ENOENT && /^\/x\/[^/]+\/n\/[^/]+\//.test(clean)) {
-    const there = clean.replace(/^(\/x\/[^/]+)(\/n\/[^/]+)/, "$2$1");
-    return `${reason ?? "No input"}. Translators do not read /n: to compute on that node, read ${
-      visible(shellWord(there))
-    }`;
-  }
   return reason === reasonOf(thrown) ? undefined : reason;
 }
 

@@ -15,3 +15,4 @@ export { namesOf, type Owner } from "./tree.ts";
 export function loadBorrows(): Promise<typeof import("./borrows/mod.ts")> {
   return import(import.meta.resolve("./borrows/mod.ts"));
 }
+export { namesIn } from "./aliases.ts";

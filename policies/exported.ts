@@ -17,6 +17,8 @@ const OTHERS = "/n";
 const COMPUTE_PATH = /^\/x(?:\/[^/]+(\/.*)?)?$/;
 /** Each user sees only their own texts of refused saves. */
 const REFUSED = "/x/@refused";
+/** A job names its inputs, and the rights to each are checked when it runs. */
+const JOB = "/x/@job";
 
 const ALLOW: Decision = { effect: "allow", rule: "an export in lux9.yaml allows it" };
 const FOLLOWS: Decision = {
@@ -47,12 +49,15 @@ const BIND: Decision = { effect: "deny", rule: "only the owner may change the na
  * 3. run translators on it where the export says `compute`,
  * 4. walk through the directories that lead there, and read nothing of them,
  * 5. read `/log/events`, and nothing else of the log,
- * 6. read its own refused saves, if it may compute anywhere.
+ * 6. read its own refused saves and send jobs, if it may compute anywhere.
  */
 export function mayExported(exports: readonly Export[], action: Action, path: string): Decision {
   if (action === "bind") return BIND;
   const computed = COMPUTE_PATH.exec(path);
-  if (isWithin(path, REFUSED) && (action === "walk" || action === "read")) {
+  if (
+    path === JOB && action === "write" ||
+    (path === JOB || isWithin(path, REFUSED)) && (action === "walk" || action === "read")
+  ) {
     return exports.some(({ compute }) => compute) ? ALLOW : NO_COMPUTING;
   }
   if (computed) return mayCompute(exports, action, computed[1] ?? "/");

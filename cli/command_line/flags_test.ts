@@ -26,7 +26,8 @@ const KEEPERS = Object.values({
     volume clone, snapshot create, mesh init, mesh allow, translator new, translator allow, translator trust, server new,
     server add, dev add, share-link create, token create, release init, release publish, release refresh,
     registry add, registry init, registry publish, registry refresh`,
-  "they start, stop or hasten work": `up, down, open, forward, exec, folder pause, folder resume, folder scan,
+  "they start, stop or hasten work":
+    `up, down, open, forward, exec, compute, folder pause, folder resume, folder scan,
     vault sync, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
     update pause, update resume, image run`,
   "they replace only their own output": "translator build, translator dev, image build",

@@ -40,6 +40,8 @@ const schema = z.object({
   size: number.optional(),
   hash: text.optional(),
   failure: text.optional(),
+  node: text.optional(),
+  declined: z.array(z.object({ node: text, reason: text })).optional(),
 });
 export type Explanation = z.infer<typeof schema>;
 
@@ -78,7 +80,7 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
       const reason = beside?.isRecipe === false
         ? `${
           visible(beside.path)
-        } is no recipe, so it makes no file: a recipe is YAML with the keys from (or text) and pipe`
+        } is no recipe, so it makes no file: a recipe is YAML with the keys from (or each, or text) and pipe`
         : await reasonOnPath(tree, path, thrown) ?? reasonOf(thrown);
       throw new NineError(errno, `${visible(path)}: ${reason}`);
     }

@@ -77,19 +77,23 @@ async function explain(
   if (found.computed && found.explanation.failure !== undefined) throw new Exit("failed", "");
 }
 
-function sentenceOf(path: string, { inputs, stages, failure }: Explanation): string {
+function sentenceOf(path: string, { inputs, stages, failure, node }: Explanation): string {
   if (failure !== undefined) return `${visible(path)}: ${escapeLines(failure.split("\n")[0])}`;
   const from = inputs.length === 1 ? inputs[0].path : plural(inputs.length, "input");
   const by = stages.length === 0 ? "" : ` by ${stages.map(({ name }) => name).join(", then ")}`;
-  return visible(`${path}: computed from ${from}${by}`);
+  return visible(`${path}: computed${onNode(node)} from ${from}${by}`);
 }
 
-function show(path: string, { inputs, stages, size, hash, failure }: Explanation, isExpert: boolean): void {
+function show(
+  path: string,
+  { inputs, stages, size, hash, failure, node, declined = [] }: Explanation,
+  isExpert: boolean,
+): void {
   const hashText = (hash: string) => visible(isExpert ? hash : hash.slice(0, HASH_CHARS));
   print(
     size === undefined
       ? `${visible(path)}: computing it failed`
-      : `${visible(path)}: computed, ${bytesText(size)}${
+      : `${visible(path)}: computed${onNode(node)}, ${bytesText(size)}${
         hash === undefined ? "" : `, sha256 ${hashText(hash)}`
       }`,
   );
@@ -116,7 +120,12 @@ function show(path: string, { inputs, stages, size, hash, failure }: Explanation
     }
     for (const note of stages[i].about?.notes?.split("\n") ?? []) print(`      note: ${escapeLines(note)}`);
   });
+  for (const { node, reason } of declined) print(`\nNot run on ${visible(node)}: ${escapeLines(reason)}`);
   if (failure !== undefined) print(`\n${escapeLines(failure)}`);
+}
+
+function onNode(node: string | undefined): string {
+  return node === undefined ? "" : ` on ${visible(node)}`;
 }
 
 function stageRow({ name, version, from, about }: Explanation["stages"][number]): string[] {

@@ -33,6 +33,8 @@ export interface Edited extends Omit<Opened, "close"> {
 }
 
 export const STDIN_NAME = "@stdin";
+/** The file in `/x` that takes the jobs of other nodes. It is a `Pipe`. */
+export const JOB_NAME = "@job";
 /** The directory in `/x` with the texts of refused saves. */
 export const REFUSED_NAME = "@refused";
 
@@ -64,6 +66,8 @@ export interface Computed {
   open(call: Call): Later<Opened>;
   /** How its contents come about, for people. */
   explain(call: Call): Promise<unknown>;
+  /** Computes it on any willing node, and says how that went. */
+  make?(call: Call): Promise<unknown>;
   /** What it is made from directly. */
   sources?(call: Call): Promise<unknown>;
   /** Warnings about its contents, a line each. */

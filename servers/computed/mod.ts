@@ -5,13 +5,14 @@
  */
 export {
   type Computed,
+  JOB_NAME,
   type Look,
   type Opened,
   REFUSED_NAME,
   type Resolvable,
   STDIN_NAME,
 } from "./computed.ts";
-export { EXPLAIN_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
+export { EXPLAIN_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
 export { memberNames, pathComputed, paths, type PathsOptions, pathTarget } from "./paths.ts";

@@ -28,7 +28,7 @@ import {
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
-import { EXPLAIN_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
+import { EXPLAIN_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "./children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
@@ -96,9 +96,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return then(
       known.output.resolve(call),
       (computed) =>
-        known.node?.computed.type === computed.type
-          ? known.node
-          : known.node = new OutputNode(recipe, computed),
+        known.node?.computed === computed ? known.node : known.node = new OutputNode(recipe, computed),
     );
   }
 
@@ -112,7 +110,9 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       if (isRemoved(qidPath)) throw new NineError("ENOENT", `${name} was just removed`);
       const children = dir.children ??= new Children();
       const before = children.get(name);
-      if (before?.computed.type === computed.type && before.place!.qidPath === qidPath) return before;
+      const isAlike = before?.computed.type === computed.type &&
+        before.computed.constructor === computed.constructor;
+      if (isAlike && before.place!.qidPath === qidPath) return before;
       return children.set(name, new OutputNode(dir.recipe, computed, { parent: dir, name, qidPath }));
     });
   }
@@ -378,6 +378,9 @@ export async function explained(
   if (attribute === NOTES_XATTR) return utf8.encode((await computed.notes?.(call) ?? []).join("\n"));
   if (attribute === SOURCES_XATTR && computed.sources) {
     return utf8.encode(JSON.stringify(await computed.sources(call)));
+  }
+  if (attribute === MAKE_XATTR && computed.make) {
+    return utf8.encode(JSON.stringify(await computed.make(call)));
   }
   if (attribute !== EXPLAIN_XATTR) {
     throw new NineError("ENODATA", `${name} is computed and has no attribute ${attribute}`);

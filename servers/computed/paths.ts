@@ -24,6 +24,7 @@ import {
   computedPath,
   computedQid,
   type Edited,
+  JOB_NAME,
   type Look,
   OpenDirectory,
   type Opened,
@@ -53,7 +54,7 @@ export interface PathsOptions {
   readonly edit: (place: ViewPlace, flags: number, call: Call) => Promise<Edited>;
   /** The directory with the texts of refused saves. */
   readonly refused: () => Promise<Computed>;
-  /** Opens a pipeline whose input the client writes. */
+  /** Opens a pipeline whose input the client writes, or `JOB_NAME`. */
   readonly pipe: (pipeline: string, call: Call) => Promise<Pipe>;
   /** Whether a place of the tree is one that compute paths do not reach. */
   readonly isBeyond: (target: object) => boolean;
@@ -323,6 +324,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     walk(dir, name, call) {
       if (dir === root) {
         if (name === REFUSED_NAME) return refused();
+        if (name === JOB_NAME) return node(root, name, name, undefined, undefined);
         options.check(name);
         return child(root, name, name, options.root(), call);
       }

@@ -12,13 +12,13 @@ const FIRST_KEY = /^\{?\s*["']?([\w-]+)["']?[ \t]*:/;
 const PIPE_KEY = /(?:^|[{,])[ \t]*["']?pipe["']?[ \t]*:/m;
 
 /**
- * Whether the start of a `.fn` file is meant as a recipe: a YAML mapping that has `pipe`, or begins with `from` or `text`. Other
+ * Whether the start of a `.fn` file is meant as a recipe: a YAML mapping that has `pipe`, or begins with `from`, `each` or `text`. Other
  * programs use the suffix too, TeX for one. A recipe with a mistake still counts, so that reading its output tells the mistake.
  */
 export function looksLikeRecipe(head: Uint8Array): boolean {
   const text = new TextDecoder().decode(head).replace(PREAMBLE, "");
   const [, key] = FIRST_KEY.exec(text) ?? [];
-  return key !== undefined && (key === "from" || key === "text" || PIPE_KEY.test(text));
+  return key !== undefined && (key === "from" || key === "each" || key === "text" || PIPE_KEY.test(text));
 }
 
 /** Tells recipes from other `.fn` files. Each is read once for each of its versions. */

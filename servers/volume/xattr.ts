@@ -3,6 +3,7 @@ import {
   answerSeek,
   type Call,
   checkListable,
+  CONTENT_XATTR,
   DISK_FREE_XATTR,
   type Later,
   NineError,
@@ -41,6 +42,9 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
   if (contents && name.startsWith(OTHERS_CHANGE_XATTR)) {
     const version = Number(name.slice(OTHERS_CHANGE_XATTR.length));
     return new TextEncoder().encode(othersChange(tree.store, place.inode, version));
+  }
+  if (name === CONTENT_XATTR && contents) {
+    return new TextEncoder().encode(contents.changes > 0 ? "" : contents.settledContent(tree.store)?.toHex());
   }
   if (name === ABSENT_XATTR && tree.store.hasAbsent) {
     if (!contents) return new Uint8Array();

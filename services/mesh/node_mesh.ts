@@ -29,6 +29,7 @@ import type { Config } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
+import { computeMesh } from "./compute_mesh.ts";
 import { RemoteAdmin } from "./remote_admin.ts";
 import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
@@ -41,7 +42,7 @@ export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "folde
   readonly volumes: MountedVolumes;
   readonly log: Pick<Log, "error">;
   readonly exports: Exports;
-  readonly computed: Pick<ComputedFiles, "module" | "askForModules">;
+  readonly computed: Pick<ComputedFiles, "module" | "askForModules" | "computeIn">;
   readonly servers: MeasuredParts["servers"];
   /** Called when the node has entered a mesh, so that other services can attach their parts. */
   onEntered(mesh: RunningMesh): void;
@@ -263,6 +264,8 @@ export class NodeMesh {
     });
     mesh.use(modules);
     computed.askForModules((output, name) => modules.find(output, name));
+    computed.computeIn(computeMesh(mesh, shared, policies, (name) => volumes.placesOf(name)));
+    mesh.use({ close: () => computed.computeIn(undefined) });
   }
 
   /** Takes `/mesh` out of the tree, if it is there. */

@@ -1,5 +1,6 @@
 import { type Call, type FileServer, NineError, then } from "../../9p/mod.ts";
 import {
+  JOB_NAME,
   memberNames,
   pathComputed,
   paths,
@@ -8,13 +9,14 @@ import {
   withOutputs,
 } from "../../servers/computed/mod.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
-import type { Output } from "../../translators/compute/mod.ts";
+import type { Output, Peers } from "../../translators/compute/mod.ts";
 import type { CallerTerms } from "../../translators/engine/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
 import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
+import type { ComputeMesh } from "./mesh_peers.ts";
 import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
@@ -44,8 +46,11 @@ export interface ComputedFilesOptions {
   readonly inPaths: (node: object) => object | undefined;
   /** Whether a file belongs to a server that translators may not read. */
   readonly isClosed: (node: object) => boolean;
-  /** The names at the top of the tree that grants do not lead to. Of these, recipes and compute paths reach only `x`. */
+  /** The names at the top of the tree that grants do not lead to. Of these, recipes and compute paths reach only `x` and `n`. */
   readonly closed: ReadonlySet<string>;
+  readonly pathOf: (stored: object) => string;
+  /** Called when the first output is accessed. */
+  readonly peers: (mesh: () => ComputeMesh | undefined) => Promise<Peers>;
   /** The users' classes and limits. Called when the first output is accessed. */
   readonly terms?: () => Promise<CallerTerms>;
 }
@@ -72,6 +77,8 @@ export interface ComputedFiles {
   module(name: string): Promise<Module>;
   /** Sets where to look for modules that recipes name and the node lacks. */
   askForModules(find: FindOffers): void;
+  /** Sets the mesh whose nodes may run translators for this one. */
+  computeIn(mesh: ComputeMesh | undefined): void;
   /** Stops the engine and closes the cache. */
   close(): Promise<void>;
 }
@@ -83,11 +90,17 @@ const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   const { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, isClosed, closed } =
     options;
-  const beyond = { has: (name: string) => name !== "x" && closed.has(name) };
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
   let loaded: Computing | undefined;
   let findOffers: FindOffers = () => Promise.resolve([]);
+  let mesh: ComputeMesh | undefined;
+
+  /** Another node's control files and devices are as closed as this node's. */
+  function isBeyond(path: string): boolean {
+    const [, top, , topThere] = path.split("/", 4);
+    return top !== "x" && closed.has(top) && (top !== "n" || closed.has(topThere));
+  }
 
   async function load(): Promise<Computing> {
     const { Computing }: typeof import("./computing.ts") = await import(
@@ -100,7 +113,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       files: inputsByRules(withRecipes.server, checkRules, isClosed),
       granted,
       root: root(),
-      beyond,
+      isBeyond,
+      peers: await options.peers(() => mesh),
       outputOf,
       holderOf: options.holderOf,
       checkInput,
@@ -182,7 +196,10 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       check: (pipeline) => checkPipeline(folder, pipeline),
       make: (pipeline, target, path) =>
         later(({ outputs }) => outputs.ofPipeline(pipeline, target, `/x${path}`)),
-      pipe: async (pipeline, call) => (await computing()).pipes.open(pipeline, call),
+      pipe: async (pipeline, call) =>
+        pipeline === JOB_NAME
+          ? (await computing()).jobs.open(call)
+          : (await computing()).pipes.open(pipeline, call),
       isWritable: (pipeline, target) =>
         outputOf(target) === undefined &&
         then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
@@ -190,7 +207,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         await (await computing()).views.open({ ...place, path: `/x${place.path}` }, flags, call),
       refused: async () => (await computing()).views.refused,
       isBeyond: (target) =>
-        withRecipes.server.parent(target) === root() && beyond.has(withRecipes.server.name(target)),
+        closed.has(withRecipes.server.name(target)) && !withRecipes.outputOf(target) &&
+        isBeyond(options.pathOf(target)),
     }),
     targetOf(node) {
       const target = pathTarget(node);
@@ -200,6 +218,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     staleBy: (path) => loaded?.outputs.dependents.staleBy(path) ?? [],
     module: async (name) => await (await computing()).module(name),
     askForModules: (find) => void (findOffers = find),
+    computeIn: (entered) => void (mesh = entered),
     close: async () => await (await loading)?.close(),
   };
 }

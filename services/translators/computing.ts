@@ -7,7 +7,17 @@ import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";
 import { ResultCache } from "../../translators/cache/mod.ts";
-import { Compute, type Output, Outputs, Pipes, RefusedTexts, Views } from "../../translators/compute/mod.ts";
+import {
+  Compute,
+  type Output,
+  Outputs,
+  type Peers,
+  Pipes,
+  RefusedTexts,
+  RemoteRuns,
+  ServedJobs,
+  Views,
+} from "../../translators/compute/mod.ts";
 import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
 import { Grants, Library, type Module } from "../../translators/library/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
@@ -25,8 +35,9 @@ export interface ComputingOptions {
   readonly root: object;
   /** The tree as modules with a grant see it; its root is the same. */
   readonly granted: Server;
-  /** Names at the top of the tree that recipes do not reach. */
-  readonly beyond: Pick<ReadonlySet<string>, "has">;
+  /** Whether recipes do not reach a path. */
+  readonly isBeyond: (path: string) => boolean;
+  readonly peers: Peers;
   readonly outputOf: (node: object) => Output | undefined;
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
@@ -42,6 +53,7 @@ export interface ComputingOptions {
 export class Computing {
   readonly outputs: Outputs;
   readonly pipes: Pipes;
+  readonly jobs: ServedJobs;
   readonly views: Views;
   readonly #library: Library;
   readonly #missing: MissingModules;
@@ -49,7 +61,8 @@ export class Computing {
   #engine: WasmEngine | undefined;
 
   constructor(readonly options: ComputingOptions) {
-    const { home, modules, files, granted, root, beyond, outputOf, checkInput, inputPath } = options;
+    const { home, modules, files, granted, root, isBeyond, peers, terms, outputOf, checkInput, inputPath } =
+      options;
     this.#library = new Library(
       modules,
       new Grants(join(home, "grants.json")),
@@ -65,6 +78,7 @@ export class Computing {
     const compute = new Compute({
       library: this.#library,
       cache: this.#cache,
+      remote: new RemoteRuns(peers, this.#cache, terms),
       granted,
       walk: async (path, call) => await walk(granted, root, path, call),
       runner: () => this.#start(),
@@ -73,13 +87,16 @@ export class Computing {
       compute,
       files,
       root: () => root,
-      beyond,
+      isBeyond,
+      peers,
+      isOverQuota: (user) => terms?.refusal(user) !== undefined,
       outputOf,
       checkInput,
       outputName,
       inputPath,
       whoHas: (output, name) => this.#missing.refusal(output, name),
     });
+    this.jobs = new ServedJobs(this.outputs);
     const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);
     this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
     const refused = new RefusedTexts(this.outputs, `/x/${REFUSED_NAME}`, join(home, "refused"), takeRoom);

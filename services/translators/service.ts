@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { backingOf } from "./backing.ts";
 import { BUILT_IN_FOLDER } from "./built_in_modules.ts";
 import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
@@ -18,7 +19,6 @@ export const translators = declareService({
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
     type Node = Parameters<typeof namespace.path>[0];
-    const backingOf = (node: object) => (node as Node).point?.backings[0] ?? node as Node;
     const computed = computedFiles({
       home,
       owned,
@@ -39,6 +39,13 @@ export const translators = declareService({
         return server !== undefined && paths.closedServers.has(server);
       },
       placesOf,
+      pathOf: (node) => namespace.path(node as Node),
+      async peers(mesh) {
+        const { MeshPeers }: typeof import("./mesh_peers.ts") = await import(
+          import.meta.resolve("./mesh_peers.ts")
+        );
+        return new MeshPeers(namespace, call, mesh);
+      },
       closed: paths.closedToTranslators,
       terms: scheduler.translatorTerms,
     });

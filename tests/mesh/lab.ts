@@ -1,5 +1,6 @@
 /** Real nodes, each on a host of its own, with the commands as people type them. */
 import assert from "node:assert/strict";
+import { Tree } from "../../9p/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { run } from "../interop/command.ts";
 import { LAUNCHER, type Said } from "../scenarios/lux9_command.ts";
@@ -82,6 +83,11 @@ export class LabNode {
     ];
     const { code, stdout, stderr } = await run(program, args, { timeoutMs: COMMAND_MS });
     return { code, out: stdout, err: stderr };
+  }
+
+  /** A connection of the owner. */
+  tree(): Promise<Tree> {
+    return Tree.dial(this.node.socket);
   }
 
   async status(): Promise<MeshStatus> {

@@ -68,6 +68,12 @@ export class Network implements AsyncDisposable {
     await this.#setAddress(host);
   }
 
+  async receivedBytes(host: string): Promise<number> {
+    const [program, ...args] = this.on(host);
+    const { stdout } = await new Deno.Command(program, { args: [...args, "cat", "/proc/net/dev"] }).output();
+    return Number(/eth0: *(\d+)/.exec(new TextDecoder().decode(stdout))![1]);
+  }
+
   /** The host's address now. */
   address(host: string): string {
     return this.#addresses.get(host)!;

@@ -7,4 +7,4 @@ export { type CacheOptions, ResultCache } from "./cache.ts";
 export { Result } from "./result.ts";
 export { sealOf } from "./result_file.ts";
 export type { Spool } from "./spool.ts";
-export { type About, notesOf } from "./trailer.ts";
+export { ABOUT, type About, notesOf } from "./trailer.ts";

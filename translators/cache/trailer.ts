@@ -8,7 +8,7 @@ const MAGIC = new TextEncoder().encode("lux9");
 export const TRAILER_BYTES_MAX = 4096;
 const FOOT_BYTES = 8;
 
-const schema = z.strictObject({
+export const ABOUT = z.strictObject({
   /** SHA-256 of the output, hex. */
   hash: z.string().regex(/^[0-9a-f]{64}$/),
   size: z.number().int().nonnegative(),
@@ -18,10 +18,12 @@ const schema = z.strictObject({
   memoryBytes: z.number().nonnegative(),
   /** What the module wrote to standard error. */
   notes: z.string().optional(),
+  /** The other node that made it. Costs and notes are then those of the whole pipeline, and each note names its module. */
+  node: z.string().optional(),
 });
 
 /** A result's metadata, stored in its trailer. */
-export type About = z.infer<typeof schema>;
+export type About = z.infer<typeof ABOUT>;
 
 /** JSON may need six bytes for each, and they must fit the trailer. */
 const NOTES_BYTES_MAX = 600;
@@ -49,7 +51,7 @@ export function decodeTrailer(end: Uint8Array, fileBytes: number): About | undef
   const length = new DataView(end.buffer, end.byteOffset, end.byteLength).getUint32(foot, true);
   if (length > foot) return undefined;
   try {
-    const about = schema.parse(JSON.parse(new TextDecoder().decode(end.subarray(foot - length, foot))));
+    const about = ABOUT.parse(JSON.parse(new TextDecoder().decode(end.subarray(foot - length, foot))));
     return about.size + length + FOOT_BYTES === fileBytes ? about : undefined;
   } catch {
     return undefined;

@@ -31,6 +31,8 @@ interface Shared {
   readonly pins: Pins;
   readonly slice: Slice;
   inputs: number;
+  /** Whether runs may go to other nodes even if their inputs are here. */
+  isSpread: boolean;
 }
 
 /** An evaluation that is under way. With `start` false, it wants only cached results. */
@@ -58,6 +60,7 @@ export class Asking {
       pins: { bytesLeft: PINNED_BYTES_MAX },
       slice: new Slice(),
       inputs: 0,
+      isSpread: false,
     });
   }
 
@@ -101,9 +104,9 @@ export class Asking {
   }
 
   /** One more input; E2BIG where there are too many. */
-  count(): void {
+  count(more = 1): void {
     const { inputsMax } = this.shared;
-    if (++this.shared.inputs > inputsMax) {
+    if ((this.shared.inputs += more) > inputsMax) {
       throw new NineError(
         "E2BIG",
         `${

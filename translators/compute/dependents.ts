@@ -27,7 +27,7 @@ export class Dependents {
     const changed = [path];
     for (let next = changed.pop(); next !== undefined; next = changed.pop()) {
       const directory = next.slice(0, next.lastIndexOf("/") + 1);
-      for (const key of [next, directory]) {
+      for (const key of [next, directory, `${next}/`]) {
         for (const output of this.#outputsOf.get(key) ?? []) {
           if (stale.has(output) || output === path) continue;
           stale.add(output);

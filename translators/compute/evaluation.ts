@@ -34,7 +34,9 @@ export interface InputReport {
  * Each holder must release it.
  */
 export class Evaluation {
-  readonly inputs: readonly InputReport[];
+  inputs: readonly InputReport[];
+  /** The nodes that were asked, and gave no result. */
+  readonly declined: { node: string; reason: string }[] = [];
   /** Seconds since 1970 of the last change of what it depends on. */
   mtimeSec: number;
   readonly #inputNotes: readonly string[];
@@ -54,13 +56,7 @@ export class Evaluation {
     inputs: readonly Input[],
     readonly stages: readonly StageReport[],
   ) {
-    this.inputs = inputs.map(({ path, hash, isStamped, size, version }) => ({
-      path,
-      hash,
-      ...(isStamped && { stamped: true as const }),
-      size,
-      version,
-    }));
+    this.inputs = inputs.map(reportOf);
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
     this.#inputNotes = inputs.values().flatMap(({ notes }) => notes ?? []).take(INPUT_NOTES_MAX).toArray();
   }
@@ -68,7 +64,7 @@ export class Evaluation {
   /** Lines `MODULE: NOTE` from the standard error of the modules that have ended, those of computed inputs first. */
   get notes(): string[] {
     const own = this.stages.flatMap(({ name, about }) =>
-      about?.notes?.split("\n").map((line) => `${name}: ${line}`) ?? []
+      about?.notes?.split("\n").map((line) => about.node ? line : `${name}: ${line}`) ?? []
     );
     return [...this.#inputNotes, ...own];
   }
@@ -112,6 +108,7 @@ export class Evaluation {
     if (!this.isWanted) return;
     result.hold();
     this.#result = result;
+    if (result.about.node) Object.assign(this.stages.at(-1)!, { about: result.about, key: result.key });
     this.#leaveRun();
     this.#wake();
   }
@@ -177,4 +174,8 @@ export class Evaluation {
       await this.#unlessAborted(this.#isLast && this.#run ? this.#run.more() : this.#change(), signal);
     }
   }
+}
+
+export function reportOf({ path, hash, isStamped, size, version }: Input): InputReport {
+  return { path, hash, ...(isStamped && { stamped: true as const }), size, version };
 }

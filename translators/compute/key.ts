@@ -26,6 +26,10 @@ export function keyOf({ module, argv, inputs, env }: Identity): string {
   return createHash("sha256").update(text + joining + (env ? listed(env.flat()) : "")).digest("hex");
 }
 
+export function hashOfParts(parts: readonly string[]): string {
+  return createHash("sha256").update(listed(parts)).digest("hex");
+}
+
 function listed(parts: readonly string[]): string {
   let text = `${parts.length};`;
   for (const part of parts) text += `${Buffer.byteLength(part)}:${part}`;

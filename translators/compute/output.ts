@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
+import { type Call, errnoName, errnoOf, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
 import { always } from "../../lib/async/later.ts";
@@ -39,7 +39,22 @@ export interface Explanation {
   readonly size?: number;
   readonly hash?: string;
   readonly failure?: string;
+  /** The name of the failure's errno. */
+  readonly code?: string;
+  /** The other node that made it. */
+  readonly node?: string;
+  readonly declined?: Evaluation["declined"];
 }
+
+/** The outcome of `make`. */
+export interface Made extends Pick<Explanation, "size" | "node" | "failure" | "code"> {
+  readonly isCached?: boolean;
+  readonly isOverQuota?: boolean;
+  /** The first inputs of a failed run. */
+  readonly inputs?: readonly string[];
+}
+
+const NAMED_INPUTS_MAX = 8;
 
 /** A request for one output. */
 export interface Request {
@@ -102,20 +117,24 @@ export abstract class Output {
   requestFor(asking: Asking, { user, session, tag, signal }: Call, start: boolean): Request {
     const further = asking.further({ id: this.id, path: this.path });
     const inputs = new Inputs(signal);
+    inputs.isSpread = asking.shared.isSpread;
     further.claim(inputs.signal, start);
     // By session and tag the guard knows the holder of a borrow.
     return { inputs, call: { user, session, tag, signal: inputs.signal }, asking: further, start };
   }
 
+  /** One evaluation for a request, however often this output is named. The request releases it. */
+  async evaluateOnce({ asking, call, start }: Request): Promise<Evaluation | undefined> {
+    const evaluation = asking.evaluated(this.id) ?? await this.evaluateFor(asking, call, start);
+    if (evaluation) asking.keep(this.id, evaluation);
+    return evaluation;
+  }
+
   /** Adds its contents to another output's inputs; false where that needs a run, and none is to be started. */
-  async addTo({ inputs, call, asking, start }: Request, path: string): Promise<boolean> {
-    let evaluation = asking.evaluated(this.id);
-    if (!evaluation) {
-      evaluation = await this.evaluateFor(asking, call, start);
-      if (!evaluation) return false;
-      // From here on the request releases it, whatever happens.
-      asking.keep(this.id, evaluation);
-    }
+  async addTo(request: Request, path: string): Promise<boolean> {
+    const { inputs, call } = request;
+    const evaluation = await this.evaluateOnce(request);
+    if (!evaluation) return false;
     const result = await evaluation.result(call.signal);
     call.signal.throwIfAborted();
     inputs.list.push(resultInput(result, path, evaluation.mtimeSec, evaluation.notes));
@@ -182,21 +201,35 @@ export abstract class Output {
   abstract sources(call: Call): Promise<Sources>;
 
   /** How its result comes about. It is evaluated for that. */
-  async explain(call: Call): Promise<Explanation> {
-    const evaluation = (await this.evaluate(call))!;
-    try {
-      const { path, inputs, stages } = evaluation;
-      try {
-        const { about } = await evaluation.result(call.signal);
-        return { path, inputs, stages, size: about.size, hash: about.hash };
-      } catch (thrown) {
-        if (call.signal.aborted) throw thrown;
-        return { path, inputs, stages, failure: reasonOf(thrown) };
-      }
-    } finally {
-      evaluation.release();
-    }
+  async explain(call: Call, isSpread = false): Promise<Explanation> {
+    const evaluation = (await this.ask((asking) => {
+      asking.shared.isSpread = isSpread;
+      return this.evaluateFor(asking, call, true);
+    }))!;
+    const outcome = await evaluation.result(call.signal).then(
+      ({ about: { size, hash, node } }) => ({ size, hash, node }),
+      (thrown) => failureOf(thrown, call),
+    ).finally(() => evaluation.release());
+    const { path, inputs, stages, declined } = evaluation;
+    return { path, inputs, stages, ...outcome, ...declined.length > 0 && { declined } };
   }
+
+  /** Computes it on the least busy node that can. */
+  async make(call: Call): Promise<Made> {
+    const { inputs = [], stages = [], size, node, failure, code }: Partial<Explanation> = await this.explain(
+      call,
+      true,
+    )
+      .catch((thrown) => failureOf(thrown, call));
+    if (failure === undefined) return { size, node, isCached: stages.every(({ from }) => from === "cache") };
+    const isOverQuota = code === "EDQUOT" && this.outputs.options.isOverQuota?.(call.user.name);
+    return { failure, code, isOverQuota, inputs: inputs.slice(0, NAMED_INPUTS_MAX).map(({ path }) => path) };
+  }
+}
+
+function failureOf(thrown: unknown, { signal }: Call): Pick<Explanation, "failure" | "code"> {
+  if (signal.aborted) throw thrown;
+  return { failure: reasonOf(thrown), code: errnoName(errnoOf(thrown)) };
 }
 
 function lookOf(evaluation: Evaluation | undefined): Look {

@@ -20,10 +20,14 @@ import { Patience } from "./patience.ts";
 import { PatientWait } from "./patient_wait.ts";
 import { InputOutput, PathOutput } from "./pipeline_output.ts";
 import { RecipeOutput } from "./recipe_output.ts";
-import { HashCache, openStored, type StoredOptions } from "./inputs/stored_input.ts";
+import { HashCache } from "./inputs/hash_cache.ts";
+import type { Peers } from "./remote/peers.ts";
+import { RecipeFile } from "./recipe_file.ts";
+import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
 
-const RECIPES_MAX = 1000;
+/** Parsed recipes are remembered up to this much text, where each counts a kilobyte more. */
+const PARSED_BYTES_MAX = 32 * 1024 * 1024;
 /** Limit for the error text of an invalid recipe, every line of which may be wrong. */
 const REASON_LENGTH_MAX = 2000;
 
@@ -33,8 +37,11 @@ export interface OutputsOptions {
   readonly files: FileServer<object, unknown>;
   /** Its root, where absolute paths start. */
   readonly root: () => object;
-  /** Names at the top of the tree that recipes do not reach. */
-  readonly beyond: Pick<ReadonlySet<string>, "has">;
+  /** Whether recipes do not reach a path. */
+  readonly isBeyond: (path: string) => boolean;
+  readonly peers?: Peers;
+  /** Whether a user's translator time is used up. */
+  readonly isOverQuota?: (user: string) => boolean;
   /** The computed file that a node of the tree is, if it is one. */
   readonly outputOf: (node: object) => Output | undefined;
   /** Throws EACCES where the caller may not use a computed file as an input. `files` never sees it opened. */
@@ -51,7 +58,7 @@ export interface OutputsOptions {
 
 /** Makes computed files of recipes and of compute paths, and holds what they share. */
 export class Outputs {
-  readonly known = new HashCache();
+  readonly known: HashCache;
   readonly dependents = new Dependents();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
@@ -60,16 +67,18 @@ export class Outputs {
   /** How long an open waits for the size, so that a quickly computed file behaves like an ordinary one. */
   readonly opening = new PatientWait(50);
   /** Recipes by the hash of their text. An error names the path, so its key includes the path too. */
-  readonly #parsed = new Map<string, Recipe | NineError>();
+  readonly #parsed = new Map<string, { recipe: Recipe | NineError; bytes: number }>();
+  #parsedBytes = 0;
   readonly trees: Trees;
 
   constructor(readonly options: OutputsOptions) {
+    this.known = new HashCache(options.compute.cache);
     this.trees = new Trees(options.compute.library);
   }
 
   /** The output of the recipe at a node. */
   ofRecipe(recipe: object): Output {
-    return new RecipeOutput(this, recipe);
+    return new RecipeOutput(new RecipeFile(this, recipe));
   }
 
   /** The output of a pipeline for the file at a node. `path` is the path that the user gave. */
@@ -111,12 +120,23 @@ export class Outputs {
       if (computed.type === "file") return computed.addTo(request, path);
       throw new NineError("EISDIR", `${path} is a directory: name files, or a glob as ${path}/*`);
     }
-    return then(this.openStored({ node, path, call, start, seeks, pins: asking.shared.pins }), (input) => {
-      if (!input) return false;
-      inputs.list.push(input);
-      asking.shared.stored.push(input);
-      return true;
-    });
+    return then(
+      this.openStored({
+        node,
+        path,
+        call,
+        start,
+        seeks,
+        pins: asking.shared.pins,
+        peers: this.options.peers,
+      }),
+      (input) => {
+        if (!input) return false;
+        inputs.list.push(input);
+        asking.shared.stored.push(input);
+        return true;
+      },
+    );
   }
 
   async #addCompanions(
@@ -142,27 +162,39 @@ export class Outputs {
     return openStored({ ...options, server: this.options.files, known: this.known, jobs: this.jobs });
   }
 
+  /** The recipe in a file of that identity, if it has been parsed. */
+  parsedAs(identity: string): Recipe | undefined {
+    const parsed = this.#parsed.get(this.known.get(identity) ?? "")?.recipe;
+    return parsed instanceof NineError ? undefined : parsed;
+  }
+
   /** Parses a recipe file once. Errors are cached too. */
   async parse(file: Input): Promise<Recipe> {
     const wrong = `${file.hash} ${file.path}`;
-    const known = this.#parsed.get(file.hash) ?? this.#parsed.get(wrong);
+    const known = (this.#parsed.get(file.hash) ?? this.#parsed.get(wrong))?.recipe;
     if (known instanceof NineError) throw known;
     if (known) return known;
     const bytes = (await file.whole())!;
     await file.verify();
     try {
       const recipe = parseRecipe(bytes, file.path);
-      this.#remember(file.hash, recipe);
+      this.#remember(file.hash, recipe, file.size + 1024);
       return recipe;
     } catch (thrown) {
       const failure = new NineError(errnoOf(thrown), reasonOf(thrown).slice(0, REASON_LENGTH_MAX));
-      this.#remember(wrong, failure);
+      this.#remember(wrong, failure, wrong.length + 2 * REASON_LENGTH_MAX);
       throw failure;
     }
   }
 
-  #remember(key: string, parsed: Recipe | NineError): void {
-    this.#parsed.set(key, parsed);
-    if (this.#parsed.size > RECIPES_MAX) this.#parsed.delete(this.#parsed.keys().next().value!);
+  #remember(key: string, recipe: Recipe | NineError, bytes: number): void {
+    if (this.#parsed.has(key)) return;
+    this.#parsed.set(key, { recipe, bytes });
+    this.#parsedBytes += bytes;
+    for (const [oldest, { bytes }] of this.#parsed) {
+      if (this.#parsedBytes <= PARSED_BYTES_MAX) break;
+      this.#parsed.delete(oldest);
+      this.#parsedBytes -= bytes;
+    }
   }
 }

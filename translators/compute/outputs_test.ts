@@ -89,12 +89,11 @@ class Computing {
       runner: () => this.#engine,
     });
     const outputOf = (node: object) => this.#with.outputOf(node) as Output | undefined;
-    const beyond = new Set<string>();
     this.outputs = new Outputs({
       compute,
       files,
       root: () => root,
-      beyond,
+      isBeyond: () => false,
       outputOf,
       outputName,
       inputsMax,

@@ -5,6 +5,9 @@ import type { Input } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";
+import { attempt } from "../../lib/async/later.ts";
+import { mayTravel } from "./remote/job.ts";
+import { stepsOf } from "./runs/steps.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 
 /** A pipeline whose inputs have been found. */
@@ -12,6 +15,8 @@ export interface Plan {
   readonly stages: readonly Stage[];
   /** Of the recipe, in seconds since 1970. */
   readonly mtimeSec?: number;
+  /** The inputs, where they are files of the tree. */
+  readonly nodes?: readonly object[];
   /**
    * Opens the inputs; false where one is not there without a run, and none is to be started. With `companions`, they
    * are opened for a tree translator.
@@ -29,28 +34,73 @@ export abstract class PipelineOutput extends Output {
   protected abstract stagesFor(call: Call): Later<readonly Stage[]>;
 
   override resolve(call: Call): Later<Output> {
+    return then(this.stagesFor(call), (stages) => this.resolveBy(stages));
+  }
+
+  protected resolveBy(stages: readonly Stage[]): Later<Output> {
     const { trees } = this.outputs;
-    return then(
-      then(this.stagesFor(call), (stages) => trees.makesTree(stages)),
-      (isTree) => isTree ? this.#root ??= trees.rootOf(this) : this,
-    );
+    return then(trees.makesTree(stages), (isTree) => isTree ? this.#root ??= trees.rootOf(this) : this);
   }
 
   protected begin(request: Request): Later<Evaluation | undefined> {
-    const { inputs, call, start } = request;
-    return then(this.plan(request), ({ stages, mtimeSec = 0, open }) =>
-      then(open(), (isThere) => {
-        if (!isThere) return undefined;
-        call.signal.throwIfAborted();
-        inputs.opened();
-        return then(
-          this.outputs.options.compute.evaluate(this.path, stages, inputs, call, start),
-          (evaluation) => {
-            if (evaluation) evaluation.mtimeSec = Math.max(evaluation.mtimeSec, mtimeSec);
-            return evaluation;
-          },
-        );
-      }));
+    return then(this.plan(request), (plan) => {
+      const isChain = this.outputs.options.peers?.isInMesh() && this.#onlyInput(plan);
+      return isChain ? this.#beginChain(plan, request) : this.#evaluate(plan, request);
+    });
+  }
+
+  #evaluate(
+    { stages, mtimeSec = 0, open }: Plan,
+    { inputs, call, start }: Request,
+  ): Later<Evaluation | undefined> {
+    return then(open(), (isThere) => {
+      if (!isThere) return undefined;
+      call.signal.throwIfAborted();
+      inputs.opened();
+      return then(
+        this.outputs.options.compute.evaluate(this.path, stages, inputs, call, start),
+        (evaluation) => {
+          if (evaluation) evaluation.mtimeSec = Math.max(evaluation.mtimeSec, mtimeSec);
+          return evaluation;
+        },
+      );
+    });
+  }
+
+  #onlyInput({ nodes = [] }: Plan): PipelineOutput | undefined {
+    const output = nodes.length === 1 ? this.outputs.options.outputOf(nodes[0]) : undefined;
+    return output instanceof PipelineOutput ? output : undefined;
+  }
+
+  /** A chain of outputs that starts on another node runs there as one pipeline, so that only the last result travels. */
+  async #beginChain(own: Plan, request: Request): Promise<Evaluation | undefined> {
+    const { compute, checkInput } = this.outputs.options;
+    using opened = new DisposableStack();
+    let [plan, inner] = [own, request];
+    for (let input = this.#onlyInput(plan); input; input = this.#onlyInput(plan)) {
+      checkInput?.(plan.nodes![0], request.call);
+      inner = opened.adopt(
+        input.requestFor(inner.asking, request.call, request.start),
+        ({ inputs }) => inputs.release(),
+      );
+      const before = await input.plan(inner);
+      const mtimeSec = Math.max(before.mtimeSec ?? 0, plan.mtimeSec ?? 0);
+      plan = { ...before, stages: [...before.stages, ...plan.stages], mtimeSec };
+    }
+    const isJoined = await this.#isElsewhere(plan, request) &&
+      await attempt(() => stepsOf(compute.library, plan.stages), mayTravel, () => false) &&
+      !await this.#onlyInput(own)!.evaluateOnce({ ...request, start: false });
+    return await (isJoined ? this.#evaluate(plan, inner) : this.#evaluate(own, request));
+  }
+
+  async #isElsewhere({ nodes = [] }: Plan, { call, asking }: Request): Promise<boolean> {
+    const { files, peers, outputOf } = this.outputs.options;
+    if (nodes.some(outputOf)) return false;
+    for (const node of nodes) {
+      await asking.breathe(call.signal);
+      if (peers!.originOf(node, await files.getattr(node, undefined, call))?.isAbsent()) return true;
+    }
+    return false;
   }
 }
 
@@ -85,6 +135,11 @@ export class PathOutput extends GivenOutput {
   override get origin(): string {
     const { files, outputOf } = this.outputs.options;
     return outputOf(this.target())?.origin ?? pathOf(files, this.target());
+  }
+
+  override plan(request: Request): Plan {
+    const { stages, open } = super.plan(request);
+    return { stages, open, nodes: [this.target()] };
   }
 
   async sources(): Promise<Sources> {

@@ -1,6 +1,7 @@
 import { type Call, type Entry, type FileServer, NineError, Qt } from "../../9p/mod.ts";
 import { NOT_LISTED } from "./output.ts";
-import { fits, isGlob, literal, readings } from "../recipe/mod.ts";
+import { unless } from "../../os/mod.ts";
+import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -15,8 +16,9 @@ export interface Search {
   readonly server: Server;
   /** Where absolute paths start. */
   readonly root: object;
-  /** Names at its top that recipes do not reach. */
-  readonly beyond: Pick<ReadonlySet<string>, "has">;
+  /** Whether recipes do not reach a path. */
+  readonly isBeyond: (path: string) => boolean;
+  readonly isComputed: (node: object) => boolean;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -24,8 +26,6 @@ export interface Search {
   onLook(path: string): void;
 }
 
-/** How many files one recipe may read. */
-export const FILES_MAX = 10_000;
 /** How long the path of each may be, as PATH_MAX: thousands of them are kept at once. */
 const PATH_CHARS_MAX = 4096;
 /** How many names are looked at for one glob. */
@@ -53,12 +53,14 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
   const { root, breathe } = search;
   const isAbsolute = text.startsWith("/");
   const names = text.split("/").filter((name) => name !== "" && name !== ".");
+  if (names.at(-1) === ANY_DEPTH) names.push("*");
   let nodes: object[] = [isAbsolute ? root : dir];
   for (const [i, name] of names.entries()) {
     const next: object[] = [];
     for (const node of nodes) {
       await breathe();
-      if (isGlob(name)) {
+      if (name === ANY_DEPTH) await addFolders(search, node, next);
+      else if (isGlob(name)) {
         const wantsDirectories = i < names.length - 1;
         for (const pattern of readings(name)) {
           const found = await matching(search, node, pattern, wantsDirectories);
@@ -87,12 +89,13 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
 }
 
 /** The path of a directory with `/` at its end. */
-function folderOf(server: Server, dir: object): string {
+export function folderOf(server: Server, dir: object): string {
   const path = pathOf(server, dir);
   return path === "/" ? path : `${path}/`;
 }
 
-function reachable({ server, beyond }: Search, node: object): string {
+/** The path of a node, if recipes may read it. */
+export function reachable({ server, isBeyond }: Search, node: object): string {
   const path = pathOf(server, node);
   if (path.length > PATH_CHARS_MAX) {
     throw new NineError(
@@ -100,8 +103,7 @@ function reachable({ server, beyond }: Search, node: object): string {
       `A path of ${path.length} characters in a recipe; the limit is ${PATH_CHARS_MAX}`,
     );
   }
-  const [, top] = path.split("/");
-  if (beyond.has(top)) {
+  if (isBeyond(path)) {
     throw new NineError(
       "EPERM",
       `Recipes cannot read ${path}: they may read stored and computed files`,
@@ -111,7 +113,7 @@ function reachable({ server, beyond }: Search, node: object): string {
 }
 
 /** One name further, through relative symbolic links; undefined where a glob led to a place that has no such name. */
-async function step(
+export async function step(
   search: Search,
   from: object,
   name: string,
@@ -181,13 +183,22 @@ async function matching(
 
 /** The matching names, sorted. Links are included, as they may lead to a file or a directory. */
 async function namesIn(
-  { server, call, breathe }: Search,
+  search: Search,
   dir: object,
   pattern: string,
   wantsDirectories: boolean,
 ): Promise<string[]> {
-  if (!server.list) return [];
   const names: string[] = [];
+  for await (const { name, qid: { type } } of entriesIn(search, dir)) {
+    const mayBe = (type & Qt.SYMLINK) !== 0 || ((type & Qt.DIR) !== 0) === wantsDirectories;
+    if (mayBe && fits(pattern, name)) names.push(name);
+  }
+  return await sorted(names, search.breathe);
+}
+
+export async function* entriesIn(search: Search, dir: object): AsyncGenerator<Entry> {
+  const { server, call, breathe } = search;
+  if (!server.list) return;
   let looked = 0;
   server.hold?.(dir);
   try {
@@ -196,10 +207,9 @@ async function namesIn(
       let entries: Entry[];
       let cookie: Entry["cookie"] = 0;
       while ((entries = await server.list(dir, handle, cookie, LISTED_AT_ONCE, false, call)).length > 0) {
-        for (const { name, qid: { type } } of entries) {
+        for (const entry of entries) {
           await breathe();
-          const mayBe = (type & Qt.SYMLINK) !== 0 || ((type & Qt.DIR) !== 0) === wantsDirectories;
-          if (mayBe && fits(pattern, name)) names.push(name);
+          yield entry;
         }
         looked += entries.length;
         if (looked > NAMES_MAX) {
@@ -216,7 +226,27 @@ async function namesIn(
   } finally {
     server.drop?.(dir);
   }
-  return await sorted(names, breathe);
+}
+
+/** Adds a folder and all below it, in the order of their names, until there are more than `FILES_MAX`. */
+async function addFolders(search: Search, dir: object, found: object[]): Promise<void> {
+  if (!(search.server.qid(dir).type & Qt.DIR) || found.includes(dir)) return;
+  found.push(dir);
+  search.onLook(folderOf(search.server, dir));
+  for (const name of await namesIn(search, dir, "*", true)) {
+    if (found.length > FILES_MAX) return;
+    const below = await unless(["ENOENT"], subfolder(search, dir, name));
+    if (below) await addFolders(search, below, found);
+  }
+}
+
+/** A folder that a search in depth enters. Links and the outputs of recipes could lead back, so it enters neither. */
+export async function subfolder(search: Search, dir: object, name: string): Promise<object | undefined> {
+  const { server, call, isComputed, isBeyond } = search;
+  const node = await server.walk(dir, name, call);
+  if (!(server.qid(node).type & Qt.DIR) || isComputed(node) && !isComputed(dir)) return undefined;
+  const path = pathOf(server, node);
+  return isBeyond(path) || path.length > PATH_CHARS_MAX ? undefined : node;
 }
 
 /** Parts are sorted at once, and merged pair by pair. */

@@ -1,61 +1,53 @@
-import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
-import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
-import { always } from "../../lib/async/later.ts";
-import { unless } from "../../os/mod.ts";
+import { type Call, type Later, NineError, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { FILES_MAX } from "../recipe/mod.ts";
+import { EachDirectory } from "./each/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
-import type { Request } from "./output.ts";
-import type { Outputs } from "./outputs.ts";
+import type { Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
+import { findPlaces, type Place } from "./places.ts";
+import type { ReadRecipe, RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
-import { identityOf } from "./inputs/stored_input.ts";
 
-/** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
-const LOOKED_MAX = 10_000;
-/** How long a walk waits for a recipe that another node has to send, ms. */
-const WALK_MS_MAX = 500;
-
-/** The output of the recipe at a node. */
+/** The output of a recipe. */
 export class RecipeOutput extends PipelineOutput {
-  #known: { readonly identity: string; readonly stages: readonly Stage[] } | undefined;
+  #directory: EachDirectory | undefined;
 
-  constructor(outputs: Outputs, readonly recipe: object) {
-    super(outputs);
+  constructor(readonly file: RecipeFile) {
+    super(file.outputs);
   }
 
   override get id(): unknown {
-    return this.outputs.options.files.qid(this.recipe).path;
+    return this.file.id;
   }
 
   get path(): string {
-    const { options } = this.outputs;
-    const path = pathOf(options.files, this.recipe);
-    const slash = path.lastIndexOf("/") + 1;
-    return path.slice(0, slash) + (options.outputName(path.slice(slash)) ?? path.slice(slash));
+    return this.file.outputPath;
   }
 
-  /** None for a recipe that cannot be read: its output is then a file, and opening that gives the reason. */
+  override resolve(call: Call): Later<Output> {
+    return then(
+      this.file.peek(call),
+      (recipe) =>
+        recipe?.each === undefined
+          ? this.resolveBy(recipe?.stages ?? [])
+          : this.#directory ??= new EachDirectory(this.file, []),
+    );
+  }
+
   protected stagesFor(call: Call): Later<readonly Stage[]> {
-    return then(this.outputs.options.files.getattr(this.recipe, undefined, call), (attr) => {
-      const identity = identityOf(attr);
-      if (this.#known?.identity === identity) return this.#known.stages;
-      const isSettled = !isRacy(ageMs(attr));
-      const { user, session, tag } = call;
-      const signal = AbortSignal.any([call.signal, AbortSignal.timeout(WALK_MS_MAX)]);
-      return this.#read({ user, session, tag, signal }).then(({ stages }) => {
-        if (isSettled) this.#known = { identity, stages };
-        return stages;
-      }, () => []);
-    });
+    return this.file.stages(call);
   }
 
   async plan(request: Request): Promise<Plan> {
     const { inputs, call, asking } = request;
-    const { from, text, stages, mtimeSec, path } = await this.#read(call, request);
-    const places = await this.#find(from ?? [], stages, path, request);
+    const recipe = await this.file.read(call, request);
+    const { each, text, stages, mtimeSec, path } = recipe;
+    if (each !== undefined) {
+      throw new NineError("ESTALE", `${path} has the key each now: open its output again`);
+    }
+    const places = await this.#find(recipe, request);
     const open: Plan["open"] = async (companions) => {
       if (text !== undefined) inputs.list.push(textInput(text, path, mtimeSec));
       for (const { node, path } of places) {
@@ -66,77 +58,45 @@ export class RecipeOutput extends PipelineOutput {
       }
       return true;
     };
-    return { stages, mtimeSec, open };
+    return { stages, mtimeSec, nodes: places.map(({ node }) => node), open };
   }
 
   sources(call: Call): Promise<Sources> {
     return Promise.resolve(this.ask(async (asking) => {
       const request = this.requestFor(asking, call, true);
       try {
-        const { from = [], stages, path } = await this.#read(request.call, request);
+        const recipe = await this.file.read(request.call, request);
         const missing: string[] = [];
-        const places = await this.#find(from, stages, path, request, missing);
-        return { recipe: path, ...await sourcesOf(this.outputs, stages, places), missing };
+        const places = await this.#find(recipe, request, missing);
+        return { recipe: recipe.path, ...await sourcesOf(this.outputs, recipe.stages, places), missing };
       } finally {
         request.inputs.release();
       }
     }));
   }
 
-  /** The error for a missing module names the nodes that have it. */
-  protected override async begin(request: Request): Promise<Evaluation | undefined> {
-    try {
-      return await super.begin(request);
-    } catch (thrown) {
-      const { whoHas, compute: { library } } = this.outputs.options;
-      if (errnoOf(thrown) !== Errno.ENOENT || !request.start || !whoHas) throw thrown;
-      for (const { name } of await this.stagesFor(request.call)) {
-        const find = async () => await library.get(name);
-        if (!await unless(["ENOENT"], find())) throw await whoHas(this.path, name) ?? thrown;
-      }
-      throw thrown;
-    }
-  }
-
-  async #read(call: Call, request?: Request): Promise<Recipe & { mtimeSec: number; path: string }> {
-    const path = pathOf(this.outputs.options.files, this.recipe);
-    const bytesMax = RECIPE_BYTES_MAX;
-    const options = { node: this.recipe, path, call, start: true, pins: { bytesLeft: bytesMax }, bytesMax };
-    const stored = (await this.outputs.openStored(options))!;
-    request?.asking.shared.stored.push(stored);
-    const recipe = await always(() => this.outputs.parse(stored), () => stored.close());
-    return { ...recipe, mtimeSec: stored.mtimeSec, path };
+  protected override begin(request: Request): Later<Evaluation | undefined> {
+    return this.file.withModuleHint(request, () => super.begin(request));
   }
 
   /** With `missing`, a path or glob that fails is added there. */
-  async #find(
-    from: readonly string[],
-    stages: readonly Stage[],
-    recipePath: string,
-    { call, asking }: Request,
-    missing?: string[],
-  ): Promise<Place[]> {
-    const { options: { files, root, beyond, outputOf, inputPath }, dependents } = this.outputs;
-    const depends = [recipePath, ...stages.map(({ name }) => `/translators/${name}/`)];
-    const breathe = () => asking.breathe(call.signal);
-    const folders = new Set<string>();
-    const onLook = (path: string) => {
-      if (depends.length >= LOOKED_MAX) return;
-      depends.push(path);
-      if (path.endsWith("/")) folders.add(path);
-    };
-    const dir = files.parent(this.recipe);
-    const search = { server: files, root: root(), beyond, call, breathe, onLook };
+  async #find(recipe: ReadRecipe, request: Request, missing?: string[]): Promise<Place[]> {
+    const { options: { outputOf }, dependents } = this.outputs;
+    const { from = [], path: recipePath } = recipe;
+    const { search, depends } = this.file.searchFor(recipe, request);
+    const { call, breathe } = search;
     const places: Place[] = [];
     const origins = new Set<string>();
     try {
       for (const one of from) {
-        const where = one.startsWith("/") ? inputPath?.(recipePath, one) ?? one : one;
-        const found = await findPlaces(search, dir, where).catch((thrown) => {
+        const where = this.file.inputPath(recipePath, one);
+        const looked = depends.length;
+        const found = await findPlaces(search, this.file.folder, where).catch((thrown) => {
           if (!missing || call.signal.aborted) throw thrown;
           missing.push(one);
           return [];
         });
+        const folders = new Set(depends.slice(looked));
         for (const place of found) {
           const output = outputOf(place.node);
           // A glob beside the output finds the output too.

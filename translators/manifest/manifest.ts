@@ -30,6 +30,9 @@ const parameter = z.strictObject({
   values: z.array(value).min(1).max(100).optional().describe("the allowed values"),
   plain: z.boolean().optional()
     .describe("a plain text, not code: in a pipeline it loses the quotes around it, and may contain colons"),
+  secret: z.boolean().optional().describe(
+    "its value never goes to another node; by default, the name decides",
+  ),
   description: text.optional(),
 });
 

@@ -5,4 +5,5 @@
  */
 export { argvOf } from "./argv.ts";
 export { formatPipeline, parsePipeline, type Stage, STAGES_MAX, withCommaHint } from "./pipeline.ts";
+export { hasSecret } from "./secret.ts";
 export { split } from "./split.ts";

@@ -1,5 +1,11 @@
 import { matchesGlob, parseGlob } from "../../lib/text/glob.ts";
 
+/** How many files one recipe may read. */
+export const FILES_MAX = 10_000;
+
+/** As a whole name of a path: any number of folders, also none. */
+export const ANY_DEPTH = "**";
+
 /** Whether one name of a path stands for more than itself: `*`, `?` and `[a-z]`, as glob(7); `\` takes it back. */
 export function isGlob(name: string): boolean {
   return /(?<!\\)(?:\\\\)*[*?[]/.test(name);

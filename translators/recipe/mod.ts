@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { fits, isGlob, literal, readings } from "./glob.ts";
+export { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "./glob.ts";
 export { parseRecipe, type Recipe, RECIPE_BYTES_MAX } from "./recipe.ts";

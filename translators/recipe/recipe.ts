@@ -19,24 +19,31 @@ const pipe = z.union([
 
 const schema = z.strictObject({
   from: z.union([path, z.array(path).min(1).max(SOURCES_MAX)]).optional(),
+  each: path.regex(/[*?[]/, "must be a glob, as photos/**/*.jpg")
+    .refine(
+      (glob) => !glob.slice(glob.search(/[*?]/)).split("/").includes(".."),
+      "must not have .. after a wildcard",
+    ).optional(),
   text: z.string().max(RECIPE_BYTES_MAX).optional(),
   pipe,
-}).refine(({ from, text }) => (from === undefined) !== (text === undefined), {
-  error: "must have from (a path, a list of paths, or a glob) or text, and not both",
+}).refine(({ from, each, text }) => [from, each, text].filter((one) => one !== undefined).length === 1, {
+  error: "must have from (a path, a list of paths, or a glob) or text or each (a glob), and only one of them",
 });
 
 /** How a file is made from others. */
 export interface Recipe {
-  /** Paths and globs, in order; relative ones start at the recipe's folder. Undefined where the text is inline. */
+  /** Paths and globs, in order; relative ones start at the recipe's folder. Undefined with `text` or `each`. */
   readonly from: readonly string[] | undefined;
   readonly text: string | undefined;
+  /** A glob: the output is a directory, with one file for each match. */
+  readonly each?: string;
   readonly stages: readonly Stage[];
 }
 
 /** Reads the text of a recipe; EINVAL with file, line and column of each thing that is wrong. */
 export function parseRecipe(source: string | Uint8Array, file: string): Recipe {
   const { value, place } = checkedYaml(schema, source, file, RECIPE_BYTES_MAX);
-  const { from, text } = value;
+  const { from, each, text } = value;
   const written = typeof value.pipe === "string" ? [value.pipe] : value.pipe;
   const stages = written.flatMap((one, i) => {
     const where = place(typeof value.pipe === "string" ? ["pipe"] : ["pipe", i]);
@@ -49,7 +56,7 @@ export function parseRecipe(source: string | Uint8Array, file: string): Recipe {
   if (stages.length > STAGES_MAX) {
     throw new NineError("EINVAL", `${place(["pipe"])}: ${stages.length} stages; the limit is ${STAGES_MAX}`);
   }
-  return { from: typeof from === "string" ? [from] : from, text, stages };
+  return { from: typeof from === "string" ? [from] : from, text, ...each !== undefined && { each }, stages };
 }
 
 function stageOf({ name, with: given }: z.infer<typeof withName>): Stage {

@@ -142,6 +142,11 @@ export const FILES: readonly Intent[] = [{
     `how is FILE computed | where does FILE come from | explain FILE | which inputs does FILE depend on | show the recipe behind FILE
     what produces FILE | what is FILE generated from`,
 }, {
+  run: "compute PATH",
+  says: "Make all outputs below PATH now",
+  cues: "=precompute ++, =outputs @path +",
+  examples: "precompute FOLDER | compute all outputs below FOLDER | make the outputs in FOLDER now",
+}, {
   run: "run PIPELINE LOCAL",
   says: "Run LOCAL through PIPELINE",
   cues: "convert @local ++, convert @path +, convert, run translator on|file",

@@ -4,6 +4,7 @@ import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { versionOf } from "../key.ts";
+import type { Origin } from "../remote/peers.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */
@@ -22,6 +23,11 @@ export interface Input {
   readonly besideBytes?: number;
   /** Of a computed file: what its translators noted. */
   readonly notes?: readonly string[];
+  readonly origin?: Origin;
+  /** Of a stored file: see `stampOf`. */
+  readonly stamp?: string;
+  /** Set while the contents are on another node, and `hash` is a stamp. It fetches and hashes them, for a run on this node. */
+  readonly fetch?: () => Promise<unknown>;
   /** All of it where that is short, else undefined. */
   whole(): Later<Uint8Array | undefined>;
   /** Fills `into` from `offset` on; 0 at the end. */
@@ -46,6 +52,8 @@ export class Inputs {
   readonly #aborter = new AbortController();
   readonly #giveUp = () => this.#aborter.abort(UNWANTED);
   #holders = 1;
+  /** Whether their run may go to another node even if they are here. */
+  isSpread = false;
 
   /** `asking` is the signal of the request that opens the inputs. It aborts them until `opened` is called. */
   constructor(readonly asking?: AbortSignal) {

@@ -13,34 +13,23 @@ import {
 import { pause } from "../../../lib/async/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
 import { ageMs, GRAIN_MS, isRacy } from "../../../lib/time/clock_grain.ts";
-import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { hashOfParts } from "../key.ts";
+import { type Origin, type Peers, stampOf } from "../remote/peers.ts";
+import type { HashCache } from "./hash_cache.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
 import { attempt, orElse } from "../../../lib/async/later.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 
-const HASHES_MAX = 20_000;
+/** A volume never evicts contents up to this size, so their hashes need not be saved. */
+const KEPT_BYTES_MAX = 64 * 1024;
 /** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
 const HASHED_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Hashes of files that have been read, by device, inode, size and times as the qid and the attributes tell them. */
-export class HashCache {
-  readonly #hashes = new Map<string, string>();
-
-  get(identity: string): string | undefined {
-    return this.#hashes.get(identity);
-  }
-
-  set(identity: string, hash: string): void {
-    this.#hashes.set(identity, hash);
-    evictOldest(this.#hashes, HASHES_MAX);
-  }
-}
-
 /** Identifies a file's contents without reading them. */
-export function identityOf({ qid, size, mtimeSec, mtimeNsec, ctimeSec, ctimeNsec }: Attr): string {
-  return `${qid.path}:${qid.version}:${size}:${mtimeSec}.${mtimeNsec}:${ctimeSec}.${ctimeNsec}`;
+export function identityOf(attr: Attr): string {
+  return `${attr.qid.path}:${stampOf(attr)}`;
 }
 
 /** Only regular files are inputs, not streams or control files. EINVAL, or EISDIR. */
@@ -79,6 +68,8 @@ export interface StoredOptions {
   readonly bytesMax?: number;
   /** For a tree translator: parts are read in any order, so only the file's times can show a change. */
   readonly seeks?: boolean;
+  /** With this, contents that are on another node stay there until `fetch` is called. */
+  readonly peers?: Peers;
 }
 
 /** Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a long file. */
@@ -92,6 +83,8 @@ class StoredInput implements Input {
   size = 0;
   version = 0;
   mtimeSec = 0;
+  origin: Origin | undefined;
+  fetch: Input["fetch"];
   readonly #options: StoredOptions;
   #handle: unknown;
   #isOpen = false;
@@ -112,6 +105,10 @@ class StoredInput implements Input {
 
   get path(): string {
     return this.#options.path;
+  }
+
+  get stamp(): string {
+    return this.#identity.slice(this.#identity.indexOf(":") + 1);
   }
 
   open(): Later<this | undefined> {
@@ -146,7 +143,7 @@ class StoredInput implements Input {
   }
 
   #examine(attr: Attr): Later<this | undefined> {
-    const { server, path, known, start, seeks, bytesMax = Infinity } = this.#options;
+    const { server, node, path, known, start, seeks, peers, bytesMax = Infinity } = this.#options;
     checkRegular(attr, path);
     if (!server.read) throw new NineError("EOPNOTSUPP", `${path} cannot be read`);
     if (attr.size > bytesMax) {
@@ -156,20 +153,41 @@ class StoredInput implements Input {
     this.version = attr.qid.version;
     this.mtimeSec = attr.mtimeSec;
     this.#identity = identityOf(attr);
+    const origin = this.origin = peers?.originOf(node, attr);
     if (seeks && attr.size > HASHED_BYTES_MAX) {
       this.#isRacy = isRacy(this.#ageMs(attr));
       this.isStamped = true;
       this.hash = createHash("sha256").update(`lux9 stamp ${this.#identity} ${path}`).digest("hex");
       return this;
     }
-    const hash = known.get(this.#identity);
+    const hash = known.get(this.#identity) ??
+      (origin && this.size > KEPT_BYTES_MAX ? known.load(origin) : undefined);
     if (hash !== undefined) {
       // The result may be cached too, and then the file is never read.
       this.hash = hash;
+      this.#save();
       return this;
     }
     this.#isRacy = isRacy(this.#ageMs(attr));
-    if (attr.size > SHORT_BYTES) {
+    if (!origin?.isAbsent()) return this.#hashContents(start);
+    this.isStamped = true;
+    this.hash = hashOfParts(["lux9 origin", origin.id]);
+    let fetching: Promise<unknown> | undefined;
+    this.fetch = () =>
+      fetching ??= Promise.try(() => this.#hashContents(true)).then(() => {
+        this.isStamped = false;
+        this.fetch = undefined;
+      });
+    return this;
+  }
+
+  #save(): void {
+    const { known, call } = this.#options;
+    if (this.origin && this.size > KEPT_BYTES_MAX) known.save(this.origin, this.hash, call.user.name);
+  }
+
+  #hashContents(start: boolean): Later<this | undefined> {
+    if (this.size > SHORT_BYTES) {
       if (start) return this.#hashOfAll().then((hash) => this.#learn(hash));
       this.close();
       return undefined;
@@ -207,7 +225,9 @@ class StoredInput implements Input {
     this.hash = hash;
     if (this.#isRacy) return this;
     return then(this.#look(), (after) => {
-      if (identityOf(after) === this.#identity) this.#options.known.set(this.#identity, hash);
+      if (identityOf(after) !== this.#identity) return this;
+      this.#options.known.set(this.#identity, hash);
+      this.#save();
       return this;
     });
   }

@@ -2,9 +2,10 @@ import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type Call, type FileServer, O, S } from "../../../9p/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
+import { HashCache } from "./hash_cache.ts";
 import { HashJobs } from "./hash_jobs.ts";
 import { concatenated, type Input, UNWANTED } from "./input.ts";
-import { HashCache, openStored } from "./stored_input.ts";
+import { openStored } from "./stored_input.ts";
 
 const MIB = 1024 * 1024;
 const LONG = 3 * MIB;

@@ -13,12 +13,13 @@ import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } fro
 import { Slice } from "../../../lib/async/turns.ts";
 import type { FailureReason, Preopen, RunResult } from "../../engine/mod.ts";
 import type { Library, Module } from "../../library/mod.ts";
-import type { Environment } from "../../listing/mod.ts";
 import { runLimits } from "../../manifest/mod.ts";
-import { argvOf, type Stage, withCommaHint } from "../../pipeline/mod.ts";
-import { orElse } from "../../../lib/async/later.ts";
+import { Job } from "../remote/job.ts";
+import type { RemoteRuns } from "../remote/remote_runs.ts";
+import { ModuleFailure } from "./module_failure.ts";
+import { type RunStage, type Step, stepsOf } from "./steps.ts";
 import type { Askers } from "./askers.ts";
-import { Evaluation, type StageReport } from "../evaluation.ts";
+import { Evaluation, reportOf } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";
 import { keyOf } from "../key.ts";
 import type { Runner } from "./runner.ts";
@@ -31,6 +32,7 @@ const INLINE_BYTES_MAX = 256 * 1024;
 export interface ComputeOptions {
   readonly library: Library;
   readonly cache: ResultCache;
+  readonly remote?: RemoteRuns;
   /** Started when it is first needed. Rejects with what to do where there is none. */
   readonly runner: () => Later<Runner>;
   /**
@@ -40,19 +42,6 @@ export interface ComputeOptions {
   readonly granted: FileServer<object, unknown>;
   /** That tree's place of an absolute path, as the user sees it. */
   readonly walk: (path: string, call: Call) => Promise<object>;
-}
-
-/** A stage and, for a tree translator or an inverse, what it is to write. Such a run may seek in its input. */
-export interface RunStage extends Stage {
-  readonly tree?: TreeRun;
-}
-
-interface TreeRun {
-  readonly env: Environment;
-  /** A limit on the output besides the manifest's. */
-  readonly bytesMax?: number;
-  /** The member's size, if the listing has it. */
-  readonly listedBytes?: number;
 }
 
 interface Work extends Omit<Step, "report"> {
@@ -77,13 +66,6 @@ interface Found {
   readonly hashes: readonly string[];
 }
 
-interface Step {
-  readonly tree: TreeRun | undefined;
-  readonly module: Module;
-  readonly argv: readonly string[];
-  readonly report: StageReport;
-}
-
 /**
  * Results of pipelines: from the cache, from a run that is under way, or from one of its own. Modules see nothing but
  * their input, their arguments and what was granted to them; a result is kept under the hash of all of these.
@@ -99,6 +81,10 @@ export class Compute {
   /** Runs that are under way and could be shared. */
   get running(): number {
     return this.#runs.size;
+  }
+
+  get cache(): ResultCache {
+    return this.#known.cache;
   }
 
   get library(): Library {
@@ -117,51 +103,72 @@ export class Compute {
     call: Call,
     start = true,
   ): Later<Evaluation | undefined> {
-    return then(this.#steps(stages, []), (steps) => {
-      const found = this.#find(steps, inputs.list);
-      const cached = found.step === steps.length ? this.#known.cache.get(found.key) : undefined;
-      return then(cached, (cached) => {
-        if (!cached && !start) return undefined;
-        const reports = steps.map(({ report }) => report);
-        const evaluation = new Evaluation(path, call.user.name, inputs.list, reports);
-        if (cached) {
-          for (const { module } of steps) this.library.health(module.name).stats.cached++;
-          evaluation.succeed(cached);
-          cached.release();
-        } else {
-          inputs.hold();
-          // A damaged result is gone by now.
-          const from = found.step < steps.length ? found : this.#find(steps, inputs.list);
-          this.#go(evaluation, steps, inputs, from, call.user).catch((thrown) => evaluation.fail(thrown));
-        }
+    return then(
+      stepsOf(this.library, stages),
+      (steps) => this.evaluateSteps(path, steps, inputs, call, start),
+    );
+  }
+
+  /** Like `evaluate`, with modules that have been found. */
+  evaluateSteps(
+    path: string,
+    steps: readonly Step[],
+    inputs: Inputs,
+    { user }: Call,
+    start: boolean,
+  ): Later<Evaluation | undefined> {
+    const { cache, remote } = this.#known;
+    const found = this.#find(steps, inputs.list);
+    const isFound = found.step === steps.length;
+    const job = remote && !isFound ? Job.of(steps, inputs.list) : undefined;
+    return then(isFound ? cache.get(found.key) : job && cache.get(job.key), (cached) => {
+      if (!cached && !start) return undefined;
+      const evaluation = new Evaluation(path, user.name, inputs.list, steps.map(({ report }) => report));
+      const fail = (thrown: unknown) => evaluation.fail(thrown);
+      if (cached) {
+        this.#succeed(evaluation, cached);
         return evaluation;
-      });
+      }
+      inputs.hold();
+      const mayLeave = job && found.step === 0 && (inputs.isSpread || job.isAbsent());
+      if (mayLeave || inputs.list.some(({ fetch }) => fetch)) {
+        // Releasing the inputs also ends a fetch that nobody waits for.
+        evaluation.result().catch(() => {}).then(() => inputs.release());
+        const runHere = () => this.#fetchAndGo(evaluation, steps, inputs, user);
+        (mayLeave ? remote!.run(job, evaluation, runHere) : runHere()).catch(fail);
+      } else {
+        // A damaged result is gone by now.
+        this.#go(evaluation, steps, inputs, isFound ? this.#find(steps, inputs.list) : found, user).catch(
+          fail,
+        );
+      }
+      return evaluation;
     });
   }
 
-  #steps(stages: readonly RunStage[], steps: Step[]): Later<Step[]> {
-    if (steps.length === stages.length) return steps;
-    const stage = stages[steps.length];
-    const found = orElse(() => this.library.get(stage.name), (thrown) => {
-      throw withCommaHint(thrown, stages, steps.length);
-    });
-    return then(found, (module) => {
-      const argv = argvOf(stage, module.manifest);
-      const { name, hash, manifest: { version } } = module;
-      if (module.manifest.tree && !stage.tree) {
-        throw new NineError(
-          "EISDIR",
-          `${name} shows a file as a directory: use /x/${name}/PATH/, or a recipe`,
-        );
-      }
-      steps.push({
-        tree: stage.tree,
-        module,
-        argv,
-        report: { name, version, module: hash, args: argv, from: "waiting", key: "" },
-      });
-      return this.#steps(stages, steps);
-    });
+  #succeed(evaluation: Evaluation, cached: Result): void {
+    for (const stage of evaluation.stages) {
+      stage.from = "cache";
+      this.library.health(stage.name).stats.cached++;
+    }
+    evaluation.succeed(cached);
+    cached.release();
+  }
+
+  async #fetchAndGo(
+    evaluation: Evaluation,
+    steps: readonly Step[],
+    inputs: Inputs,
+    user: User,
+  ): Promise<void> {
+    for (const { fetch } of inputs.list) if (fetch && evaluation.isWanted) await fetch();
+    evaluation.inputs = inputs.list.map(reportOf);
+    const { step, key } = this.#find(steps, inputs.list);
+    const cached = step === steps.length ? await this.#known.cache.get(key) : undefined;
+    if (cached) return this.#succeed(evaluation, cached);
+    if (!evaluation.isWanted) return;
+    inputs.hold();
+    await this.#go(evaluation, steps, inputs, this.#find(steps, inputs.list), user);
   }
 
   #find(steps: readonly Step[], inputs: readonly Input[]): Found {
@@ -334,7 +341,7 @@ export class Compute {
         const fault = FAULTS.get(failure.reason);
         health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable);
       }
-      throw new NineError(failure.error.errno, reason);
+      throw new (REPEATABLE.has(failure.reason) ? ModuleFailure : NineError)(failure.error.errno, reason);
     }
     try {
       const slice = new Slice();
@@ -389,6 +396,15 @@ const FAULTS = new Map<FailureReason, "module" | "run">([
   ["table", "run"],
   ["stack", "run"],
   ["output", "run"],
+]);
+const REPEATABLE = new Set<FailureReason>([
+  "exit code",
+  "trap",
+  "fuel",
+  "memory",
+  "table",
+  "stack",
+  "output",
 ]);
 /** Failures that say nothing about the module's health. */
 const NOT_RUN = new Set(["unavailable", "queue", "quota", "aborted"]);

@@ -130,7 +130,7 @@ export class MemberOutput extends Output {
     ]);
   }
 
-  override async explain(call: Call): Promise<Explanation> {
+  override async explain(call: Call, isSpread = false): Promise<Explanation> {
     const { path } = this;
     let open: OpenTree;
     try {
@@ -140,7 +140,9 @@ export class MemberOutput extends Output {
       return { path, inputs: [], stages: [], failure: reasonOf(thrown) };
     }
     const { type, at, size } = this.#memberOf(open);
-    const own = type === "file" && at === undefined ? await super.explain(call) : { path, size, stages: [] };
+    const own = type === "file" && at === undefined
+      ? await super.explain(call, isSpread)
+      : { path, size, stages: [] };
     const stages = open.evaluations.flatMap(({ stages }) => stages);
     // The member's run is shown in place of the listing's.
     stages.splice(stages.length - own.stages.length, own.stages.length, ...own.stages);

@@ -2,7 +2,7 @@ import { type Call, errnoOf, type Later, NineError, reasonOf, then, type User } 
 import { LIST, type Listing, LISTING_BYTES_MAX } from "../../listing/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Asking } from "../asking.ts";
-import type { RunStage } from "../runs/compute.ts";
+import type { RunStage } from "../runs/steps.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput, textInput } from "../inputs/input.ts";
 import { versionOf } from "../key.ts";

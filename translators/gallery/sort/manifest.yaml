@@ -17,6 +17,7 @@ parameters:
     default: false
     description: Whether of equal lines only the first stays (sort -u)
   - name: key
+    secret: false
     type: string
     plain: true
     description: "What is compared, as in sort -k: 2 is from the second field on, 2,2 that field alone; 2-2 says the same in a path"

@@ -1,0 +1,62 @@
+import { Qt, type Tree } from "../../9p/client_only.ts";
+import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../faces/files/mod.ts";
+import { Errno, errnoOf, joinPath } from "../../os/mod.ts";
+import { recipeName, SOURCES_XATTR } from "../../servers/computed/mod.ts";
+import { plural } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+
+/** Paths of computed files. */
+export interface FoundOutputs {
+  /** In computed directories. */
+  readonly members: string[];
+  readonly singles: string[];
+}
+
+/** The computed files at and below a path. `onFailure` gets the directories that cannot be listed. */
+export async function findOutputs(
+  tree: Tree,
+  top: string,
+  onFailure: (dir: string, thrown: unknown) => Promise<void>,
+): Promise<FoundOutputs> {
+  const { qid } = await tree.stat(top, { follow: true });
+  if (!(qid.type & Qt.DIR)) return { members: [], singles: [top] };
+  const found: FoundOutputs = { members: [], singles: [] };
+  const skipped = top === "/" ? await unsearchedPaths(tree, LIKELY_CONTROL_PATHS) : [];
+  // A directory that is mounted twice is searched once.
+  const seen = new Set([qid.path]);
+
+  /** Below `/x`, `prefix` has the pipeline: the directories there list nothing, so their originals are listed. */
+  async function search(dir: string, isInOutput: boolean, prefix = ""): Promise<void> {
+    const entries = await Array.fromAsync(tree.list(dir));
+    const names = new Set(entries.map(({ name }) => name));
+    for (const { name, qid } of entries) {
+      const path = joinPath(dir, name);
+      if (qid.type & Qt.SYMLINK || skipped.includes(path) || seen.has(qid.path)) continue;
+      try {
+        const isOutput = isInOutput || names.has(recipeName(name) ?? "") && await isComputed(tree, path);
+        if (qid.type & Qt.DIR) {
+          seen.add(qid.path);
+          await search(path, isOutput, prefix);
+        } else if (isOutput) found[isInOutput ? "members" : "singles"].push(prefix + path);
+      } catch (thrown) {
+        await onFailure(path, thrown);
+      }
+    }
+    progress.tell(`${plural(found.members.length + found.singles.length, "output")} found`);
+  }
+
+  const [, prefix, original] = /^(\/x\/[^/]+)(\/.+)$/.exec(top) ?? [];
+  if (await isComputed(tree, top)) await search(top, true);
+  else if (prefix) await search(original, true, prefix);
+  else await search(top, false);
+  return found;
+}
+
+/** A recipe with a mistake counts: making its output gives the reason. */
+async function isComputed(tree: Tree, path: string): Promise<boolean> {
+  await using file = await tree.walk(path, { follow: true });
+  return await file.getxattr(SOURCES_XATTR).then(
+    () => true,
+    (thrown) => errnoOf(thrown) !== Errno.ENODATA && errnoOf(thrown) !== Errno.EOPNOTSUPP,
+  );
+}

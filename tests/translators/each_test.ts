@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { gzipSync } from "node:zlib";
+import { run } from "../interop/command.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { computingNode, names, text, whyNot } from "./computing_node.ts";
+
+interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
+  await using computing = await computingNode([], { data: "volume" });
+  const { tree, node } = computing;
+  async function put(name: string, data: string | Uint8Array): Promise<void> {
+    let dir = "/data";
+    for (const part of dirname(name).split("/")) await tree.mkdir(dir += `/${part}`).catch(() => {});
+    await tree.writeFile(`/data/${name}`, data);
+  }
+  const ls = async (name: string) => (await names(tree, `/data/${name}`)).sort();
+  const cat = (name: string) => text(tree, `/data/${name}`);
+  const lux9 = (...words: string[]) => run(LAUNCHER, ["--home", node.home, ...words]);
+  const runs = async () => JSON.parse(await text(tree, "/translators/built-in/head/stats.json")).runs;
+
+  await t.step("it has one output for each input, and a change costs one run", async () => {
+    for (const name of ["a.txt", "b.md", ".c.txt", "x/y/d.txt", "none/e.md", ".git/f.txt"]) {
+      await put(`in [1]/${name}`, `${name}\nmore\n`);
+    }
+    await tree.symlink("..", "/data/in [1]/x/up");
+    await tree.symlink("gone", "/data/in [1]/dangling.txt");
+    await put("firsts.fn", "each: in [1]/**/*.txt\npipe: head:1\n");
+    await put("all.fn", "from: firsts/**\npipe: sort\n");
+    assert.deepEqual([await ls("firsts"), await ls("firsts/x")], [["a.txt", "x"], ["y"]]);
+    await assert.rejects(cat("firsts/b.md"), { code: "ENOENT" });
+    await assert.rejects(tree.writeFile("/data/firsts/a.txt", ""), { code: "EROFS" });
+    assert.deepEqual([await cat("all"), await runs()], ["a.txt\nx/y/d.txt\n", 2]);
+    await put("in [1]/a.txt", "changed\n");
+    assert.deepEqual([await cat("all"), await runs()], ["changed\nx/y/d.txt\n", 3]);
+    await put("in [1]/none/new.txt", "new\n");
+    await tree.remove("/data/in [1]/x/y/d.txt");
+    assert.deepEqual([await ls("firsts"), await cat("all"), await runs()], [
+      ["a.txt", "none"],
+      "changed\nnew\n",
+      4,
+    ]);
+  });
+
+  await t.step("recipes map each other's outputs, and find no way back to their own", async () => {
+    await put("loop/a.txt", "b\na\n");
+    for (const name of ["one", "two"]) await put(`loop/${name}.fn`, "each: '**/*.txt'\npipe: sort\n");
+    await put("loop/three.fn", "each: /data/loop/one/*\npipe: head:1\n");
+    assert.deepEqual([await ls("loop/two"), await cat("loop/three/a.txt")], [["a.txt"], "a\n"]);
+    await put("loop/one.fn", "each: three/*\npipe: sort\n");
+    await assert.rejects(ls("loop/one"), { code: "ELOOP" });
+    await put("loop/one.fn", "from: a.txt\npipe: sort\n");
+    assert.equal(await cat("loop/one"), "a\nb\n");
+  });
+
+  await t.step("a tree translator makes a directory of each input", async () => {
+    await run("tar", ["-C", import.meta.dirname!, "-cf", `${node.home}/t.tar`, "modules.ts"]);
+    await put("packed/t.tar", await Deno.readFile(`${node.home}/t.tar`));
+    await put("unpacked.fn", "each: packed/*\npipe: tar\n");
+    assert.equal(
+      await cat("unpacked/t.tar/modules.ts"),
+      await Deno.readTextFile(`${import.meta.dirname}/modules.ts`),
+    );
+  });
+
+  await t.step("compute names the inputs that failed, and resumes", async () => {
+    for (const name of ["1", "2", "3"]) await put(`job/in/${name}`, name === "2" ? "bad" : gzipSync(name));
+    await put("job/out.fn", "each: in/*\npipe: gunzip\n");
+    await put("job/wrong.fn", "each: in\npipe: gunzip\n");
+    await put("job/lost.fn", "each: nowhere/*\npipe: gunzip\n");
+    const { code, stdout, stderr } = await lux9("compute", "/data/job");
+    assert.deepEqual([code, stdout], [1, "5 outputs: 2 computed, 0 cached, 3 failed\n"], stderr);
+    assert.match(stderr, /\/data\/job\/out\/2, from \/data\/job\/in\/2: The translator gunzip/);
+    assert.match(stderr, /must be a glob/);
+    assert.match(stderr, /lost: .*nowhere/);
+    await put("job/in/2", gzipSync("2"));
+    assert.equal(
+      (await lux9("compute", "/data/job/out")).stdout,
+      "3 outputs: 1 computed, 2 cached, 0 failed\n",
+    );
+  });
+
+  await t.step("compute stops at the user's quota", async () => {
+    for (let i = 0; i < 6; i++) await put(`long/${i}`, `${i}\n`.repeat(100_000));
+    const [owner] = await names(tree, "/quota/users");
+    assert.equal((await lux9("quota", owner, "--compute", "1ms")).code, 0);
+    const { code, stdout, stderr } = await lux9("compute", "/x/sort/data/long", "--jobs", "2");
+    assert.equal(code, 1);
+    assert.match(stdout + stderr, /^6 outputs: [12] computed, 0 cached, 0 failed.*used up.*resumes/s);
+  });
+});

@@ -1,0 +1,79 @@
+import { type Call, NineError } from "../../../9p/mod.ts";
+import { Asking } from "../asking.ts";
+import { type Look, type Members, Output } from "../output.ts";
+import type { RecipeFile } from "../recipe_file.ts";
+import { type Sources, sourcesOf } from "../sources.ts";
+import { EachInputs } from "./each_inputs.ts";
+import { EachOutput } from "./each_output.ts";
+
+/** The directory that a recipe with `each` makes, or one below it. It mirrors a folder of inputs. */
+export class EachDirectory extends Output {
+  override readonly type = "directory";
+
+  constructor(readonly file: RecipeFile, readonly names: readonly string[]) {
+    super(file.outputs);
+  }
+
+  override get id(): unknown {
+    return `${this.file.id}/`;
+  }
+
+  get path(): string {
+    return [this.file.outputPath, ...this.names].join("/");
+  }
+
+  override look(): Look {
+    return { size: 0, version: 0, mtimeSec: undefined };
+  }
+
+  walk(name: string, call: Call): Promise<Output> {
+    const names = [...this.names, name];
+    return this.#use(call, async (inputs) => {
+      const { node } = await inputs.find(names);
+      if (inputs.isDirectory(node)) return new EachDirectory(this.file, names);
+      return await new EachOutput(this.file, names).resolve(call);
+    });
+  }
+
+  members(call: Call): Promise<Members> {
+    return this.#use(call, async (inputs): Promise<Members> => {
+      const { node } = await inputs.find(this.names);
+      const found = await Array.fromAsync(inputs.list(node, this.names));
+      this.outputs.dependents.set(this.path, inputs.depends);
+      const areTrees = await this.outputs.trees.makesTree(inputs.recipe.stages);
+      return (cookie, max) =>
+        found.slice(cookie, cookie + Math.max(1, max)).map(({ name, isDirectory }, i) => (
+          { name, type: isDirectory || areTrees ? "directory" : "file", cookie: cookie + i + 1 }
+        ));
+    });
+  }
+
+  sources(call: Call): Promise<Sources> {
+    return this.#use(call, async (inputs) => ({
+      recipe: inputs.recipe.path,
+      ...await sourcesOf(this.outputs, inputs.recipe.stages, [await inputs.find(this.names)]),
+    }));
+  }
+
+  override notes(): Promise<readonly string[]> {
+    return Promise.resolve([]);
+  }
+
+  protected begin(): never {
+    throw new NineError("EISDIR", `${this.path} is a directory: name a file in it`);
+  }
+
+  /** One operation, which may be a step of another recipe's search for its inputs. */
+  async #use<T>(call: Call, act: (inputs: EachInputs) => Promise<T>): Promise<T> {
+    const outer = Asking.of(call);
+    const within = async (asking: Asking) => {
+      const request = this.requestFor(asking, call, outer?.start ?? true);
+      try {
+        return await act(await EachInputs.of(this.file, request));
+      } finally {
+        request.inputs.release();
+      }
+    };
+    return await (outer ? within(outer.asking) : this.ask(within));
+  }
+}

@@ -1,0 +1,98 @@
+import { type Call, Errno, errnoOf, type Later, then } from "../../9p/mod.ts";
+import { always, recover } from "../../lib/async/later.ts";
+import { unless } from "../../os/mod.ts";
+import type { Stage } from "../pipeline/mod.ts";
+import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { identityOf } from "./inputs/stored_input.ts";
+import type { Request } from "./output.ts";
+import type { Outputs } from "./outputs.ts";
+import { pathOf, type Search } from "./places.ts";
+
+/** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
+const LOOKED_MAX = 10_000;
+/** How long a walk waits for a recipe that another node has to send, ms. */
+const WALK_MS_MAX = 500;
+
+export type ReadRecipe = Recipe & { readonly mtimeSec: number; readonly path: string };
+
+/** The recipe at a node of the tree, as its outputs use it. */
+export class RecipeFile {
+  constructor(readonly outputs: Outputs, readonly node: object) {}
+
+  get id(): unknown {
+    return this.outputs.options.files.qid(this.node).path;
+  }
+
+  get folder(): object {
+    return this.outputs.options.files.parent(this.node);
+  }
+
+  get outputPath(): string {
+    const { options } = this.outputs;
+    const path = pathOf(options.files, this.node);
+    const slash = path.lastIndexOf("/") + 1;
+    return path.slice(0, slash) + (options.outputName(path.slice(slash)) ?? path.slice(slash));
+  }
+
+  /** For a walk. Undefined if it cannot be read: its output is then a file, and opening that gives the reason. */
+  peek(call: Call): Later<Recipe | undefined> {
+    return then(this.outputs.options.files.getattr(this.node, undefined, call), (attr) => {
+      const known = this.outputs.parsedAs(identityOf(attr));
+      if (known) return known;
+      const { user, session, tag } = call;
+      const signal = AbortSignal.any([call.signal, AbortSignal.timeout(WALK_MS_MAX)]);
+      return this.read({ user, session, tag, signal }).catch(() => undefined);
+    });
+  }
+
+  stages(call: Call): Later<readonly Stage[]> {
+    return then(this.peek(call), (recipe) => recipe?.stages ?? []);
+  }
+
+  /** Opens it as the user who asks. */
+  async read(call: Call, request?: Request): Promise<ReadRecipe> {
+    const path = pathOf(this.outputs.options.files, this.node);
+    const bytesMax = RECIPE_BYTES_MAX;
+    const options = { node: this.node, path, call, start: true, pins: { bytesLeft: bytesMax }, bytesMax };
+    const stored = (await this.outputs.openStored(options))!;
+    request?.asking.shared.stored.push(stored);
+    const recipe = await always(() => this.outputs.parse(stored), () => stored.close());
+    return { ...recipe, mtimeSec: stored.mtimeSec, path };
+  }
+
+  /** Where to look for a path or glob of the recipe. */
+  inputPath(recipePath: string, written: string): string {
+    return written.startsWith("/")
+      ? this.outputs.options.inputPath?.(recipePath, written) ?? written
+      : written;
+  }
+
+  /** A search for inputs, which adds the paths that it looks at to `depends`. */
+  searchFor({ path, stages }: ReadRecipe, { call, asking }: Request): { search: Search; depends: string[] } {
+    const { files, root, isBeyond, outputOf } = this.outputs.options;
+    const depends = [path, ...stages.map(({ name }) => `/translators/${name}/`)];
+    const search: Search = {
+      server: files,
+      root: root(),
+      isBeyond,
+      isComputed: (node) => outputOf(node) !== undefined,
+      call,
+      breathe: () => asking.breathe(call.signal),
+      onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
+    };
+    return { search, depends };
+  }
+
+  /** If `act` fails for a missing module, the error names the nodes that have it. */
+  withModuleHint<T>({ start, call }: Request, act: () => Later<T>): Later<T> {
+    return recover(act, async (thrown) => {
+      const { whoHas, compute: { library } } = this.outputs.options;
+      if (errnoOf(thrown) !== Errno.ENOENT || !start || !whoHas) throw thrown;
+      for (const { name } of await this.stages(call)) {
+        const find = async () => await library.get(name);
+        if (!await unless(["ENOENT"], find())) throw await whoHas(this.outputPath, name) ?? thrown;
+      }
+      throw thrown;
+    });
+  }
+}

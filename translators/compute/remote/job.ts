@@ -1,0 +1,74 @@
+import { runLimits } from "../../manifest/mod.ts";
+import { hasSecret } from "../../pipeline/mod.ts";
+import type { Input } from "../inputs/input.ts";
+import { hashOfParts, keyOf } from "../key.ts";
+import type { Step } from "../runs/steps.ts";
+import type { Origin } from "./peers.ts";
+
+/** A pipeline over inputs that other nodes may hold. */
+export class Job {
+  /**
+   * The cache key of another node's result. It is made of the inputs' origins, and not of hashes that the other node
+   * claims, so a false result can never stand for a file that its maker could not write.
+   */
+  readonly key: string;
+  readonly #fingerprint: string;
+  readonly #origins: readonly Origin[];
+
+  private constructor(readonly steps: readonly Step[], readonly inputs: readonly Input[]) {
+    this.#fingerprint = fingerprintOf(steps);
+    this.#origins = inputs.flatMap(({ origin }) => origin ?? []);
+    this.key = hashOfParts([
+      "lux9 job 1",
+      this.#fingerprint,
+      ...inputs.map(({ origin }) => origin?.id ?? ""),
+    ]);
+  }
+
+  /** Undefined where the pipeline has to run on this node. */
+  static of(steps: readonly Step[], inputs: readonly Input[]): Job | undefined {
+    const areNamed = inputs.some(({ origin }) => origin) &&
+      inputs.every(({ origin, size }) => origin || size === 0);
+    return areNamed && mayTravel(steps) ? new Job(steps, inputs) : undefined;
+  }
+
+  get outputBytesMax(): number {
+    const { module, tree } = this.steps.at(-1)!;
+    return Math.min(
+      runLimits(module.manifest.limits).outputBytes,
+      tree?.listedBytes ?? tree?.bytesMax ?? Infinity,
+    );
+  }
+
+  isAbsent(): boolean {
+    return this.#origins.some((origin) => origin.isAbsent());
+  }
+
+  /** The nodes that may hold every input. */
+  holders(): readonly string[] {
+    return this.#origins.map((origin) => origin.holders())
+      .reduce((common, nodes) => common.filter((node) => nodes.includes(node)));
+  }
+
+  question(): Uint8Array {
+    return new TextEncoder().encode(JSON.stringify({
+      stages: this.steps.map(({ module: { name }, argv, tree }) => ({ name, args: argv, tree })),
+      fingerprint: this.#fingerprint,
+      inputs: this.inputs.map(({ origin }) => origin ? { ...origin.address() } : null),
+    }));
+  }
+}
+
+/** A module with grants reads this node's files. */
+export function mayTravel(steps: readonly Step[]): boolean {
+  return steps.every(({ module, argv }) => module.grants.length === 0 && !hasSecret(argv, module.manifest));
+}
+
+/** Equal on two nodes if the pipeline gives the same result, or the same failure, on both. */
+export function fingerprintOf(steps: readonly Step[]): string {
+  return hashOfParts(steps.flatMap(({ module, argv, tree }) => {
+    const { fuel, memory, output } = module.manifest.limits;
+    // With two inputs, the key also covers how they are joined.
+    return [keyOf({ module, argv, inputs: ["", ""], env: tree?.env }), `${fuel} ${memory} ${output}`];
+  }));
+}
