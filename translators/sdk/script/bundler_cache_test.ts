@@ -1,6 +1,20 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { bundlerCache } from "./bundler_cache.ts";
+import { buildScriptFile } from "../build.ts";
+
+Deno.test("the first build needs no registry", async () => {
+  await using work = new AsyncDisposableStack();
+  const [folder, own] = [await Deno.makeTempDir(), Deno.env.get("DENO_DIR")!];
+  work.defer(() => Deno.remove(folder, { recursive: true }));
+  await Deno.symlink(`${own}/npm`, `${folder}/npm`);
+  await Deno.writeTextFile(`${folder}/one.js`, "export default () => 1;");
+  Deno.env.set("DENO_DIR", folder);
+  work.defer(() => Deno.env.set("DENO_DIR", own));
+  await buildScriptFile(`${folder}/one.js`, "one");
+  // A download would go through this folder.
+  assert.deepEqual(globSync(`${folder}/bundler/npm/*/@esbuild`), []);
+});
 
 Deno.test("the bundler uses the user's cache if the program's folder cannot be written", async () => {
   const home = await Deno.realPath(await Deno.makeTempDir());
