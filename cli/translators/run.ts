@@ -38,10 +38,10 @@ export function define(command: Command): void {
       "--home <dir>",
       `the home whose modules are used ${USUAL_HOME}`,
     )
-    .option("--time <amount>", "the time limit of each module, as 10s (default: none)")
+    .option("--time <amount>", "the time limit of each module, as 10s (default: its manifest's)")
     .details(`
 No node is needed. A name means the module installed in the home, else the one that comes with lux9. All modules run
-at the same time, each in its own sandbox. The limits of their manifests apply, except for time. They can read no
+at the same time, each in its own sandbox. The limits of their manifests apply; their time begins anew with each piece of input. They can read no
 files, whatever they were granted on the node. Their output passes through the home's cache folder, so a long stream
 takes disk space, not memory.
 
@@ -105,8 +105,8 @@ async function stepsOf(pipeline: string, home: string): Promise<Step[]> {
   return asUsage(() => stages.map((stage, i) => stepOf(stage, modules[i])));
 }
 
-function timeOf(text: string | undefined): number {
-  if (text === undefined) return TIME_MS_MAX;
+function timeOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
   const ms = parseDuration(text);
   if (Number.isNaN(ms) || ms > TIME_MS_MAX) {
     throw new Exit("usage", `--time ${text}: write an amount up to 24h, as 10s or 500ms`);
@@ -157,5 +157,6 @@ function failureText({ step, result }: StepResult): string {
   const { reason, error } = result.failure!;
   // Its standard error has been printed already.
   if (reason === "exit code") return `${step.module.name} ended with exit code ${result.exitCode}`;
+  if (reason === "deadline") return `${step.module.name}: ${error.message}. --time sets another`;
   return reason === "unavailable" ? error.message : `${step.module.name}: ${error.message}`;
 }

@@ -69,6 +69,21 @@ test("lux9 run takes modules of the gallery, of the home and by path", async ({ 
   assert.deepEqual(left(), []);
 });
 
+test("lux9 run stops an endless module at its manifest's time, and waits for slow input", async ({ module, run, spawn }) => {
+  module("manifest.yaml", new TextEncoder().encode("name: one\nlimits: {time: 1s}"));
+  const cat = spawn([module("module.wasm", command(CAT).bytes)]);
+  const [writer, reader] = [cat.stdin.getWriter(), cat.stdout.getReader()];
+  await writer.write(Uint8Array.of(1));
+  await reader.read();
+  // The first command waits all this time.
+  const { err } = await run([module("module.wasm", command("(loop (br 0))").bytes)]);
+  await writer.close();
+  while (!(await reader.read()).done);
+  await cat.stderr.cancel();
+  assert.equal((await cat.status).code, 0);
+  assert.match(err, /its time limit is 1000 ms\. --time/);
+});
+
 test("lux9 run prints what the last module wrote before it failed", async ({ module, run, left }) => {
   const failing = module(
     "failing.wasm",

@@ -55,6 +55,8 @@ export interface Limits {
   readonly memoryBytes: number;
   readonly tableElements: number;
   readonly wallMs: number;
+  /** For streams of any length: the most time between two pieces of input, or after the last. Waiting for them is free. */
+  readonly stretchMs?: number;
   readonly outputBytes: number;
   /** More of it is dropped; the last part is kept. */
   readonly stderrBytes: number;

@@ -22,10 +22,10 @@ export function stepOf(stage: Stage, module: ModuleFiles): Step {
   return { module, argv: argvOf(stage, module.manifest) };
 }
 
-/** A run of one module as a command line has it: no files, and the limits of its manifest but for the time. */
+/** A run of one module as a command line has it: no files, and the limits of its manifest. Without `timeMs`, its time begins anew with each piece of input. */
 export function requestOf(
   { module, argv }: Step,
-  { stdin, output, timeMs = TIME_MS_MAX, signal }: {
+  { stdin, output, timeMs, signal }: {
     readonly stdin: Stdin;
     readonly output: RunRequest["output"];
     readonly timeMs?: number;
@@ -35,7 +35,11 @@ export function requestOf(
   return {
     module: { hash: module.hash, path: module.path },
     args: [module.name, ...argv],
-    limits: { ...runLimits(module.manifest.limits), wallMs: timeMs },
+    limits: {
+      ...runLimits(module.manifest.limits),
+      wallMs: timeMs ?? TIME_MS_MAX,
+      ...timeMs === undefined && { stretchMs: module.manifest.limits.time },
+    },
     // The input is not known yet, so the seed depends only on the module and its arguments.
     seed: createHash("sha256").update(JSON.stringify(["lux9 run", module.hash, ...argv])).digest(),
     stdin,
@@ -52,7 +56,7 @@ export interface PipelineOptions {
   write(bytes: Uint8Array): Promise<void>;
   /** Holds the output of the modules until it is read. */
   readonly folder: string;
-  readonly timeMs: number;
+  readonly timeMs?: number;
   readonly signal: AbortSignal;
 }
 

@@ -54,6 +54,8 @@ export class Runner {
   #run = 0;
   #deadline = 0;
   #wallMs = 0;
+  #stretchMs = Infinity;
+  #stretchEnd = Infinity;
   #output: Output | undefined;
   /** Set by whatever ends the run from outside of a host call. */
   #stop: RunStop | undefined;
@@ -97,6 +99,8 @@ export class Runner {
     this.#run = run;
     this.#wallMs = limits.wallMs;
     this.#deadline = startedAt + limits.wallMs;
+    this.#stretchMs = limits.stretchMs ?? Infinity;
+    this.#stretchEnd = startedAt + this.#stretchMs;
     this.#stop = undefined;
     const output = new Output(
       order.output.inlineBytesMax,
@@ -147,8 +151,9 @@ export class Runner {
 
   #whyStop(): RunStop | undefined {
     if (this.#line.isStopped(this.#run)) return new RunStop("aborted", CANCELLED);
-    if (performance.now() < this.#deadline) return undefined;
-    return new RunStop("deadline", `The run timed out: its time limit is ${this.#wallMs} ms`);
+    if (performance.now() < Math.min(this.#deadline, this.#stretchEnd)) return undefined;
+    const limitMs = this.#stretchEnd < this.#deadline ? this.#stretchMs : this.#wallMs;
+    return new RunStop("deadline", `The run timed out: its time limit is ${limitMs} ms`);
   }
 
   #newProcess(
@@ -162,7 +167,7 @@ export class Runner {
       args,
       env,
       stdin: guestInput(
-        stdin ?? ((offset, count) => this.#ask({ op: "stdin", offset, count }).raw),
+        stdin ?? ((offset, count) => this.#readInput(offset, count)),
         seekableBytes,
       ),
       stdout: {
@@ -313,7 +318,18 @@ export class Runner {
     this.#line.wait(() => {
       this.checkpoint();
       return performance.now() >= until;
-    }, () => Math.min(until, this.#deadline) - performance.now());
+    }, () => Math.min(until, this.#deadline, this.#stretchEnd) - performance.now());
+  }
+
+  #readInput(offset: number, count: number): Answer["raw"] {
+    const leftMs = this.#stretchEnd - performance.now();
+    this.#stretchEnd = Infinity;
+    let raw: Answer["raw"] | undefined;
+    try {
+      return raw = this.#ask({ op: "stdin", offset, count }).raw;
+    } finally {
+      this.#stretchEnd = performance.now() + (raw?.length ? this.#stretchMs : leftMs);
+    }
   }
 
   #ask(ask: HostAsk): Answer {
