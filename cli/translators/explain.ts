@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { printDependents, printSources } from "./graph/mod.ts";
+import { differenceLines, versionDifferences } from "../../faces/client/modules/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
@@ -64,16 +65,23 @@ async function explain(
   }
   if (graph || svg) return await printSources(tree, clean, form);
   const found = await explanationOf(tree, clean);
+  const differences = await versionDifferences(
+    tree,
+    found.computed ? found.explanation.stages.map(({ name }) => name) : [],
+  );
   if (json) {
     printJson(
       found.computed
-        ? { ...found.explanation, path: clean, computed: true }
+        ? { ...found.explanation, path: clean, computed: true, ...differences.length > 0 && { differences } }
         : { path: clean, computed: false },
     );
   } else if (!found.computed) {
     print(`${visible(clean)}: ${found.what}`);
   } else if (level === "brief") print(sentenceOf(clean, found.explanation));
   else show(clean, found.explanation, level === "expert");
+  if (!json && level !== "brief" && differences.length > 0) {
+    print(`\n${differences.flatMap(differenceLines).map(visible).join("\n")}`);
+  }
   if (found.computed && found.explanation.failure !== undefined) throw new Exit("failed", "");
 }
 

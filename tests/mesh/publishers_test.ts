@@ -42,6 +42,7 @@ interopTest("translators reach the nodes that trust their publisher", await netw
     await publish(wc, "--name", "mine");
     await beta.run("translator", "install", head, "--name", "mine");
     assert.match(await publish(wc, "--name", "mine"), /beta: not installed: the node's own mine stays/);
+    assert.match(await beta.run("explain", "/x/mine/data/a"), /alpha has a different version of mine/);
     const advice = await alpha.run("advise");
     assert.match(advice, /beta has a different version of mine/);
     assert.doesNotMatch(advice, /shout/);

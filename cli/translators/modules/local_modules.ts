@@ -1,7 +1,8 @@
 import { GALLERY, galleryFolder, type GalleryName } from "../../../translators/gallery/mod.ts";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { modulesFolder } from "../../../node/home/mod.ts";
-import { NineError, statIfThere } from "../../../os/mod.ts";
+import { exists, NineError, statIfThere } from "../../../os/mod.ts";
+import { visible, warn } from "../../output.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
 
 /**
@@ -9,7 +10,24 @@ import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
  * the name has a slash, the file or folder itself.
  */
 export async function findLocal(name: string, home: string): Promise<ModuleFiles> {
-  if (name.includes("/")) return await readModuleFiles(name);
+  if (name.includes("/")) {
+    const files = await readModuleFiles(name);
+    const folder = dirname(files.path);
+    if (basename(files.path) === WASM && exists(join(folder, "build.json"))) {
+      const { changedSource }: typeof import("../../../translators/sdk/mod.ts") = await import(
+        import.meta.resolve("../../../translators/sdk/mod.ts")
+      );
+      const changed = await changedSource(folder);
+      if (changed) {
+        warn(
+          `${
+            visible(join(folder, changed))
+          } has changed since the last build: lux9 translator build renews the module`,
+        );
+      }
+    }
+    return files;
+  }
   const installed = join(modulesFolder(home), name);
   if (statIfThere(join(installed, WASM))?.isFile) return await readModuleFiles(installed);
   if (isGalleryName(name)) return await readModuleFiles(galleryFolder(name));
