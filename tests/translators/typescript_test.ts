@@ -3,6 +3,8 @@ import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runOnV8 } from "../../translators/gallery/v8_wasi_fixture.ts";
+import { keyOf } from "../../translators/compute/key.ts";
+import { Grants, Library } from "../../translators/library/mod.ts";
 import { buildTranslator, newTranslator } from "../../translators/sdk/mod.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { computingNode, text } from "./computing_node.ts";
@@ -81,6 +83,18 @@ Deno.test("a translator in TypeScript", async (t) => {
   await t.step("gets typed parameters, and random numbers that depend on the input", async () => {
     match(await read("mine:types:n=41:loud=true", "a"), /^42,false,0\.\d+$/);
     ok(await read("mine:types", "a") !== await read("mine:types", "b"));
+  });
+  await t.step("has no result of a release whose interpreter gave other answers", async () => {
+    const library = new Library(
+      join(node.home, "translators"),
+      new Grants(join(folder, "none")),
+      () => ({ isSame: () => false }),
+    );
+    const now = await library.get("mine");
+    const [key, released] = [now, { ...now, isScript: undefined }].map((module) =>
+      keyOf({ module, argv: [], inputs: [] })
+    );
+    ok(key !== released);
   });
   await t.step("names the lines of the source in errors", async () => {
     match(await read("mine:throw", "x"), /other file\.ts:4: RangeError: no x \(called from main\.ts:16\)$/);

@@ -2,8 +2,10 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { noticesOfC, zig } from "./c.ts";
+import { librariesText, noticesOfLibraries } from "./js_libraries.ts";
 import { licenceTexts, type Linked } from "./notice.ts";
 import { type Place, run } from "./place.ts";
+import { patched } from "./quickjs_patches.ts";
 import { snapshot } from "./snapshot.ts";
 
 const CRATE = {
@@ -33,7 +35,19 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
     { DENO_DIR: join(place.work, "deno-dir") },
   );
   await Deno.copyFile(join(source, "js.c"), join(folder, "js.c"));
-  for (const unit of UNITS) await cc("-w", "-c", `${unit}.c`, "-o", `${unit}.o`);
+  await Deno.writeTextFile(join(folder, "libraries.js"), await librariesText(place));
+  for (const unit of UNITS) {
+    const text = patched(unit, await Deno.readTextFile(join(folder, `${unit}.c`)));
+    // Compiling takes half a minute, and most changes are to the JavaScript.
+    const [stamp, inputs] = [
+      join(folder, `${unit}.built`),
+      [environment.PYTHONPATH, ...FLAGS, text].join(" "),
+    ];
+    if (await Deno.readTextFile(stamp).catch(() => "") === inputs) continue;
+    await Deno.writeTextFile(join(folder, `${unit}.patched.c`), text);
+    await cc("-w", "-c", `${unit}.patched.c`, "-o", `${unit}.o`);
+    await Deno.writeTextFile(stamp, inputs);
+  }
   await cc(
     ...["-std=gnu23", "-Wall", "-Werror", "-s", "-mexec-model=reactor", "-o", "cold.wasm"],
     ...[`-DSTACK_BYTES=${STACK_BYTES}`, `-Wl,-z,stack-size=${STACK_BYTES}`],
@@ -47,7 +61,11 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
 
 export async function noticesOfQuickJs(name: string, place: Place): Promise<readonly Linked[]> {
   const texts = await licenceTexts(await unpacked(place), "MIT", []);
-  return [{ name: "QuickJS-ng", version: VERSION, licence: "MIT", texts }, ...await noticesOfC(name, place)];
+  return [
+    { name: "QuickJS-ng", version: VERSION, licence: "MIT", texts },
+    ...await noticesOfLibraries(place),
+    ...await noticesOfC(name, place),
+  ];
 }
 
 /** Cargo fetches the crate, for a package that exists only to depend on it. */

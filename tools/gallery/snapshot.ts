@@ -2,6 +2,7 @@
  * Runs a module's initialisation now, and makes the resulting memory its data, as Wizer does. The module must keep all its
  * state in memory: globals and tables stay as they were. Section numbers are those of the WebAssembly specification, 5.5.
  */
+import { createHash } from "node:crypto";
 import { concatenate } from "../../lib/concatenate.ts";
 import { leb128, readLeb128, section, vector } from "../../translators/script/mod.ts";
 
@@ -26,13 +27,17 @@ export function snapshot(wasm: Uint8Array<ArrayBuffer>, initialise: string): Uin
   return concatenate(parts);
 }
 
-/** The clock and the random bytes are all zeros, so that each build gives the same memory. */
+/** The clock and the random bytes are fixed, so that each build gives the same memory. */
 function memoryAfter(wasm: Uint8Array<ArrayBuffer>, initialise: string): Uint8Array {
   const module = new WebAssembly.Module(wasm);
   const bytes = () => new Uint8Array((exports.memory as WebAssembly.Memory).buffer);
   const allowed: Record<string, (...args: number[]) => number> = {
     clock_time_get: (_clock, _precision, at) => (bytes().fill(0, at, at + 8), 0),
-    random_get: (at, length) => (bytes().fill(0, at, at + length), 0),
+    // Not zeros: QuickJS keys its hash function with them, and short strings would all collide.
+    random_get(at, length) {
+      bytes().set(createHash("shake128", { outputLength: length }).digest(), at);
+      return 0;
+    },
     fd_write(_fd, iovec) {
       const [at, length] = new Uint32Array(bytes().buffer, iovec, 2);
       throw new Error(

@@ -16,11 +16,14 @@ export interface Identity {
 
 /** Changed when the same module and inputs may give other bytes: another engine, other WASI. */
 const VERSION = "lux9 result 1";
+/** In its place for a script. Changed when the module js gives other bytes, since a script's hash does not cover it. */
+const SCRIPT_VERSION = `${VERSION}, script 2`;
 
 /** The key of a result, SHA-256 in hex. Each part goes in with its length, so that no two lists have one text. */
 export function keyOf({ module, argv, inputs, env }: Identity): string {
   const grants = module.grants.map(({ read }) => read);
-  const text = listed([VERSION, module.hash, module.name]) + listed(argv) + listed(inputs) + listed(grants);
+  const version = module.isScript ? SCRIPT_VERSION : VERSION;
+  const text = listed([version, module.hash, module.name]) + listed(argv) + listed(inputs) + listed(grants);
   // The manifest decides how several inputs are joined, and it is no part of the module's hash.
   const joining = inputs.length > 1 && readsText(module.manifest) ? "lines" : "";
   return createHash("sha256").update(text + joining + (env ? listed(env.flat()) : "")).digest("hex");

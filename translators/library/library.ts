@@ -4,6 +4,7 @@ import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
 import { isRacy } from "../../lib/time/clock_grain.ts";
 import { statIfThere } from "../../os/mod.ts";
+import { isScriptModule } from "../script/mod.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";
 import type { Module } from "./module.ts";
@@ -93,7 +94,15 @@ export class Library {
     const hash = bytes.byteLength > 1024 * 1024
       ? await digest(bytes)
       : createHash("sha256").update(bytes).digest("hex");
-    const module = { name, path, hash, size: bytes.byteLength, manifest, grants: [] };
+    const module: Module = {
+      name,
+      path,
+      hash,
+      size: bytes.byteLength,
+      manifest,
+      grants: [],
+      ...isScriptModule(bytes) && { isScript: true },
+    };
     keep(module);
     return this.#withGrants(module);
   }

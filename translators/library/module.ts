@@ -7,6 +7,8 @@ export interface Module {
   readonly path: string;
   /** SHA-256 of that file, hex: what results, grants and compiled code are keyed by. */
   readonly hash: string;
+  /** It only carries a script, which the built-in js runs. */
+  readonly isScript?: true;
   readonly size: number;
   readonly manifest: Manifest;
   /** What the owner has granted to this hash, of what the manifest requests. */

@@ -107,3 +107,23 @@
   input: ""
   fails: true
   message: /etc/hostname
+
+- name: console.log fills in its format
+  with: { code: "console.log('%s is %d%%, %i %s', 'a', '1.5', 2.9); new Blob(['b'])" }
+  input: ""
+  output: "a is 1.5%, 2 %s\nb"
+
+# A search through the text would take an hour.
+- name: a pattern with ^ is tried only at the start
+  with:
+    code: "const text = 'a'.repeat(1e7); Array(1e4).fill(/^x|(^y|^z)/).some((one) => one.test(text))"
+  input: ""
+  output: "false\n"
+
+# With colliding hashes, this would take minutes.
+- name: numbers and short texts are spread over a hash table
+  with: {
+    code: "const all = new Set(); for (let i = 0; i < 2e5; i++) all.add(i).add(i.toString(36)); all.size",
+  }
+  input: ""
+  output: "400000\n"

@@ -21,8 +21,12 @@ static const char RUNTIME[] = {
 #embed "runtime.js"
     , 0};
 
+static const char LIBRARIES[] = {
+#embed "libraries.js"
+};
+
 static JSContext *the_context;
-static JSValue on_start, on_rejection;
+static JSValue on_start, on_rejection, missed = JS_UNDEFINED;
 
 static JSValue failure(JSContext *context, const char *subject) {
   return JS_ThrowPlainError(context, "%s: %s", subject, strerror(errno));
@@ -203,12 +207,45 @@ static void track_rejection(JSContext *context, JSValueConst promise, JSValueCon
   JS_FreeValue(context, JS_Call(context, on_rejection, JS_UNDEFINED, 3, args));
 }
 
+HOST(library) {
+  const char *code = LIBRARIES;
+  for (int index = descriptor(context, args[0]); index > 0; index--) code += strlen(code) + 1;
+  return JS_Eval(context, code, strlen(code), "runtime", JS_EVAL_TYPE_GLOBAL | JS_EVAL_FLAG_STRICT);
+}
+
+// The rest serves the patches of tools/gallery/quickjs_patches.ts.
+int64_t skipped_ms;
+static JSValue last_pattern = JS_UNDEFINED, last_text = JS_UNDEFINED;
+static int last_index;
+
+HOST(skip) { return JS_ToInt64(context, &skipped_ms, args[0]) ? JS_EXCEPTION : JS_UNDEFINED; }
+
+void record_match(JSContext *context, JSValueConst pattern, JSValueConst text, int index) {
+  JS_FreeValue(context, last_pattern);
+  JS_FreeValue(context, last_text);
+  last_pattern = JS_DupValue(context, pattern);
+  last_text = JS_DupValue(context, text);
+  last_index = index;
+}
+
+HOST(lastMatch) {
+  JSValue parts[] = {JS_DupValue(context, last_pattern), JS_DupValue(context, last_text), JS_NewInt32(context, last_index)};
+  return JS_NewArrayFrom(context, 3, parts);
+}
+
+// `throws` is false for `typeof name` and `globalThis.name`.
+void record_missing_global(JSContext *context, JSAtom name, bool throws) {
+  if (JS_IsUndefined(missed) || (!throws && JS_HasProperty(context, missed, name))) return;
+  JS_DefinePropertyValue(context, missed, name, JS_NewBool(context, throws), JS_PROP_C_W_E);
+}
+
 // QuickJS pads the arguments of a call to this many.
 #define ROW(name, arity) JS_CFUNC_DEF(#name, arity, host_##name)
 static const JSCFunctionListEntry FUNCTIONS[] = {
     ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
     ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
-    ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 2),
+    ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 2), ROW(library, 1),
+    ROW(skip, 1),     ROW(lastMatch, 0),
 };
 
 // Returns, if all went well. Else it says why: the runtime is broken, or there is no memory to report an error with.
@@ -227,6 +264,8 @@ __attribute__((export_name("prepare"))) void prepare(void) {
   JSContext *context = the_context = JS_NewContext(runtime);
   JSValue host = JS_NewObject(context);
   JS_SetPropertyFunctionList(context, host, FUNCTIONS, sizeof FUNCTIONS / sizeof *FUNCTIONS);
+  missed = JS_NewObjectProto(context, JS_NULL);
+  JS_SetPropertyStr(context, host, "missed", JS_DupValue(context, missed));
   JS_SetPropertyStr(context, JS_GetGlobalObject(context), "lux9Host", host);
   check_result(JS_Eval(context, RUNTIME, sizeof RUNTIME - 1, "runtime", JS_EVAL_TYPE_GLOBAL | JS_EVAL_FLAG_STRICT));
   // Else the first allocations of each run would set off a collection, which touches every page.

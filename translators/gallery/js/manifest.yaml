@@ -1,5 +1,5 @@
 name: js
-version: 1.0.0
+version: 1.1.0
 description: Computes with a line of JavaScript, from input, lines, json or bytes
 input: ["*/*"]
 parameters:

@@ -1,5 +1,6 @@
 /** TextEncoder and TextDecoder of the Encoding Standard, for UTF-8, UTF-16 and windows-1252. */
 import { host } from "./host.ts";
+import { noteMissing } from "./missing.ts";
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
 
@@ -48,6 +49,7 @@ export class TextDecoder {
   constructor(label = "utf-8", { fatal = false, ignoreBOM = false } = {}) {
     const found = LABELS.find(([labels]) => labels.test(label.trim().toLowerCase()));
     if (!found) {
+      noteMissing(`TextDecoder for ${label}`);
       throw new RangeError(
         `There is no encoding ${label}, only ${LABELS.map(([, name]) => name).join(", ")}`,
       );
@@ -81,7 +83,14 @@ export function decode(bytes: Uint8Array, encoding: Encoding, isFatal = false): 
   );
 }
 
+export function isBytes(value: unknown): value is ArrayBufferLike | ArrayBufferView {
+  return ArrayBuffer.isView(value) || value instanceof ArrayBuffer || value instanceof SharedArrayBuffer;
+}
+
 export function bytesOf(data: ArrayBufferLike | ArrayBufferView): Uint8Array {
+  if (!isBytes(data) && !Array.isArray(data)) {
+    throw new TypeError(`Bytes are needed, and this is a value of the type ${typeof data}`);
+  }
   return ArrayBuffer.isView(data)
     ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
     : new Uint8Array(data);

@@ -1,4 +1,5 @@
-import { shown } from "./globals.ts";
+import { shown } from "./console.ts";
+import { INTL_ADVICE } from "./missing.ts";
 
 /** The place in the user's source of a place in the code that runs; undefined if it is in no source. */
 export type Locate = (line: number, column: number) => string | undefined;
@@ -7,21 +8,33 @@ export type Locate = (line: number, column: number) => string | undefined;
 export const CODE = "code";
 /** A reader sees the last 400 characters of standard error. */
 const MESSAGE_CHARS_MAX = 240;
+const EXCERPT_CHARS_MAX = 120;
 const CALLERS_MAX = 2;
 
 /** One line, such as `main.ts:3: TypeError: not a function (called from main.ts:9)`. */
-export function errorText(thrown: unknown, locate: Locate): string {
+export function errorText(thrown: unknown, locate: Locate, code: string): string {
   const whole = shown(thrown).trim().replace(/\s*\n\s*/g, " ");
   const message = whole.length > MESSAGE_CHARS_MAX ? `${whole.slice(0, MESSAGE_CHARS_MAX)}…` : whole;
   const stack = thrown instanceof Error ? String(thrown.stack) : "";
-  const frames = stack.matchAll(new RegExp(`^ +at (?:.* \\()?${CODE}:(\\d+):(\\d+)\\)?$`, "gm"));
+  const frames = [...stack.matchAll(new RegExp(`^ +at (?:.* \\()?${CODE}:(\\d+):(\\d+)\\)?$`, "gm"))];
   const places = [...new Set(frames.flatMap(([, line, column]) => [locate(+line, +column)]))]
     .filter((place) => place !== undefined);
   const own = places.filter((place) => !place.startsWith("npm:"));
   const [first, ...callers] = own.length > 0 ? own : places;
   const notes = [
+    // QuickJS does not say which function is missing.
+    ...frames.length > 0 && /: not a (function|constructor)$/.test(message)
+      ? [`at ${excerpt(code, +frames[0][1], +frames[0][2])}`]
+      : [],
+    ...message.endsWith(": Intl is not defined") ? [INTL_ADVICE] : [],
     ...first === places[0] ? [] : [`in ${places[0]}`],
     ...callers.length === 0 ? [] : [`called from ${callers.slice(0, CALLERS_MAX).join(", ")}`],
   ];
   return `${first ? `${first}: ` : ""}${message}${notes.length > 0 ? ` (${notes.join("; ")})` : ""}\n`;
+}
+
+function excerpt(code: string, line: number, column: number): string {
+  const text = code.split("\n", line).at(-1)!;
+  const start = Math.max(0, Math.min(column - EXCERPT_CHARS_MAX / 2, text.length - EXCERPT_CHARS_MAX));
+  return text.slice(start, start + EXCERPT_CHARS_MAX).trim();
 }

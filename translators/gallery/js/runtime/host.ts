@@ -26,6 +26,13 @@ interface Host {
   load(code: string, name: string): { done: Promise<void>; exports: Record<string, unknown> };
   /** Runs the reactions of promises, until there are none. */
   runJobs(): void;
+  /** A CommonJS module of tools/gallery/js_libraries.ts. */
+  library(index: number): (module: object, require: () => object) => void;
+  lastMatch(): [pattern: RegExp, text: string, index: number];
+  /** Sets the time that timers have skipped, which `Date` adds to the clock. */
+  skip(ms: number): void;
+  /** The globals that were looked for in vain, and whether that has thrown. */
+  readonly missed: Record<string, boolean>;
   exit(code: number): never;
   listen(
     onStart: () => void,

@@ -3,6 +3,7 @@ import { errorText, type Locate } from "./error_text.ts";
 import { defineGlobals } from "./globals.ts";
 import { host, STDERR, STDIN, variable } from "./host.ts";
 import { Input } from "./input.ts";
+import { reportCaught } from "./missing.ts";
 import { locateInOneLiner, runOneLiner } from "./one_liner.ts";
 import { flush } from "./output.ts";
 import { Script } from "./script.ts";
@@ -25,14 +26,14 @@ function start(): void {
   const text = variable("LUX9_SCRIPT");
   if (text === undefined) {
     const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";
-    return finish(runOneLiner(code, input), locateInOneLiner);
+    return finish(runOneLiner(code, input), locateInOneLiner, code);
   }
   const script = new Script(text);
-  finish(script.run(args, input), script.locate);
+  finish(script.run(args, input), script.locate, script.code);
 }
 
 /** The event loop. It ends with the result, whatever timers are left. */
-function finish(running: Promise<void>, locate: Locate): void {
+function finish(running: Promise<void>, locate: Locate, code: string): void {
   let isDone = false;
   running.then(() => isDone = true);
   try {
@@ -41,13 +42,14 @@ function finish(running: Promise<void>, locate: Locate): void {
       for (const reason of rejected.values()) throw reason;
     } while (!isDone && runNextTimer());
     if (!isDone) throw new Error("The result is a promise that is never settled");
+    reportCaught("run");
     flush();
   } catch (thrown) {
     flush();
     // QuickJS throws null where it has no memory left for an error.
     host.write(
       STDERR,
-      errorText(thrown === null ? "null was thrown: out of memory?" : thrown, locate).toWellFormed(),
+      errorText(thrown === null ? "null was thrown: out of memory?" : thrown, locate, code).toWellFormed(),
     );
     host.exit(1);
   }

@@ -1,5 +1,5 @@
 import { CODE } from "./error_text.ts";
-import { lineOf } from "./globals.ts";
+import { lineOf } from "./console.ts";
 import { host } from "./host.ts";
 import type { Input } from "./input.ts";
 import { print, printResult } from "./output.ts";

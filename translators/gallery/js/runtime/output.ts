@@ -1,8 +1,12 @@
 import { bytesOf } from "./encoding.ts";
 import { host, STDOUT } from "./host.ts";
+import { Blob } from "./web/blob.ts";
+import { Response } from "./web/messages.ts";
 
 /** Short texts are gathered, since a write leaves the sandbox. */
 const GATHERED_CHARS_MAX = 32 * 1024;
+
+const OPAQUE = ["Blob", "File", "FormData", "Headers", "URLSearchParams"];
 
 let gathered = "";
 
@@ -25,6 +29,7 @@ export function flush(): void {
 /** Texts and bytes as they are, the pieces of an iterator one by one, and any other value as JSON. */
 export async function printResult(result: unknown): Promise<void> {
   const value = await result;
+  if (value instanceof Blob || value instanceof Response) return print(await value.bytes());
   if (!isIterator(value)) return print(pieceOf(value, 2));
   if (Symbol.asyncIterator in value) {
     for await (const piece of value as AsyncIterable<unknown>) print(pieceOf(piece, 0));
@@ -49,5 +54,9 @@ function pieceOf(value: unknown, indent: number): string | Uint8Array {
 /** JSON would have `{}` for each. */
 export function withCollections(_: string, value: unknown): unknown {
   if (value instanceof Map) return Object.fromEntries(value);
+  const tag = typeof value === "object" && value && Reflect.get(value, Symbol.toStringTag);
+  if (tag && OPAQUE.includes(tag)) {
+    throw new TypeError(`A ${tag} has no form in JSON: convert it to text or data`);
+  }
   return value instanceof Set ? [...value] : value;
 }

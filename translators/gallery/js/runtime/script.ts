@@ -2,6 +2,7 @@
 import { CODE, type Locate } from "./error_text.ts";
 import { host, variable } from "./host.ts";
 import type { Input } from "./input.ts";
+import { reportCaught } from "./missing.ts";
 import { print, printResult } from "./output.ts";
 
 type Values = Record<string, string | number | boolean>;
@@ -10,19 +11,20 @@ export class Script {
   readonly #types: Record<string, string>;
   /** Parsed only after an error. */
   readonly #places: string;
-  readonly #code: string;
+  readonly code: string;
 
   constructor(text: string) {
     const first = text.indexOf("\n");
     const second = text.indexOf("\n", first + 1);
     this.#types = JSON.parse(text.slice(0, first));
     this.#places = text.slice(first + 1, second);
-    this.#code = text.slice(second + 1);
+    this.code = text.slice(second + 1);
   }
 
   async run(args: readonly string[], input: Input): Promise<void> {
-    const { done, exports } = host.load(this.#code, CODE);
+    const { done, exports } = host.load(this.code, CODE);
     await done;
+    reportCaught("load");
     const exported = (name: string) => {
       const found = exports[name];
       if (typeof found === "function") return found;

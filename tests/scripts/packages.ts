@@ -1,0 +1,110 @@
+/** Popular pure npm packages: name, version, import clause, and an expression over the text `text`. */
+export const PACKAGES: readonly (readonly [string, string, string, string])[] = [
+  [
+    "ajv",
+    "8.21.0",
+    "Ajv",
+    `[{n: 1}, {n: "é"}, {}].map((value) => { const ajv = new Ajv({allErrors: true});
+    return [ajv.validate({type: "object", required: ["n"], properties: {n: {type: "integer"}}}, value), ajv.errors]; })`,
+  ],
+  [
+    "date-fns",
+    "4.4.0",
+    "{ addMonths, format, formatDistance, parseISO }",
+    `[format(addMonths(parseISO("2024-01-31T10:00+02:00"), 1), "PPPPpp 'week' I"), formatDistance(0, 1e10)]`,
+  ],
+  [
+    "dayjs",
+    "1.11.23",
+    "dayjs",
+    `["2024-02-29", "March 5, 2021 3:04 PM", "never"].map((day) => dayjs(day).add(1, "year").format())`,
+  ],
+  [
+    "decimal.js",
+    "10.6.0",
+    "Decimal",
+    `[Decimal.sqrt(2), Decimal.ln(7), Decimal.pow("1.05", "30.5"), Decimal.add(0.1, 0.2)]`,
+  ],
+  [
+    "diff",
+    "10.0.1",
+    "{ createPatch, diffWords }",
+    `[createPatch("a", text, text.replaceAll("module", "módulo")), diffWords("a é c", "a ü c")]`,
+  ],
+  [
+    "fast-xml-parser",
+    "5.12.2",
+    "{ XMLParser }",
+    `new XMLParser({ignoreAttributes: false}).parse('<a b="é"><c>1.50</c><c>&lt;</c><![CDATA[<]]></a>')`,
+  ],
+  [
+    "fflate",
+    "0.8.4",
+    "{ gunzipSync, gzipSync, strFromU8, strToU8 }",
+    `[gzipSync(strToU8(text), {mtime: 0})].flatMap((bytes) => [bytes.join(), strFromU8(gunzipSync(bytes))])`,
+  ],
+  [
+    "handlebars",
+    "4.7.10",
+    "Handlebars",
+    `Handlebars.compile("{{#each lines}}{{@index}} {{this}}{{/each}}")({lines: text.split("\\n")})`,
+  ],
+  [
+    "js-yaml",
+    "5.6.1",
+    "{ dump, load }",
+    `[dump({text}), load("a: &x [1e3, 0x1f, ~, é]\\nb: *x\\nc: 2024-01-02")]`,
+  ],
+  [
+    "lodash",
+    "4.18.1",
+    "_",
+    `[_.countBy(_.words(text), "length"), _.template("<%- a %>")({a: "<"}), _.cloneDeep({a: new Date(5)}),
+    await new Promise((resolve) => _.debounce(resolve, 20)("late"))]`,
+  ],
+  [
+    "luxon",
+    "3.7.2",
+    "{ DateTime }",
+    `DateTime.fromISO("2024-07-01T10:00Z").setZone("Europe/Berlin").toFormat("yyyy-MM-dd HH:mm ZZ")`,
+  ],
+  [
+    "markdown-it",
+    "15.2.2",
+    "MarkdownIt",
+    `new MarkdownIt({linkify: true, typographer: true}).render(text + "http://bücher.example")`,
+  ],
+  ["marked", "18.4.4", "{ marked }", `marked.parse(text)`],
+  [
+    "mustache",
+    "4.2.0",
+    "Mustache",
+    `Mustache.render("{{#lines}}<p>{{.}}{{/lines}}", {lines: text.split("\\n")})`,
+  ],
+  [
+    "papaparse",
+    "5.7.2",
+    "Papa",
+    `[Papa.parse('a;b\\n1.5;"x;é"\\n2024-01-02T03:04:05Z;true', {header: true, dynamicTyping: true}), Papa.unparse([[text]])]`,
+  ],
+  [
+    "semver",
+    "7.8.6",
+    "semver",
+    `[semver.sort(["1.10.0", "1.2.0", "1.2.0-rc.1"]), semver.satisfies("1.4.0", "^1.2 || 3.x")]`,
+  ],
+  ["uuid", "14.0.3", "{ v3, v4, v5, validate }", `[v3(text, v3.URL), v5(text, v5.DNS), validate(v4())]`],
+  [
+    "validator",
+    "13.15.35",
+    "v",
+    `["a@example.org", "https://example.org/é", "2024-02-30", "::1"].map((one) => [v.isEmail(one), v.isURL(one), v.isDate(one), v.isIP(one)])`,
+  ],
+  ["yaml", "2.9.1", "{ parse, stringify }", `[stringify({text}), parse("a: &x [1e3, 0o17, ~, é]\\nb: *x")]`],
+  [
+    "zod",
+    "4.6.7",
+    "{ z }",
+    `["https://example.org/a", "http://", "::1", "YQ=="].map((one) => [z.url(), z.ipv6(), z.base64()].map((type) => type.safeParse(one).success))`,
+  ],
+];

@@ -1,0 +1,64 @@
+/** Our changes to the source of QuickJS-ng: in each unit, a text that occurs once and the code to put before it. */
+const PATCHES: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
+  // QuickJS tries /^x/ at every position, so a tokenizer that matches the rest of its input takes quadratic time.
+  libregexp: [[
+    "uint8_t *lre_compile(int *plen,",
+    `/* Whether every way from here begins with ^, without the flag m. */
+static bool re_is_anchored(const uint8_t *pc)
+{
+    for (;; pc += reopcode_info[*pc].size) {
+        if (*pc == REOP_split_goto_first || *pc == REOP_split_next_first) {
+            int32_t offset = get_u32(pc + 1);
+            if (offset <= 0 || !re_is_anchored(pc + 5 + offset))
+                return false;
+        } else if (*pc != REOP_save_start) {
+            return *pc == REOP_line_start;
+        }
+    }
+}
+`,
+  ], [
+    "    register_count = compute_register_count(",
+    `    /* Jump over the loop that tries the later positions. */
+    if (!is_sticky && re_is_anchored(s->byte_code.buf + RE_HEADER_LEN + 5 + 1 + 5))
+        s->byte_code.buf[RE_HEADER_LEN] = REOP_goto;
+`,
+  ]],
+  quickjs: [[
+    // For RegExp.$1, which would be undefined.
+    "    if (rc != 1) {\n        if (rc >= 0) {",
+    `    void record_match(JSContext *, JSValueConst, JSValueConst, int);
+    if (rc == 1) record_match(ctx, this_val, str_val, (capture[0] - str_buf) >> shift);
+`,
+  ], [
+    "        if (ret != 1) {\n            if (ret >= 0) {",
+    `        void record_match(JSContext *, JSValueConst, JSValueConst, int);
+        if (ret == 1) record_match(ctx, this_val, str_val, (capture[0] - str_buf) >> shift);
+`,
+  ], [
+    // Code that compares the clock with its timers, as a debounce does, would wait for ever.
+    "js__gettimeofday_us() / 1000;",
+    "({ extern int64_t skipped_ms; skipped_ms; }) + ",
+  ], [
+    // RFC 3339 and V8 take these letters of a date in either case.
+    "        if (c != 0x2028 && c != 0x2029 && lre_is_space(c))",
+    "        if (c == 't' || c == 'z') c -= 'a' - 'A';\n",
+  ], [
+    // A package may catch the error for a missing global, and go on to a wrong answer.
+    "    if (unlikely(throw_ref_error)) {\n        return JS_ThrowReferenceErrorNotDefined(",
+    `    void record_missing_global(JSContext *, JSAtom, bool);
+    if (unlikely(tag == JS_TAG_OBJECT && JS_VALUE_GET_PTR(obj) == JS_VALUE_GET_PTR(ctx->global_obj)))
+        record_missing_global(ctx, prop, throw_ref_error);
+`,
+  ]],
+};
+
+export function patched(unit: string, source: string): string {
+  return (PATCHES[unit] ?? []).reduce((text, [place, code]) => {
+    const parts = text.split(place);
+    if (parts.length !== 2) {
+      throw new Error(`${unit}.c has ${parts.length - 1} places for a patch at ${place}`);
+    }
+    return parts.join(code + place);
+  }, source);
+}
