@@ -75,6 +75,7 @@ export class Replies extends Writer {
 
   /** The first `sent` bytes have left. The rest is copied into bytes of its own, and nothing is lent any more. */
   sent(sent: number): void {
+    if (sent === this.size) return this.clear();
     const rest = new Writer(this.size - sent);
     const own = this.written();
     let skip = sent;

@@ -100,6 +100,11 @@ export class EagerSocket implements Duplex {
     return this.#descriptor!.gather(replies);
   }
 
+  sendNow(bytes: Uint8Array): number {
+    this.#answered = true;
+    return this.#descriptor!.send(bytes);
+  }
+
   close(): void {
     this.#findable = false;
     if (this.#descriptor) this.attention.letGo(this.#descriptor);

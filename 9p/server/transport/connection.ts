@@ -17,10 +17,12 @@ export interface Duplex {
   /** Resolves with the number of bytes, or null at the end. */
   read(into: Uint8Array): Promise<number | null>;
   write(bytes: Uint8Array): Promise<number>;
-  /** Whether `gather` can send now. */
+  /** Whether `gather` and `sendNow` can send now. */
   readonly canGather?: boolean;
   /** Sends what the kernel takes at once and returns how much that was; the rest is for `write`. */
   gather?(replies: Gathered): number;
+  /** Like `gather`, for bytes in one place. */
+  sendNow?(bytes: Uint8Array): number;
   /** Memory that both ends share. Where both have it, large reads and writes go through it. */
   readonly pages?: Pages | undefined;
   close(): void;
@@ -45,6 +47,8 @@ const FLUSH_REQUESTS = 24;
 const KEEP_BYTES = 4 * 1024 * 1024;
 /** The capacity that an idle buffer keeps. */
 const IDLE_BYTES = 16 * 1024;
+/** Replies below this size are sent without a promise where the stream can. The part that it does not take is copied. */
+const SHORT_BYTES = 32 * 1024;
 const TREAD = MESSAGES.Tread.type;
 /** The shortest read that a lack of budget may lead to, bytes. */
 const ROOM_MIN = 4096;
@@ -294,15 +298,19 @@ export class Connection implements Outlet {
   #flush(): void {
     if (this.#writing || this.out.length === 0 || this.#closed) return;
     this.#movedAt = performance.now();
-    if (this.out.hasLent && this.#gather()) return;
+    if (this.#sendNow()) return;
     this.#writing = this.#drain();
   }
 
-  /** Sends at once what is lent; true if nothing is left, otherwise the rest is in `out`. */
-  #gather(): boolean {
-    const { out } = this;
-    out.sent(this.duplex.gather!(out.gathered()));
+  /** Sends lent or short replies at once; true if nothing is left, otherwise the rest is in `out`. */
+  #sendNow(): boolean {
+    const { out, duplex } = this;
+    if (out.hasLent) out.sent(duplex.gather!(out.gathered()));
+    else if (duplex.sendNow && duplex.canGather && out.length < SHORT_BYTES && !out.hasPages) {
+      out.sent(duplex.sendNow(out.written()));
+    }
     if (out.length > 0) return false;
+    out.clear(this.engine.share(KEEP_BYTES));
     this.engine.budget.give(this.#outTaken);
     this.#outTaken = 0;
     return true;
