@@ -41,6 +41,7 @@ export const AT = {
 /** Numbers of system calls, of <asm/unistd.h>. From 424 on, all architectures have the same. */
 export const SYS = {
   ...BY_ARCHITECTURE[Deno.build.arch].sys,
+  close_range: 436,
   getxattrat: 464,
 } as const;
 

@@ -27,6 +27,13 @@ export const SYMBOLS = {
   /** `int close(int fd);` */
   close: { parameters: ["i32"], result: "i32" },
   closeInThread: { name: "close", parameters: ["i32"], result: "i32", nonblocking: true },
+  /** `syscall(SYS_close_range, unsigned first, unsigned last, unsigned flags);` Since Linux 5.9. */
+  closeRangeInThread: {
+    name: "syscall",
+    parameters: ["i32", "u32", "u32", "u32"],
+    result: "i32",
+    nonblocking: true,
+  },
   /** `int dup3(int oldfd, int newfd, int flags);` */
   dup3: { parameters: ["i32", "i32", "i32"], result: "i32" },
   /** `int fcntl(int fd, int cmd, ... int arg);` */

@@ -37,8 +37,8 @@ export class Descriptors {
   readonly #limit = descriptorLimit();
   readonly #reserve = Math.min(this.#limit / 2, Math.max(32, Math.floor(this.#limit / 16)));
   readonly #cached = new Set<Place>();
-  /** Of removed places, outside the bound: they cannot be found again. True for those to be closed on another thread. */
-  readonly #pinned = new Map<Place, boolean>();
+  /** Of removed places, outside the bound: they cannot be found again. With the blocks that another thread is to free, or 0. */
+  readonly #pinned = new Map<Place, number>();
   #operation = 0;
   #sweep: ReturnType<typeof setInterval> | undefined;
   #closed = false;
@@ -77,15 +77,17 @@ export class Descriptors {
   }
 
   /** Keeps the descriptor open until `release`, because this server is about to unlink the place. */
-  pin(place: Place, closesApart: boolean): void {
+  pin(place: Place, blocksApart: number): void {
     this.#cached.delete(place);
-    this.#pinned.set(place, closesApart);
+    this.#pinned.set(place, blocksApart);
   }
 
   /** Closes the place's descriptor, if it has one. */
   release(place: Place): void {
     if (place.fd < 0 || place.isRoot) return;
-    if (this.#pinned.get(place) && !this.#closed) closeApart(place.fd);
+    const blocks = this.#pinned.get(place);
+    // A high number means that few descriptors are left.
+    if (blocks && !this.#closed && place.fd < this.#limit / 4) closeApart(place.fd, blocks);
     else c.close(place.fd);
     place.fd = -1;
     this.#cached.delete(place);

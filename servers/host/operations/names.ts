@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError, pathOfBytes, S } from "../../../9p/interface/mod.ts";
 import { AT, c, errno, failure, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "../../../os/libc/mod.ts";
-import { mayCloseApart } from "../last_close.ts";
+import { blocksToFreeApart } from "../last_close.ts";
 import { component, EMPTY } from "../libc/cstring.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import type { Place } from "../place.ts";
@@ -159,7 +159,7 @@ function renameat(
 /** The place has lost its name through us. */
 function removed(tree: Tree, place: Place, fd: number): void {
   const isGone = retireIfGone(tree, fd);
-  tree.descriptors.pin(place, isGone && place.inode.isRegular && mayCloseApart(place.inode.device));
+  tree.descriptors.pin(place, isGone && place.inode.isRegular ? blocksToFreeApart(place.inode.device) : 0);
   place.removed = true;
   tree.places.detach(place);
 }
