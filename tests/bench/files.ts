@@ -42,9 +42,10 @@ export async function makeMemFiles(program: string, place: Place): Promise<void>
 }
 
 /** The same for a volume. */
-export async function makeVolumeFiles(program: string, place: Place): Promise<void> {
+export async function makeVolumeFiles(program: string, place: Place, cases: readonly Case[]): Promise<void> {
   await load9p(program, place, ["-o", "put", "-f", OUT, "-s", `${OUT_BYTES}`]);
   await load9p(program, place, ["-o", "mkdir", "-f", `${NEW}-lux9`]);
+  if (!cases.some(({ tree, op }) => tree === "volume" && (op === "ls" || op === "lsl"))) return;
   for (const [folder, files] of [[SMALL, SMALL_FILES], [LATER, LATER_FILES]] as const) {
     await load9p(program, place, ["-o", "mkdir", "-f", folder]);
     await load9p(program, place, ["-o", "fill", "-d", "16", "-f", folder, "-s", "1", "-n", `${files}`]);

@@ -5,13 +5,14 @@
  * else the machine does strikes them alike. A figure is the median of the rounds, and a ratio the median of the rounds'
  * ratios: with one request in flight, whether the scheduler lets client and server share a core changes all figures at
  * once, by factors, and so the cases `one-core` are measured besides. A whole run writes its table into
- * docs/design/benchmarks.md. `--engine` adds the engine without namespace and guard, and `--only` takes the beginning of a
- * case's name.
+ * docs/design/benchmarks.md. `--engine` adds the engine without namespace and guard, and `--only` takes the beginnings of
+ * cases' names, with commas between them.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { type Case, CASES } from "./cases.ts";
+import { type Cost, measureCost } from "./cost.ts";
 import { loadOf, loadsAround, makeHostFiles, makeMemFiles, makeVolumeFiles } from "./files.ts";
 import { untilIdle } from "./idle.ts";
 import { buildLoad9p, type Figures, load9p } from "./load9p.ts";
@@ -29,7 +30,7 @@ const { values } = parseArgs({
 });
 const rounds = Number(values.rounds);
 const seconds = Number(values.seconds);
-const cases = CASES.filter(({ name }) => name.startsWith(values.only ?? ""));
+const cases = CASES.filter(({ name }) => (values.only ?? "").split(",").some((one) => name.startsWith(one)));
 if (!(rounds >= 1) || !(seconds > 0) || cases.length === 0) {
   console.error(
     `Give --rounds from 1, --seconds above 0, and --only one of: ${CASES.map(({ name }) => name).join(" ")}`,
@@ -45,7 +46,7 @@ await makeHostFiles(folder);
 
 const subjects: Subject[] = [];
 try {
-  const node = await measureNode();
+  const node = values.only === undefined ? await measureNode() : undefined;
   const diod = await startDiod(folder);
   if (!diod) {
     console.error(
@@ -56,7 +57,7 @@ try {
   if (diod) subjects.push(diod);
   subjects.push(lux9, await startEcho());
   await makeMemFiles(program, lux9.place("mem"));
-  await makeVolumeFiles(program, lux9.place("volume"));
+  await makeVolumeFiles(program, lux9.place("volume"), cases);
   await untilIdle(lux9.pid);
   if (values.engine) {
     for (const tree of ["host", "mem"] as const) {
@@ -72,8 +73,8 @@ try {
   await Deno.remove(folder, { recursive: true });
 }
 
-async function measureCases(): Promise<Map<Case, Map<string, Figures[]>>> {
-  const measured = new Map(cases.map((found) => [found, new Map<string, Figures[]>()]));
+async function measureCases(): Promise<Map<Case, Map<string, (Figures & Cost)[]>>> {
+  const measured = new Map(cases.map((found) => [found, new Map<string, (Figures & Cost)[]>()]));
   // Round 0 is for caches and compilers, and is not counted.
   for (let round = 0; round <= rounds; round++) {
     for (const [tested, bySubject] of measured) {
@@ -87,9 +88,12 @@ async function measureCases(): Promise<Map<Case, Map<string, Figures[]>>> {
           await load9p(program, subject.place(tested.tree), before);
           await untilIdle(subject.pid);
         }
-        const figures = await measure(subject, tested);
-        if (after) await load9p(program, subject.place(tested.tree), after);
+        const cost = await measureCost([subject.pid]);
+        const timed = await measure(subject, tested);
         if (tested.tree === "volume") await untilIdle(subject.pid);
+        const figures = { ...timed, ...await cost() };
+        if (after) await load9p(program, subject.place(tested.tree), after);
+        if (after && tested.tree === "volume") await untilIdle(subject.pid);
         if (round > 0) bySubject.set(name, [...bySubject.get(name) ?? [], figures]);
         console.error(
           `${round}/${rounds} ${tested.name.padEnd(18)} ${subject.name.padEnd(12)} ` +

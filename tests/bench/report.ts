@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Case } from "./cases.ts";
+import type { Cost } from "./cost.ts";
 import type { Figures } from "./load9p.ts";
 
 export interface NodeFigures {
@@ -12,8 +13,8 @@ export interface NodeFigures {
 
 export interface Report {
   /** By case and subject, one entry a round. */
-  readonly measured: ReadonlyMap<Case, ReadonlyMap<string, readonly Figures[]>>;
-  readonly node: NodeFigures;
+  readonly measured: ReadonlyMap<Case, ReadonlyMap<string, readonly (Figures & Cost)[]>>;
+  readonly node: NodeFigures | undefined;
   readonly rounds: number;
   readonly seconds: number;
   readonly folder: string;
@@ -27,16 +28,18 @@ export const IDLE_MEGABYTES_MAX = 90;
 /** Prints the tables, keeps every figure as JSON, and after a whole run writes the figures into docs/design/benchmarks.md. */
 export async function writeReport(report: Report): Promise<void> {
   const figures = `${await machine(report)}\n\n${comparison(report)}`;
-  console.log([figures, node(report), latency(report)].join("\n\n"));
+  console.log(
+    [figures, costs(report), report.node && node(report.node), latency(report)].filter(Boolean).join("\n\n"),
+  );
   const cases = [...report.measured].map(([tested, bySubject]) => ({
     ...tested,
     ...Object.fromEntries(bySubject),
   }));
   const json = JSON.stringify({ at: new Date().toISOString(), ...report, measured: cases }, null, 1);
   await Deno.writeTextFile(join(report.folder, "latest.json"), json + "\n");
-  if (!report.whole) return;
+  if (!report.whole || !report.node) return;
   await publish("bench-9p", figures);
-  await publish("bench-9p (the node)", `${cpuName()}.\n\n${node(report)}`);
+  await publish("bench-9p (the node)", `${cpuName()}.\n\n${node(report.node)}`);
 }
 
 export function median(values: readonly number[]): number {
@@ -70,6 +73,19 @@ function comparison({ measured }: Report): string {
   return table(head, rows);
 }
 
+/** Of each server until it is idle. A listing counts its entries, not its operations, so listings are left out. */
+function costs({ measured }: Report): string {
+  const rows = [...measured].filter(([{ op }]) => !op.includes("ls")).map(([{ name, what }, bySubject]) => [
+    `${name}: ${what}`,
+    ...["diod", "lux9"].flatMap((subject) => {
+      const all = bySubject.get(subject) ?? [];
+      const us = median(all.map(({ processorMs, count }) => 1000 * processorMs / count));
+      return [us, median(all.map(({ peakMegabytes }) => peakMegabytes))].map((value) => value.toFixed(0));
+    }),
+  ]);
+  return table(["an operation", "diod, processor µs", "peak MB", "Lux9, processor µs", "peak MB"], rows);
+}
+
 /** One request at a time: what a mounted tree feels. */
 function latency({ measured }: Report): string {
   const rows: string[][] = [];
@@ -97,7 +113,7 @@ function latency({ measured }: Report): string {
   }`;
 }
 
-function node({ node: { firstAnswerMs, idleMegabytes } }: Report): string {
+function node({ firstAnswerMs, idleMegabytes }: NodeFigures): string {
   return table(["node", "measured", "target", "met"], [
     [
       "start of `./lux9 up` to the first answer",

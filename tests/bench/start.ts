@@ -19,15 +19,26 @@ function childrenMs(): number {
   return (Number(fields[13]) + Number(fields[14])) * 10;
 }
 
+/** Of one more run, by GNU time. */
+function peakMegabytes(words: readonly string[]): string {
+  if (!which("time")) return "needs the package time";
+  const { stderr } = new Deno.Command("time", { args: ["-f", "%M", ...words] }).outputSync();
+  return (Number(new TextDecoder().decode(stderr).trim().split("\n").at(-1)) / 1024).toFixed(0);
+}
+
 await inFolder(async (folder) => {
   const [home, file, empty] = ["home", "file", "empty.js"].map((name) => `${folder}/${name}`);
   await Deno.writeTextFile(file, "text\n");
   await Deno.writeTextFile(empty, "");
   await using _node = await startLux9(["up", "--home", home], "serves your tree");
   const subjects = new Map([["Deno, an empty script", [Deno.execPath(), "run", "--no-config", empty]]]);
-  if (which("rclone")) subjects.set("rclone cat", ["rclone", "--config", "/dev/null", "cat", file]);
-  else console.error("SKIP rclone: needs the package rclone");
-  for (const words of [["put", file, "/data/file"], ["cat", "/data/file"], ["ls", "/data"], ["status"]]) {
+  if (which("rclone")) {
+    for (const words of [["cat", file], ["copyto", "--ignore-times", file, `${file}.rclone`]]) {
+      subjects.set(`rclone ${words[0]}`, ["rclone", "--config", "/dev/null", ...words]);
+    }
+  } else console.error("SKIP rclone: needs the package rclone");
+  const copies = [["put", file, "/data/file"], ["get", "/data/file", `${file}.lux9`]];
+  for (const words of [...copies, ["cat", "/data/file"], ["ls", "/data"], ["status"]]) {
     subjects.set(`lux9 ${words[0]}`, [launcher, ...words, "--home", home]);
   }
   const figures = [...subjects].map(([name, words]) => ({
@@ -48,8 +59,10 @@ await inFolder(async (folder) => {
     }
   }
   const text = `${cpuName()}, ${rounds} interleaved rounds.\n\n` + table(
-    ["ms", "elapsed, median", "processor, mean"],
-    figures.map(({ name, elapsed, processor }) => [name, median(elapsed).toFixed(0), processor.toFixed(0)]),
+    ["ms", "elapsed, median", "processor, mean", "peak MB"],
+    figures.map((
+      { name, words, elapsed, processor },
+    ) => [name, median(elapsed).toFixed(0), processor.toFixed(0), peakMegabytes(words)]),
   );
   console.log(text);
   if (Deno.args.length === 0) await publish("bench-start", text);

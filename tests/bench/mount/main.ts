@@ -3,14 +3,17 @@ import { parseArgs } from "node:util";
 import { writeSourceTar } from "../../interop/flows/source.ts";
 import { Rig, sh } from "../../interop/fuse/rig.ts";
 import { mountFuse, ninepfuseMissing } from "../../interop/ninepfuse.ts";
+import { type Cost, measureCost } from "../cost.ts";
 import { untilIdle } from "../idle.ts";
-import { mountSshfs, SSH_COMMANDS, sshfsMissing } from "./sshfs.ts";
+import { mountSshfs, SSH_COMMANDS, sshfsMissing, sshfsPids } from "./sshfs.ts";
 
-const { values: { files, mib, rounds, large } } = parseArgs({
+const { values: { files, mib, rounds, large, short } } = parseArgs({
   options: {
     files: { type: "string", default: "2000" },
     mib: { type: "string", default: "1024" },
     large: { type: "boolean", default: false },
+    /** Only `tar -x`, `git add` and `rm -r`, on the default mount of a volume and on sshfs. */
+    short: { type: "boolean", default: false },
     rounds: { type: "string", default: "3" },
   },
 });
@@ -41,48 +44,75 @@ const LARGE_FILE: readonly Case[] = [
   // Right after the last time: a virtual machine may give back cached pages that are not used.
   { name: "read it again", before: "dd if=big of=/dev/null bs=1M", script: "dd if=big of=/dev/null bs=1M" },
 ];
-const CASES = large ? LARGE_FILE : [...SMALL_FILES, ...LARGE_FILE];
+const CASES = short
+  ? SMALL_FILES.filter(({ name }) => /^(tar -x|git add|rm -r)/.test(name))
+  : large
+  ? LARGE_FILE
+  : [...SMALL_FILES, ...LARGE_FILE];
 
 await using stack = new AsyncDisposableStack();
 const rig = stack.use(await Rig.start());
-const subjects = await mountSubjects();
+const subjects = (await mountSubjects()).filter(({ name }) =>
+  !short || name === "daemon, volume" || name === "sshfs"
+);
 const archive = `${rig.folder}/source.tar`;
 await writeSourceTar(archive, Number(files));
 const seconds = CASES.map(() => subjects.map((): number[] => []));
+const costs = CASES.map(() => subjects.map((): Cost[] => []));
 for (let round = 0; round < Number(rounds); round++) {
   console.error(`Round ${round + 1} of ${rounds}`);
   for (const [row, { script, before }] of CASES.entries()) {
-    for (const [column, { folder }] of subjects.entries()) {
-      await untilIdle(rig.node.pid);
+    for (const [column, { folder, pids }] of subjects.entries()) {
       if (before) await timed(before, folder);
+      const cost = await measureCost(pids);
       seconds[row][column].push(await timed(script, folder));
+      await untilIdle(rig.node.pid);
+      costs[row][column].push(await cost());
     }
   }
 }
-console.log(`| seconds | ${subjects.map(({ name }) => name).join(" | ")} |`);
-console.log(`|---|${"---|".repeat(subjects.length)}`);
-CASES.forEach(({ name }, row) => console.log(`| ${name} | ${seconds[row].map(median).join(" | ")} |`));
+print("seconds", seconds, 3);
+print("processor seconds of the servers", costsIn(({ processorMs }) => processorMs / 1000), 2);
+print("their peak MB", costsIn(({ peakMegabytes }) => peakMegabytes), 0);
 
-async function mountSubjects(): Promise<{ name: string; folder: string }[]> {
+function costsIn(unit: (cost: Cost) => number): number[][][] {
+  return costs.map((row) => row.map((cell) => cell.map(unit)));
+}
+
+function print(title: string, figures: readonly number[][][], digits: number): void {
+  console.log(`\n| ${title} | ${subjects.map(({ name }) => name).join(" | ")} |`);
+  console.log(`|---|${"---|".repeat(subjects.length)}`);
+  for (const [row, { name }] of CASES.entries()) {
+    console.log(`| ${name} | ${figures[row].map((all) => median(all, digits)).join(" | ")} |`);
+  }
+}
+
+async function mountSubjects(): Promise<{ name: string; folder: string; pids: number[] }[]> {
   await sh('cd "$1"; mkdir disk host/own host/in host/9pfuse', rig.folder);
   const inNode = stack.use(await rig.mountInProcess()).directory;
-  const { directory } = stack.use(await rig.mount());
+  const { directory, pid } = stack.use(await rig.mount());
+  const node = rig.node.pid;
   await sh('cd "$1"; mkdir own in', `${directory}/volume`);
   const found = [
-    { name: "disk", folder: `${rig.folder}/disk` },
-    { name: "in-process, volume", folder: `${inNode}/volume/in` },
-    { name: "in-process, host", folder: `${inNode}/host/in` },
-    { name: "daemon, volume", folder: `${directory}/volume/own` },
-    { name: "daemon, host", folder: `${directory}/host/own` },
+    { name: "disk", folder: `${rig.folder}/disk`, pids: [] },
+    { name: "in-process, volume", folder: `${inNode}/volume/in`, pids: [node] },
+    { name: "in-process, host", folder: `${inNode}/host/in`, pids: [node] },
+    { name: "daemon, volume", folder: `${directory}/volume/own`, pids: [node, pid] },
+    { name: "daemon, host", folder: `${directory}/host/own`, pids: [node, pid] },
   ];
   for (const [name, command] of Object.entries(SSH_COMMANDS)) {
     if (sshfsMissing()) console.error(`SKIP ${name}: ${sshfsMissing()}`);
-    else found.push({ name, folder: await mountSshfs(command, rig.folder, stack) });
+    else {
+      const folder = await mountSshfs(command, rig.folder, stack);
+      found.push({ name, folder, pids: await sshfsPids(folder) });
+    }
   }
   if (ninepfuseMissing()) console.error(`SKIP 9pfuse: ${ninepfuseMissing()}`);
   else {found.push({
       name: "9pfuse",
       folder: `${stack.use(await mountFuse(rig.address)).directory}/host/9pfuse`,
+      // Without 9pfuse itself.
+      pids: [node],
     });}
   return found;
 }
@@ -99,8 +129,8 @@ async function timed(script: string, folder: string): Promise<number> {
   }
 }
 
-function median(values: number[]): string {
+function median(values: number[], digits: number): string {
   return values.some(Number.isNaN)
     ? "fails"
-    : values.toSorted((a, b) => a - b)[values.length >> 1].toFixed(3);
+    : values.toSorted((a, b) => a - b)[values.length >> 1].toFixed(digits);
 }

@@ -16,11 +16,18 @@ export const SSH_COMMANDS = {
 
 const PREPARE = `cd "$1"; mkdir served mounted; ssh-keygen -q -t ed25519 -N '' -f key
   printf '%s\\n' "HostKey $1/key" "AuthorizedKeysFile $1/key.pub" 'StrictModes no' 'Subsystem sftp internal-sftp' >sshd_config
-  printf '#!/bin/sh\\ncd "%s"; exec %s 2>log\\n' "$1" "$2" >ssh; chmod +x ssh
+  printf '#!/bin/sh\\ncd "%s"; echo $$ >pid; exec %s 2>log\\n' "$1" "$2" >ssh; chmod +x ssh
   [ "$(id -u)" != 0 ] || mkdir -p /run/sshd`;
 
 export function sshfsMissing(): string | undefined {
   return which("sshfs") && existsSync(SSHD) ? undefined : "needs the packages sshfs and openssh-server";
+}
+
+/** The processes that serve a mount point: sshfs, and its ssh command with all descendants. */
+export async function sshfsPids(folder: string): Promise<number[]> {
+  const script = `below() { echo $1; for child in $(pgrep -P $1); do below $child; done; }
+    pgrep -f "^sshfs .* $1$"; below $(cat "$(dirname "$1")/pid")`;
+  return (await sh(script, folder)).split("\n").map(Number);
 }
 
 /** Mounts a new folder in `above` until the stack is disposed of, and returns the mount point. */
