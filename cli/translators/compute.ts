@@ -89,7 +89,7 @@ async function compute(
     const from = inputs.length > 0 ? `, from ${inputs.map(visible).join(", ")}` : "";
     if (!json) warn(`${visible(path)}${from}: ${escapeLines(reason)}`);
   };
-  const { members, singles } = await onPath(
+  const { members, singles, cached } = await onPath(
     path,
     () =>
       findOutputs(
@@ -103,7 +103,9 @@ async function compute(
   for (const outputs of [members, singles]) {
     await mapConcurrently(outputs, jobs, async (output) => {
       if (report.stopped !== undefined) return;
-      const { failure, isOverQuota, inputs, isCached, node, size = 0 } = await makePatiently(tree, output);
+      const { failure, isOverQuota, inputs, isCached, node, size = 0 }: Made = cached.has(output)
+        ? { isCached: true, size: cached.get(output) }
+        : await makePatiently(tree, output);
       if (isOverQuota) report.stopped = failure;
       else if (failure !== undefined) fail(output, failure, inputs);
       else report[isCached ? "cached" : "computed"]++;

@@ -1,15 +1,20 @@
+import { z } from "zod";
 import { Qt, type Tree } from "../../9p/client_only.ts";
 import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../faces/files/mod.ts";
 import { Errno, errnoOf, joinPath } from "../../os/mod.ts";
-import { recipeName, SOURCES_XATTR } from "../../servers/computed/mod.ts";
+import { MAKE_XATTR, recipeName, SOURCES_XATTR } from "../../servers/computed/mod.ts";
 import { plural } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
+
+const CACHED = z.object({ cached: z.array(z.tuple([z.string(), z.number()])) });
 
 /** Paths of computed files. */
 export interface FoundOutputs {
   /** In computed directories. */
   readonly members: string[];
   readonly singles: string[];
+  /** The sizes of members that are known to be cached. */
+  readonly cached: Map<string, number>;
 }
 
 /** The computed files at and below a path. `onFailure` gets the directories that cannot be listed. */
@@ -19,8 +24,8 @@ export async function findOutputs(
   onFailure: (dir: string, thrown: unknown) => Promise<void>,
 ): Promise<FoundOutputs> {
   const { qid } = await tree.stat(top, { follow: true });
-  if (!(qid.type & Qt.DIR)) return { members: [], singles: [top] };
-  const found: FoundOutputs = { members: [], singles: [] };
+  if (!(qid.type & Qt.DIR)) return { members: [], singles: [top], cached: new Map() };
+  const found: FoundOutputs = { members: [], singles: [], cached: new Map() };
   const skipped = top === "/" ? await unsearchedPaths(tree, LIKELY_CONTROL_PATHS) : [];
   // A directory that is mounted twice is searched once.
   const seen = new Set([qid.path]);
@@ -28,6 +33,9 @@ export async function findOutputs(
   /** Below `/x`, `prefix` has the pipeline: the directories there list nothing, so their originals are listed. */
   async function search(dir: string, isInOutput: boolean, prefix = ""): Promise<void> {
     const entries = await Array.fromAsync(tree.list(dir));
+    if (isInOutput && !prefix && entries.some(({ qid }) => !(qid.type & Qt.DIR))) {
+      for (const [name, size] of await cachedIn(tree, dir)) found.cached.set(joinPath(dir, name), size);
+    }
     const names = new Set(entries.map(({ name }) => name));
     for (const { name, qid } of entries) {
       const path = joinPath(dir, name);
@@ -50,6 +58,13 @@ export async function findOutputs(
   else if (prefix) await search(original, true, prefix);
   else await search(top, false);
   return found;
+}
+
+/** Only the directories of `each` tell this. */
+async function cachedIn(tree: Tree, dir: string): Promise<[string, number][]> {
+  await using file = await tree.walk(dir, { follow: true });
+  return await file.getxattr(MAKE_XATTR)
+    .then((bytes) => CACHED.parse(JSON.parse(new TextDecoder().decode(bytes))).cached).catch(() => []);
 }
 
 /** A recipe with a mistake counts: making its output gives the reason. */

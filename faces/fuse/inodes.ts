@@ -37,6 +37,8 @@ export class Inode {
   cuts = 0;
   /** The kernel's length of the file is at most this. */
   lengthMax = 0;
+  /** The least length that the kernel was ever told. */
+  lengthMin = Infinity;
   /** A truncation that the kernel applies when this thread wakes, and the largest length that it was told since. */
   lastCut: { readonly pid: number; size: number } | undefined;
   /** When the node last reported a change by others, ms by `performance.now()`. */

@@ -43,6 +43,7 @@ export class Lengths {
   /** Records a length that the kernel gets. */
   told(inode: Inode, size: number): void {
     inode.lengthMax = Math.max(inode.lengthMax, size);
+    inode.lengthMin = Math.min(inode.lengthMin, size);
     if (inode.lastCut) inode.lastCut.size = Math.max(inode.lastCut.size, size);
   }
 

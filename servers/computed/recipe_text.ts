@@ -1,11 +1,13 @@
 import { type Attr, type Call, Errno, errnoOf, type FileServer, type Later, O, then } from "../../9p/mod.ts";
 import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
 import { recover } from "../../lib/async/later.ts";
 
 /** No recipe is longer. */
 export const RECIPE_HEAD_BYTES = 32 * 1024;
 /** How long a listing or a walk waits for contents that another node has to send, ms. */
 const READ_MS_MAX = 500;
+const KNOWN_MAX = 20_000;
 
 const PREAMBLE = /^(?:\s|#[^\n]*|%YAML[^\n]*|---)*/;
 const FIRST_KEY = /^\{?\s*["']?([\w-]+)["']?[ \t]*:/;
@@ -23,7 +25,8 @@ export function looksLikeRecipe(head: Uint8Array): boolean {
 
 /** Tells recipes from other `.fn` files. Each is read once for each of its versions. */
 export class RecipeTexts {
-  readonly #known = new WeakMap<object, { readonly stamp: string; readonly isRecipe: boolean }>();
+  /** By qid.path, since a node lasts only while somebody refers to it. */
+  readonly #known = new Map<Attr["qid"]["path"], { readonly stamp: string; readonly isRecipe: boolean }>();
 
   constructor(readonly server: FileServer<object, unknown>) {}
 
@@ -32,7 +35,7 @@ export class RecipeTexts {
     const failed = (thrown: unknown) => errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.ESTALE;
     return recover(() =>
       then(this.server.getattr(node, undefined, call), (attr) => {
-        const known = this.#known.get(node);
+        const known = this.#known.get(attr.qid.path);
         return known?.stamp === stampOf(attr)
           ? known.isRecipe
           : attr.size > 0 && this.#read(node, attr, call);
@@ -57,7 +60,8 @@ export class RecipeTexts {
         length += count;
       }
       const isRecipe = looksLikeRecipe(head.subarray(0, length));
-      if (!wasRacy) this.#known.set(node, { stamp: stampOf(attr), isRecipe });
+      if (!wasRacy) this.#known.set(attr.qid.path, { stamp: stampOf(attr), isRecipe });
+      evictOldest(this.#known, KNOWN_MAX);
       return isRecipe;
     } finally {
       await server.close?.(node, handle, call);

@@ -44,7 +44,9 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
     return new TextEncoder().encode(othersChange(tree.store, place.inode, version));
   }
   if (name === CONTENT_XATTR && contents) {
-    return new TextEncoder().encode(contents.changes > 0 ? "" : contents.settledContent(tree.store)?.toHex());
+    return new TextEncoder().encode(
+      contents.changes > 0 ? "" : contents.settledContent(tree.store)?.toHex() ?? "00",
+    );
   }
   if (name === ABSENT_XATTR && tree.store.hasAbsent) {
     if (!contents) return new Uint8Array();

@@ -11,7 +11,7 @@ import {
 import { volumeStore } from "../../node/policies/origins.ts";
 import { namesIn, type Namespace } from "../../namespace/mod.ts";
 import { JOB_NAME } from "../../servers/computed/mod.ts";
-import { type JobFile, type Origin, type Peers, stampOf } from "../../translators/compute/mod.ts";
+import { type JobFile, type Peers, stampOf, type StoredOrigin } from "../../translators/compute/mod.ts";
 import { backingOf } from "./backing.ts";
 
 /** The facts about the mesh that decide where a translator runs. */
@@ -46,7 +46,7 @@ export class MeshPeers implements Peers {
     return this.mesh()?.placesOf(volume) ?? [];
   }
 
-  originOf(file: object, attr: Attr): Origin | undefined {
+  originOf(file: object, attr: Attr): StoredOrigin | undefined {
     const backing = backingOf(file);
     const { mount, inner } = backing;
     if (!mount || !inner) return undefined;
@@ -61,6 +61,8 @@ export class MeshPeers implements Peers {
       content,
       id: `${origin.store} ${content}`,
       isAbsent: () => isAbsent ??= this.isInMesh() && this.#attribute(backing, ABSENT_XATTR) !== undefined,
+      isInPartialCopy: () =>
+        this.#attribute({ mount, inner: mount.server.parent(inner) }, ABSENT_XATTR) !== undefined,
       address() {
         const volume = share();
         const [names] = origin.kind === "snapshots" ? origin.present(inner) : [namesIn(mount.server, inner)];
@@ -70,7 +72,7 @@ export class MeshPeers implements Peers {
     };
   }
 
-  #inMemberTree({ mount, inner }: Backing, attr: Attr): Origin | undefined {
+  #inMemberTree({ mount, inner }: Backing, attr: Attr): StoredOrigin | undefined {
     let source = mount!;
     while (source.bound) source = source.bound;
     const node = this.mesh()?.memberOf(source.label);
@@ -80,6 +82,7 @@ export class MeshPeers implements Peers {
       content: address.content,
       id: `${source.label} ${attr.qid.path} ${address.content} ${address.names.join("/")}`,
       isAbsent: () => true,
+      isInPartialCopy: () => true,
       address: () => address,
       holders: () => [node],
     };

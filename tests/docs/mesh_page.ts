@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { guard } from "../interop/guard.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { slowness } from "../slowness.ts";
 import { ROOT } from "./page.ts";
@@ -10,6 +11,8 @@ const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
 const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|mesh voters|link ls|link diff)\b/;
 const NEWS_MS = 15_000;
+/** For the mounts that a failed session leaves. */
+const UNMOUNT = 'grep -o " $1/[^ ]*" /proc/mounts | xargs -rn1 fusermount3 -uz';
 const INVITATION = /lux9a[a-z2-7]{100,}/;
 
 /**
@@ -32,6 +35,10 @@ export async function checkMeshPage(
     const yaml = `mesh: {${[MESH, settings[host]].filter(Boolean).join(", ")}}\n`;
     nodes.use(await TestNode.start({ home, yaml, data: "volume", env: userOf(host) }));
   }
+  nodes.use(guard(UNMOUNT, folder));
+  nodes.defer(async () =>
+    void await new Deno.Command("sh", { args: ["-c", UNMOUNT, "sh", folder] }).output()
+  );
   /** The last one that was printed is what people copy. */
   let invitation = "";
   for (const steps of sessionsOf(await Deno.readTextFile(join(ROOT, page)))) {

@@ -55,6 +55,8 @@ interopTest("translators run where the contents are", missing, async (t) => {
     assert.equal(node, undefined);
     assert.match(declined[0].reason, /does not allow --compute/);
     assert.equal(await read(laptop, "/x/sha256/n/server/data/own"), kept.get("/x/sha256/data/own"));
+    const hash = await put(lab, "/data/chained");
+    assert.equal(await read(laptop, "/x/gunzip,sha256/x/gzip/data/chained"), hash);
     await assert.rejects(read(laptop, "/x/wc/n/server/log/events"), { code: "ENOENT" });
   });
 
@@ -105,6 +107,15 @@ interopTest("translators run where the contents are", missing, async (t) => {
     assert.match(await attribute(laptop, "/x/grep:ller,wc/data/latin", "user.lux9.notes"), /^grep: .*1252/);
   });
 
+  await t.step("a view of a file below /n is saved only with the right to write", async () => {
+    await put(lab, "/data/v.yaml", "a: 1 # kept\n");
+    const save = () => on(laptop, (tree) => tree.writeFile("/x/yaml2json/n/server/data/v.yaml", '{"a": 2}'));
+    await assert.rejects(save());
+    await server.run("mesh", "allow", "laptop", "/data", "--compute", "--write");
+    await save();
+    assert.equal(await read(server, "/data/v.yaml"), "a: 2 # kept\n");
+  });
+
   await t.step("a user without rights gets no result, cached or not", async () => {
     await laptop.run("mesh", "allow", "spare", "/data/in", "--compute");
     await put(lab, "/data/in/near.fn", "from: ../a\npipe: sha256\n");
@@ -153,6 +164,32 @@ interopTest("translators run where the contents are", missing, async (t) => {
     assert.ok(helped > 0 && helped < 10);
     assert.equal((await compute(server, "/data/gzip")).cached, 10);
     assert.ok(Number(/computeMs (\d+)/.exec(await read(spare, "/quota/users/node:server/used"))![1]) > 0);
+  });
+
+  await t.step("a computed folder is reduced there, and a changed input costs one run", async () => {
+    const runs = async () => {
+      const stats = await Promise.all(
+        lab.nodes.map((node) => read(node, "/translators/built-in/gzip/stats.json")),
+      );
+      return stats.reduce((sum, text) => sum + JSON.parse(text).runs, 0);
+    };
+    await put(lab, "/data/total.fn", "from: gzip/*\npipe: gunzip,wc\n");
+    const bytes = await lab.network.receivedBytes("laptop");
+    assert.match(await read(laptop, "/data/total"), / 3000000\b/);
+    const before = await runs();
+    await put(lab, "/data/in/5", randomBytes(BYTES + 1));
+    await until("spare has the contents", async () => !await isAbsent(spare, "/data/in/5"));
+    kept.set("/data/total", await read(laptop, "/data/total"));
+    assert.match(kept.get("/data/total")!, / 3000001\b/);
+    assert.equal(await runs(), before + 1);
+    assert.ok(await lab.network.receivedBytes("laptop") - bytes < BYTES);
+  });
+
+  await t.step("a node whose quota is used up is passed over", async () => {
+    await spare.run("quota", "node:laptop", "--compute", "1ms");
+    const { nodes, failed } = await compute(laptop, "/x/gzip,sort,wc/data/in");
+    assert.deepEqual([(nodes.spare ?? 0) < 4, failed], [true, []]);
+    await spare.run("quota", "node:laptop", "--compute", "60s");
   });
 
   await t.step("compute survives a node that stops answering", async () => {

@@ -64,6 +64,25 @@ Deno.test({ name: "tree translators", ignore: reason !== undefined }, async ({ s
     strictEqual(Buffer.from(await before.readBytes(0, 9)).toString(), "b\na\n");
   });
 
+  await step("small members of a zip share a run, and a bad one fails alone", async () => {
+    const many = (word: string) =>
+      Buffer.from(zip(Object.fromEntries(Array.from({ length: 40 }, (_, i) => [i, `${word} ${i}`]))));
+    for (const word of ["old", "new"]) {
+      const before = await runs("zip");
+      await owner.writeFile("/host/many.zip", many(word));
+      for (let i = 0; i < 40; i++) strictEqual(await read(`/x/zip/host/many.zip/${i}`), `${word} ${i}`);
+      strictEqual(await runs("zip"), before + 2);
+    }
+    const damaged = many("bad");
+    // The CRC of the first member.
+    damaged[damaged.indexOf("PK\x01\x02") + 16] ^= 1;
+    await owner.writeFile("/host/many.zip", damaged);
+    for (const pipeline of ["zip", "zip,head"]) {
+      await rejects(read(`/x/${pipeline}/host/many.zip/0`), { code: "EIO" });
+      strictEqual(await read(`/x/${pipeline}/host/many.zip/1`), "bad 1");
+    }
+  });
+
   await step("one member of a 3 GB zip is read without hashing the archive", async () => {
     const gapBytes = 3e9;
     const [members, directory] = zipParts(SITE, gapBytes);

@@ -1,7 +1,7 @@
 import { type Call, errnoName, errnoOf, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
-import { always } from "../../lib/async/later.ts";
+import { always, recover } from "../../lib/async/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
@@ -50,6 +50,8 @@ export interface Explanation {
 export interface Made extends Pick<Explanation, "size" | "node" | "failure" | "code"> {
   readonly isCached?: boolean;
   readonly isOverQuota?: boolean;
+  /** Of a directory, which is not computed: the names and sizes of files that are cached. */
+  readonly cached?: readonly (readonly [string, number])[];
   /** The first inputs of a failed run. */
   readonly inputs?: readonly string[];
 }
@@ -124,7 +126,7 @@ export abstract class Output {
   }
 
   /** One evaluation for a request, however often this output is named. The request releases it. */
-  async evaluateOnce({ asking, call, start }: Request): Promise<Evaluation | undefined> {
+  async #evaluateOnce({ asking, call, start }: Request): Promise<Evaluation | undefined> {
     const evaluation = asking.evaluated(this.id) ?? await this.evaluateFor(asking, call, start);
     if (evaluation) asking.keep(this.id, evaluation);
     return evaluation;
@@ -133,7 +135,7 @@ export abstract class Output {
   /** Adds its contents to another output's inputs; false where that needs a run, and none is to be started. */
   async addTo(request: Request, path: string): Promise<boolean> {
     const { inputs, call } = request;
-    const evaluation = await this.evaluateOnce(request);
+    const evaluation = await this.#evaluateOnce(request);
     if (!evaluation) return false;
     const result = await evaluation.result(call.signal);
     call.signal.throwIfAborted();
@@ -144,7 +146,13 @@ export abstract class Output {
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
   look(call: Call): Later<Look> {
     // An evaluation that passes by has no use for the size, and might be this one's own.
-    return Asking.of(call) ? lookOf(undefined) : this.#look(call);
+    if (Asking.of(call)) return lookOf(undefined);
+    return then(recover(() => this.quickLook(call), () => undefined), (look) => look ?? this.#look(call));
+  }
+
+  /** The attributes of a cached result, where they can be found without an evaluation. */
+  protected quickLook(_call: Call): Later<Look | undefined> {
+    return undefined;
   }
 
   async #look(call: Call): Promise<Look> {

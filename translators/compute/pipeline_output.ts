@@ -5,9 +5,7 @@ import type { Input } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";
-import { attempt } from "../../lib/async/later.ts";
-import { mayTravel } from "./remote/job.ts";
-import { stepsOf } from "./runs/steps.ts";
+import { ChainJob } from "./remote/chain_job.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 
 /** A pipeline whose inputs have been found. */
@@ -44,8 +42,15 @@ export abstract class PipelineOutput extends Output {
 
   protected begin(request: Request): Later<Evaluation | undefined> {
     return then(this.plan(request), (plan) => {
-      const isChain = this.outputs.options.peers?.isInMesh() && this.#onlyInput(plan);
-      return isChain ? this.#beginChain(plan, request) : this.#evaluate(plan, request);
+      const { peers, outputOf } = this.outputs.options;
+      if (!peers?.isInMesh() || !plan.nodes?.some(outputOf)) return this.#evaluate(plan, request);
+      const job = new ChainJob(
+        this.outputs,
+        async (output, inner) => output instanceof PipelineOutput ? await output.plan(inner) : undefined,
+      );
+      return job.evaluate(this.path, plan, request).then((evaluation) =>
+        evaluation ?? this.#evaluate(plan, request)
+      );
     });
   }
 
@@ -65,42 +70,6 @@ export abstract class PipelineOutput extends Output {
         },
       );
     });
-  }
-
-  #onlyInput({ nodes = [] }: Plan): PipelineOutput | undefined {
-    const output = nodes.length === 1 ? this.outputs.options.outputOf(nodes[0]) : undefined;
-    return output instanceof PipelineOutput ? output : undefined;
-  }
-
-  /** A chain of outputs that starts on another node runs there as one pipeline, so that only the last result travels. */
-  async #beginChain(own: Plan, request: Request): Promise<Evaluation | undefined> {
-    const { compute, checkInput } = this.outputs.options;
-    using opened = new DisposableStack();
-    let [plan, inner] = [own, request];
-    for (let input = this.#onlyInput(plan); input; input = this.#onlyInput(plan)) {
-      checkInput?.(plan.nodes![0], request.call);
-      inner = opened.adopt(
-        input.requestFor(inner.asking, request.call, request.start),
-        ({ inputs }) => inputs.release(),
-      );
-      const before = await input.plan(inner);
-      const mtimeSec = Math.max(before.mtimeSec ?? 0, plan.mtimeSec ?? 0);
-      plan = { ...before, stages: [...before.stages, ...plan.stages], mtimeSec };
-    }
-    const isJoined = await this.#isElsewhere(plan, request) &&
-      await attempt(() => stepsOf(compute.library, plan.stages), mayTravel, () => false) &&
-      !await this.#onlyInput(own)!.evaluateOnce({ ...request, start: false });
-    return await (isJoined ? this.#evaluate(plan, inner) : this.#evaluate(own, request));
-  }
-
-  async #isElsewhere({ nodes = [] }: Plan, { call, asking }: Request): Promise<boolean> {
-    const { files, peers, outputOf } = this.outputs.options;
-    if (nodes.some(outputOf)) return false;
-    for (const node of nodes) {
-      await asking.breathe(call.signal);
-      if (peers!.originOf(node, await files.getattr(node, undefined, call))?.isAbsent()) return true;
-    }
-    return false;
   }
 }
 

@@ -70,7 +70,7 @@ export class RecipeFile {
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor({ path, stages }: ReadRecipe, { call, asking }: Request): { search: Search; depends: string[] } {
     const { files, root, isBeyond, outputOf } = this.outputs.options;
-    const depends = [path, ...stages.map(({ name }) => `/translators/${name}/`)];
+    const depends = ownDependencies(path, stages);
     const search: Search = {
       server: files,
       root: root(),
@@ -95,4 +95,9 @@ export class RecipeFile {
       throw thrown;
     });
   }
+}
+
+/** The paths that a recipe's outputs depend on, besides their inputs. */
+export function ownDependencies(path: string, stages: readonly Stage[]): string[] {
+  return [path, ...stages.map(({ name }) => `/translators/${name}/`)];
 }

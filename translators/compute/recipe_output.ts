@@ -1,14 +1,20 @@
-import { type Call, type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, type Later, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
+import { cachedLook, readsEverything } from "./cached_look.ts";
+import { identityOf } from "./inputs/stored_input.ts";
+import { stepsOf } from "./runs/steps.ts";
 import { EachDirectory } from "./each/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
-import type { Output, Request } from "./output.ts";
+import type { Look, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { findPlaces, type Place } from "./places.ts";
-import type { ReadRecipe, RecipeFile } from "./recipe_file.ts";
+import { findPlaces, pathOf, type Place } from "./places.ts";
+import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
+
+/** Paths with wildcards, escapes or `..`, which need a search. */
+const NOT_PLAIN = /[*?[\\]|\.\./;
 
 /** The output of a recipe. */
 export class RecipeOutput extends PipelineOutput {
@@ -38,6 +44,39 @@ export class RecipeOutput extends PipelineOutput {
 
   protected stagesFor(call: Call): Later<readonly Stage[]> {
     return this.file.stages(call);
+  }
+
+  protected override quickLook(call: Call): Later<Look | undefined> {
+    if (!readsEverything(call)) return undefined;
+    const { outputs, file } = this;
+    const { files, root, compute, outputOf, isBeyond } = outputs.options;
+    return then(files.getattr(file.node, undefined, call), (attr) => {
+      const recipe = outputs.parsedAs(identityOf(attr));
+      if (recipe?.from?.length !== 1 || NOT_PLAIN.test(recipe.from[0])) return undefined;
+      const path = pathOf(files, file.node);
+      const from = file.inputPath(path, recipe.from[0]);
+      let found: Later<object | undefined> = from.startsWith("/") ? root() : file.folder;
+      for (const name of namesOf(from)) {
+        found = then<object | undefined, object | undefined>(
+          found,
+          (dir) =>
+            dir && files.qid(dir).type & Qt.DIR && !outputOf(dir) ? files.walk(dir, name, call) : undefined,
+        );
+      }
+      return then(found, (node) => {
+        const inputPath = node && pathOf(files, node);
+        if (!inputPath || isBeyond(inputPath)) return undefined;
+        const cached = then(
+          stepsOf(compute.library, recipe.stages),
+          (steps) => cachedLook(outputs, steps, node, call),
+        );
+        return then(cached, (look) => {
+          if (!look) return undefined;
+          outputs.dependents.set(this.path, [...ownDependencies(path, recipe.stages), inputPath]);
+          return { ...look, mtimeSec: Math.max(look.mtimeSec!, attr.mtimeSec) };
+        });
+      });
+    });
   }
 
   async plan(request: Request): Promise<Plan> {

@@ -160,6 +160,7 @@ export class WasmEngine {
             await this.#store.stale(pin.ticket());
             continue;
           }
+          if (!outcome.failure) this.#scripts.ranByItself(request.module);
           const result = resultOf(outcome, request);
           if (inputError === undefined) return result;
           return { ...result, failure: inputFailure(inputError) };

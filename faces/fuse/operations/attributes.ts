@@ -33,6 +33,7 @@ export function attributeOperations(fs: FileSystem): Operations {
     if (learning) await learning;
     if (fs.isNode && isStream(attr) && request.header.opcode === Opcode.GETATTR) {
       inode.attr = attr;
+      inode.lengthMin = 0;
       const shown = await attrForCaller(fs, inode, attr, request);
       return (out) => fs.putAttr(out.put(abi.attr_out, {}), shown);
     }

@@ -214,6 +214,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         const bytes = await waiting.take(size, request);
         return (out) => out.data(bytes);
       }
+      // The read of an empty result still has to report a failed run.
+      if (file.fixed && offset > 0 && offset >= file.fixed.attr.size) {
+        return (out) => out.data(new Uint8Array());
+      }
       const into = buffers.take(size);
       let done = 0;
       // To the kernel a short read is the end of the file; to 9P it is not.

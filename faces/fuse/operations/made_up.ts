@@ -52,7 +52,9 @@ export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, 
   // Both were looked up before either was open. The next lookup gives this result an inode of its own.
   if (other && other !== whole.qid.version) throw stale();
   file.fixed = { attr: whole, connections };
-  await fs.device.grow(file.inode.id, whole.size);
+  if (whole.mode & 0o222 || file.inode.lengthMin < whole.size) {
+    await fs.device.grow(file.inode.id, whole.size);
+  }
 }
 
 /** After a read. On a new connection an output is opened again, and is another one if its inputs have changed. */

@@ -1,7 +1,7 @@
 /** Archives through the mount, next to archivemount and ratarmount. Each measurement starts with an archive that is new to all. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Rig, rigMissing, sh } from "../../interop/fuse/rig.ts";
+import { type Mount, Rig, rigMissing, sh } from "../../interop/fuse/rig.ts";
 import { guard } from "../../interop/guard.ts";
 import { untilIdle } from "../idle.ts";
 import { median, table } from "../report.ts";
@@ -33,16 +33,7 @@ export async function measureArchives(
   if (missing) return void console.error(`Archives are left out: ${missing}`);
   await using rig = await Rig.start();
   await using mount = await rig.mount();
-  const lux9: Subject = {
-    name: "Lux9",
-    show: (archive) =>
-      Promise.resolve(
-        archive.replace(
-          rig.hostFolder,
-          `${mount.directory}/x/${archive.endsWith("zip") ? "zip" : "tar"}/host`,
-        ),
-      ),
-  };
+  const lux9 = byLux9(rig, mount);
   const others = [byCommand("archivemount", "archivemount -o readonly"), ...await ratarmount(work)];
   const cases = [
     { subject: lux9, files: files / 10 },
@@ -98,6 +89,44 @@ export async function measureArchives(
       "Lux9, against a tenth of the files",
       "met",
     ], rows);
+}
+
+/** Only the row for all members of a zip. */
+export async function measureZipMembers(work: string, rounds: number, files: number): Promise<string[][]> {
+  await using rig = await Rig.start();
+  await using mount = await rig.mount();
+  const cases = [byLux9(rig, mount), ...await ratarmount(work)].map((subject) => ({
+    subject,
+    ms: [] as number[],
+  }));
+  for (let round = 0; round <= rounds; round++) {
+    await writeArchives(rig.hostFolder, files, round);
+    for (const { subject, ms } of round % 2 ? cases : cases.toReversed()) {
+      await untilIdle(rig.node.pid);
+      const { all } = await measure(subject, archiveOf(rig.hostFolder, files, round, "zip"), files, round);
+      if (round > 0) ms.push(all);
+    }
+  }
+  const [own, peer = NaN] = cases.map(({ ms }) => median(ms) / 1000);
+  return [[
+    `all ${files} members of a zip`,
+    `${own.toFixed(2)} s`,
+    `ratarmount: ${peer.toFixed(2)} s`,
+    (own / peer).toFixed(1),
+  ]];
+}
+
+function byLux9(rig: Rig, mount: Mount): Subject {
+  return {
+    name: "Lux9",
+    show: (archive) =>
+      Promise.resolve(
+        archive.replace(
+          rig.hostFolder,
+          `${mount.directory}/x/${archive.endsWith("zip") ? "zip" : "tar"}/host`,
+        ),
+      ),
+  };
 }
 
 /** The first listing includes the mounting, in which the others read the archive. */

@@ -1,8 +1,11 @@
-import { type Call, NineError } from "../../../9p/mod.ts";
+import { type Call, NineError, then } from "../../../9p/mod.ts";
 import { Asking } from "../asking.ts";
-import { type Look, type Members, Output } from "../output.ts";
+import { type Look, type Made, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
+import { recover } from "../../../lib/async/later.ts";
+import { cachedLook } from "../cached_look.ts";
+import { stepsOf } from "../runs/steps.ts";
 import { EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
 
@@ -45,6 +48,26 @@ export class EachDirectory extends Output {
         found.slice(cookie, cookie + Math.max(1, max)).map(({ name, isDirectory }, i) => (
           { name, type: isDirectory || areTrees ? "directory" : "file", cookie: cookie + i + 1 }
         ));
+    });
+  }
+
+  /** One answer for the whole directory, so that a client asks only for the missing outputs. */
+  override make(call: Call): Promise<Made> {
+    const { outputs } = this;
+    const { files, compute } = outputs.options;
+    return this.#use(call, async (inputs) => {
+      if (await outputs.trees.makesTree(inputs.recipe.stages)) return {};
+      const steps = await stepsOf(compute.library, inputs.recipe.stages);
+      const { node: dir } = await inputs.find(this.names);
+      const cached: [string, number][] = [];
+      for await (const { name } of inputs.list(dir, this.names)) {
+        const look = await recover(
+          () => then(files.walk(dir, name, call), (node) => cachedLook(outputs, steps, node, call)),
+          () => undefined,
+        );
+        if (look) cached.push([name, look.size]);
+      }
+      return { cached };
     });
   }
 

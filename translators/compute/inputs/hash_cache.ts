@@ -4,6 +4,8 @@ import type { ResultCache } from "../../cache/mod.ts";
 import { hashOfParts } from "../key.ts";
 import type { Origin } from "../remote/peers.ts";
 
+/** A volume never evicts contents up to this size, so their hashes need not be saved. */
+const KEPT_BYTES_MAX = 64 * 1024;
 const HASHES_MAX = 50_000;
 
 /**
@@ -24,7 +26,8 @@ export class HashCache {
     evictOldest(this.#hashes, HASHES_MAX);
   }
 
-  load(origin: Origin): string | undefined {
+  load(origin: Origin, size: number): string | undefined {
+    if (size <= KEPT_BYTES_MAX) return undefined;
     const result = this.results?.get(keyOf(origin));
     // Only a long result comes later, and that is no hash.
     if (result instanceof Promise) return void result.then((long) => long?.release());
@@ -33,7 +36,8 @@ export class HashCache {
   }
 
   /** Also counts as a use, so that the hash stays as long as the results that need it. */
-  save(origin: Origin, hash: string, user: string): void {
+  save(origin: Origin, size: number, hash: string, user: string): void {
+    if (size <= KEPT_BYTES_MAX) return;
     const key = keyOf(origin);
     if (!this.results || this.results.peek(key)) return;
     const bytes = Uint8Array.fromHex(hash);

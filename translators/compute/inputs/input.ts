@@ -39,6 +39,9 @@ export interface Input {
   close(): void;
 }
 
+/** Enough of an input to find a result in the cache. */
+export type InputName = Pick<Input, "hash" | "origin" | "size">;
+
 /** Inputs up to this size together are handed to a run whole. */
 export const SHORT_BYTES = 1024 * 1024;
 const PIECE_BYTES = 256 * 1024;

@@ -22,8 +22,6 @@ import { type Input, SHORT_BYTES } from "./input.ts";
 import { attempt, orElse } from "../../../lib/async/later.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 
-/** A volume never evicts contents up to this size, so their hashes need not be saved. */
-const KEPT_BYTES_MAX = 64 * 1024;
 /** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
 const HASHED_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -161,7 +159,7 @@ class StoredInput implements Input {
       return this;
     }
     const hash = known.get(this.#identity) ??
-      (origin && this.size > KEPT_BYTES_MAX ? known.load(origin) : undefined);
+      (origin && known.load(origin, this.size));
     if (hash !== undefined) {
       // The result may be cached too, and then the file is never read.
       this.hash = hash;
@@ -183,7 +181,7 @@ class StoredInput implements Input {
 
   #save(): void {
     const { known, call } = this.#options;
-    if (this.origin && this.size > KEPT_BYTES_MAX) known.save(this.origin, this.hash, call.user.name);
+    if (this.origin) known.save(this.origin, this.size, this.hash, call.user.name);
   }
 
   #hashContents(start: boolean): Later<this | undefined> {

@@ -20,7 +20,7 @@ export async function fetchResult(
   cache: ResultCache,
   spool: Spool,
 ): Promise<{ result: Result; isCached: boolean }> {
-  const question = job.question();
+  const question = new TextEncoder().encode(JSON.stringify(job.address()));
   for (let at = 0; at < question.length;) {
     const count = await file.write(at, question.subarray(at));
     if (count === 0) throw new NineError("EPROTO", "It did not take the job");
@@ -43,7 +43,7 @@ export async function fetchResult(
   const pieces = checkedPieces(file, first.subarray(start), start, about);
   if (size <= INLINE_BYTES_MAX) {
     const bytes = concatenate(await Array.fromAsync(pieces, (piece) => piece.slice()));
-    return { result: cache.putBytes(job.key, bytes, about, spool.user), isCached };
+    return { result: cache.putBytes(job.id, bytes, about, spool.user), isCached };
   }
   try {
     if (!spool.grow(size)) throw spool.refusal;
@@ -51,7 +51,7 @@ export async function fetchResult(
     for await (const piece of pieces) {
       for (let at = 0; at < piece.length;) at += await output.write(piece.subarray(at));
     }
-    return { result: await cache.putFile(job.key, spool, about, spool.user), isCached };
+    return { result: await cache.putFile(job.id, spool, about, spool.user), isCached };
   } catch (thrown) {
     spool.discard();
     throw thrown;

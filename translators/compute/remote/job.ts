@@ -1,32 +1,34 @@
 import { runLimits } from "../../manifest/mod.ts";
 import { hasSecret } from "../../pipeline/mod.ts";
-import type { Input } from "../inputs/input.ts";
+import type { InputName } from "../inputs/input.ts";
 import { hashOfParts, keyOf } from "../key.ts";
 import type { Step } from "../runs/steps.ts";
+import { NineError } from "../../../os/mod.ts";
+import type { Question } from "./messages.ts";
 import type { Origin } from "./peers.ts";
 
 /** A pipeline over inputs that other nodes may hold. */
-export class Job {
+export class Job implements Origin {
   /**
    * The cache key of another node's result. It is made of the inputs' origins, and not of hashes that the other node
    * claims, so a false result can never stand for a file that its maker could not write.
    */
-  readonly key: string;
-  readonly #fingerprint: string;
+  readonly id: string;
+  readonly fingerprint: string;
   readonly #origins: readonly Origin[];
 
-  private constructor(readonly steps: readonly Step[], readonly inputs: readonly Input[]) {
-    this.#fingerprint = fingerprintOf(steps);
+  private constructor(readonly steps: readonly Step[], readonly inputs: readonly InputName[]) {
+    this.fingerprint = fingerprintOf(steps);
     this.#origins = inputs.flatMap(({ origin }) => origin ?? []);
-    this.key = hashOfParts([
+    this.id = hashOfParts([
       "lux9 job 1",
-      this.#fingerprint,
+      this.fingerprint,
       ...inputs.map(({ origin }) => origin?.id ?? ""),
     ]);
   }
 
   /** Undefined where the pipeline has to run on this node. */
-  static of(steps: readonly Step[], inputs: readonly Input[]): Job | undefined {
+  static of(steps: readonly Step[], inputs: readonly InputName[]): Job | undefined {
     const areNamed = inputs.some(({ origin }) => origin) &&
       inputs.every(({ origin, size }) => origin || size === 0);
     return areNamed && mayTravel(steps) ? new Job(steps, inputs) : undefined;
@@ -50,13 +52,17 @@ export class Job {
       .reduce((common, nodes) => common.filter((node) => nodes.includes(node)));
   }
 
-  question(): Uint8Array {
-    return new TextEncoder().encode(JSON.stringify({
+  address(): Question {
+    return {
       stages: this.steps.map(({ module: { name }, argv, tree }) => ({ name, args: argv, tree })),
-      fingerprint: this.#fingerprint,
-      inputs: this.inputs.map(({ origin }) => origin ? { ...origin.address() } : null),
-    }));
+      fingerprint: this.fingerprint,
+      inputs: this.inputs.map(({ origin }) => origin ? origin.address() ?? noAddress() : null),
+    };
   }
+}
+
+function noAddress(): never {
+  throw new NineError("ENOENT", "An input has no name on other nodes");
 }
 
 /** A module with grants reads this node's files. */

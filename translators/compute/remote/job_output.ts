@@ -10,16 +10,20 @@ import { pathOf } from "../places.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
 import { fingerprintOf, mayTravel } from "./job.ts";
-import type { Address, Question } from "./messages.ts";
+import { type Address, INPUT, type ReceivedQuestion } from "./messages.ts";
 
 /** The result that another node asks for. It fails unless this node has the very modules and inputs. */
 export class JobOutput extends Output {
   readonly path = "A job";
   /** For each input, its node below `/x`. */
-  readonly #views: object[] = [];
+  readonly #views: object[];
+  /** Its stages, and those of the jobs that read its result. */
+  readonly #pipeline: string;
 
-  constructor(outputs: Outputs, readonly question: Question) {
+  constructor(outputs: Outputs, readonly question: ReceivedQuestion, outer?: JobOutput) {
     super(outputs);
+    this.#views = outer ? outer.#views : [];
+    this.#pipeline = formatPipeline(question.stages) + (outer ? `,${outer.#pipeline}` : "");
   }
 
   sources(): Promise<Sources> {
@@ -45,12 +49,18 @@ export class JobOutput extends Output {
         `Its modules differ in version, limits or grants: it has ${own.join(", ")}`,
       );
     }
-    for (const address of this.question.inputs) {
+    for (const input of this.question.inputs) {
+      const address = INPUT.parse(input);
+      if (!address) asking.count();
       await asking.breathe(call.signal);
-      if (address) await this.#add(request, address);
+      if (address && "stages" in address) {
+        await new JobOutput(this.outputs, address, this).addTo(request, this.path);
+      } else if (address) await this.#add(request, address);
       else inputs.list.push(textInput("", "an empty input", 0));
     }
-    if (this.#views.length === 0) throw new NineError("EINVAL", "A job must name a file");
+    if (this.question.inputs.every((input) => input === null)) {
+      throw new NineError("EINVAL", "A job must name a file");
+    }
     inputs.opened();
     return await compute.evaluateSteps(this.path, steps, inputs, call, true);
   }
@@ -80,7 +90,7 @@ export class JobOutput extends Output {
     for (const place of volume === undefined ? ["/"] : peers?.placesOf(volume) ?? []) {
       const path = [...namesOf(place), ...names];
       try {
-        const view = await this.#walk(["x", formatPipeline(this.question.stages), ...path], call);
+        const view = await this.#walk(["x", this.#pipeline, ...path], call);
         checkInput?.(view, call);
         this.#views.push(view);
         return await this.#walk(path, call);

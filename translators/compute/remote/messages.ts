@@ -5,9 +5,11 @@
 import { z } from "zod";
 import { ABOUT } from "../../cache/mod.ts";
 import { NAME } from "../../manifest/mod.ts";
+import { STAGES_MAX } from "../../pipeline/mod.ts";
 import { FILES_MAX } from "../../recipe/mod.ts";
+import type { RunStage } from "../runs/steps.ts";
 
-export const QUESTION_BYTES_MAX = 2 * 1024 * 1024;
+export const QUESTION_BYTES_MAX = 4 * 1024 * 1024;
 export const ANSWER_BYTES_MAX = 16 * 1024;
 export const REASON_CHARS_MAX = 2000;
 
@@ -22,6 +24,15 @@ export type Address = z.infer<typeof address>;
 
 const count = z.int().min(0);
 
+export interface Question {
+  readonly stages: readonly RunStage[];
+  /** See `fingerprintOf`. */
+  readonly fingerprint: string;
+  /** Stored files, results of other jobs, or null for an empty input. */
+  readonly inputs: readonly (Address | Question | null)[];
+}
+
+/** There may be thousands of inputs, so each is checked by `INPUT` when its turn comes. */
 export const QUESTION = z.object({
   stages: z.array(z.object({
     name: z.string().regex(NAME),
@@ -32,13 +43,13 @@ export const QUESTION = z.object({
       bytesMax: count.optional(),
       listedBytes: count.optional(),
     }).optional(),
-  })).min(1).max(256),
-  /** See `fingerprintOf`. */
+  })).min(1).max(STAGES_MAX),
   fingerprint: z.string().length(64),
-  /** Null is an empty input. */
-  inputs: z.array(address.nullable()).min(1).max(FILES_MAX),
+  inputs: z.array(z.unknown()).min(1).max(FILES_MAX),
 });
-export type Question = z.infer<typeof QUESTION>;
+export type ReceivedQuestion = z.infer<typeof QUESTION>;
+
+export const INPUT = z.union([address, QUESTION, z.null()]);
 
 const reason = z.string().max(REASON_CHARS_MAX);
 

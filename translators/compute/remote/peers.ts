@@ -1,18 +1,23 @@
 import type { Attr } from "../../../9p/mod.ts";
-import type { Address } from "./messages.ts";
+import type { Address, Question } from "./messages.ts";
 
-/** One version of a stored file, in terms that hold after a restart and on other nodes. */
+/** One version of a stored or computed file, in terms that hold after a restart and on other nodes. */
 export interface Origin {
-  /** As in `Address`. */
-  readonly content: string;
+  /** Of a stored file: as in `Address`. */
+  readonly content?: string;
   /** Equal ids mean equal contents, and the same nodes that could have written them. */
   readonly id: string;
   /** Whether reading the whole file needs another node. */
   isAbsent(): boolean;
   /** Undefined if the file is only on this node. */
-  address(): Address | undefined;
+  address(): Address | Question | undefined;
   /** The reachable nodes that may hold the file, and could have written it. */
   holders(): readonly string[];
+}
+
+export interface StoredOrigin extends Origin {
+  /** Whether this file, or another of its volume, is absent. */
+  isInPartialCopy(): boolean;
 }
 
 /** An open `/x/@job` of another node. */
@@ -26,7 +31,7 @@ export interface JobFile extends Disposable {
 export interface Peers {
   isInMesh(): boolean;
   /** Undefined unless the file is a settled one of a volume, or is in a member's tree. */
-  originOf(file: object, attr: Attr): Origin | undefined;
+  originOf(file: object, attr: Attr): StoredOrigin | undefined;
   /** Where a shared volume is mounted here, by its id. */
   placesOf(volume: string): readonly string[];
   openJob(node: string, signal: AbortSignal): Promise<JobFile>;

@@ -47,19 +47,21 @@ export class RemoteRuns {
 
   /** The nodes to try before this one, the least busy first. Ties go by a hash, so that all askers find one node's cache. */
   #choose(job: Job): string[] {
+    // When one of many inputs changes, the node that has the results for the others gets the job again.
+    const seed = job.inputs.length > 1 ? job.fingerprint : job.id;
     const nowMs = performance.now();
     const nodes = [...job.holders(), ...job.isAbsent() ? [] : [HERE]].map((node) => ({
       node,
       passedOver: Number((this.#passedOverUntilMs.get(node) ?? 0) > nowMs),
       load: this.#loads.get(node) ?? 0,
-      rank: node === HERE ? "" : hashOfParts([job.key, node]),
+      rank: node === HERE ? "" : hashOfParts([seed, node]),
     })).sort((a, b) => a.passedOver - b.passedOver || a.load - b.load || (a.rank < b.rank ? -1 : 1))
       .map(({ node }) => node);
     return nodes.includes(HERE) ? nodes.slice(0, nodes.indexOf(HERE)) : nodes;
   }
 
   #shared(job: Job, nodes: readonly string[], evaluation: Evaluation): SharedRun {
-    const before = this.#runs.get(job.key);
+    const before = this.#runs.get(job.id);
     if (before && !before.isAborted) {
       for (const stage of evaluation.stages) stage.from = "running";
       return before;
@@ -68,8 +70,8 @@ export class RemoteRuns {
     if (refusal !== undefined) throw new NineError("EDQUOT", refusal);
     const spool = this.cache.spool(evaluation.user);
     const run = new SharedRun(spool, (signal) => this.#ask(job, nodes, evaluation, spool, signal));
-    this.#runs.set(job.key, run);
-    run.ended.then(() => this.#runs.get(job.key) === run && this.#runs.delete(job.key));
+    this.#runs.set(job.id, run);
+    run.ended.then(() => this.#runs.get(job.id) === run && this.#runs.delete(job.id));
     return run;
   }
 

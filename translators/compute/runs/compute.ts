@@ -20,7 +20,7 @@ import { ModuleFailure } from "./module_failure.ts";
 import { type RunStage, type Step, stepsOf } from "./steps.ts";
 import type { Askers } from "./askers.ts";
 import { Evaluation, reportOf } from "../evaluation.ts";
-import { type Input, Inputs, resultInput } from "../inputs/input.ts";
+import { type Input, type InputName, Inputs, resultInput } from "../inputs/input.ts";
 import { keyOf } from "../key.ts";
 import type { Runner } from "./runner.ts";
 import { SharedRun } from "./shared_run.ts";
@@ -64,6 +64,8 @@ interface Found {
   readonly key: string;
   /** The hashes of that step's inputs. */
   readonly hashes: readonly string[];
+  /** The key of that step's result. */
+  readonly next?: string;
 }
 
 /**
@@ -121,7 +123,7 @@ export class Compute {
     const found = this.#find(steps, inputs.list);
     const isFound = found.step === steps.length;
     const job = remote && !isFound ? Job.of(steps, inputs.list) : undefined;
-    return then(isFound ? cache.get(found.key) : job && cache.get(job.key), (cached) => {
+    return then(isFound ? cache.get(found.key) : job && cache.get(job.id), (cached) => {
       if (!cached && !start) return undefined;
       const evaluation = new Evaluation(path, user.name, inputs.list, steps.map(({ report }) => report));
       const fail = (thrown: unknown) => evaluation.fail(thrown);
@@ -144,6 +146,13 @@ export class Compute {
       }
       return evaluation;
     });
+  }
+
+  /** The metadata of the result, if it is cached. */
+  peek(steps: readonly Step[], inputs: readonly InputName[]): About | undefined {
+    if (this.#find(steps, inputs).step === steps.length) return steps.at(-1)!.report.about;
+    const job = Job.of(steps, inputs);
+    return job && this.cache.peek(job.id);
   }
 
   #succeed(evaluation: Evaluation, cached: Result): void {
@@ -171,14 +180,14 @@ export class Compute {
     await this.#go(evaluation, steps, inputs, this.#find(steps, inputs.list), user);
   }
 
-  #find(steps: readonly Step[], inputs: readonly Input[]): Found {
+  #find(steps: readonly Step[], inputs: readonly InputName[]): Found {
     let hashes = inputs.map(({ hash }) => hash);
     let key = "";
     for (const [i, { module, argv, tree, report }] of steps.entries()) {
       if (module.grants.length > 0) return { step: i, key, hashes };
       const next = keyOf({ module, argv, inputs: hashes, env: tree?.env });
       const about = this.#known.cache.peek(next);
-      if (!about) return { step: i, key, hashes };
+      if (!about) return { step: i, key, hashes, next };
       key = next;
       hashes = [about.hash];
       report.from = "cache";
@@ -210,7 +219,13 @@ export class Compute {
         hashes = inputs.list.map(({ hash }) => hash);
       }
       for (;;) {
-        const run = this.#run(steps[step], sources, hashes, user);
+        const run = this.#run(
+          steps[step],
+          sources,
+          hashes,
+          user,
+          hashes === found.hashes ? found.next : undefined,
+        );
         const isOwn = run.askers.first === user.name;
         // The run holds the inputs, and the evaluation holds the run.
         if (isOwn) {
@@ -241,8 +256,8 @@ export class Compute {
     sources: Inputs,
     hashes: readonly string[],
     user: User,
+    key = keyOf({ module, argv, inputs: hashes, env: tree?.env }),
   ): SharedRun {
-    const key = keyOf({ module, argv, inputs: hashes, env: tree?.env });
     report.key = key;
     // A module with grants may depend on any granted file, so its result is neither cached nor shared.
     const isKept = module.grants.length === 0;

@@ -5,7 +5,10 @@ import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";
 import { type Explanation, type Look, type Members, type Opened, Output, type Request } from "../output.ts";
 import { PipedOutput } from "../pipeline_output.ts";
+import { ModuleFailure } from "../runs/module_failure.ts";
 import type { Sources } from "../sources.ts";
+import { readBytes } from "../../../lib/io/read_bytes.ts";
+import type { Block } from "./last_block.ts";
 import { openedInput, rangeInput } from "./range_input.ts";
 import type { Listed, OpenTree, Tree } from "./tree.ts";
 
@@ -15,6 +18,8 @@ export class MemberOutput extends Output {
     readonly tree: Tree,
     readonly names: readonly string[],
     override readonly type: Member["type"],
+    /** Whether it gets a run of its own, although it lies in a block. */
+    readonly isAlone = false,
   ) {
     super(tree.source.outputs);
   }
@@ -82,7 +87,26 @@ export class MemberOutput extends Output {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
   }
 
-  override open(call: Call): Promise<Opened> {
+  override open(call: Call): Later<Opened> {
+    return then(this.tree.lastBlock.get(call), (block) =>
+      (block && this.#openIn(block)) ??
+        this.#open(call).catch(async (thrown) => await (await this.#alone(thrown, call)).open(call)));
+  }
+
+  #openIn({ listed, key, bytes }: Block): Opened | undefined {
+    const member = this.#memberOf(listed);
+    if (member.block !== key || member.at! + member.size! > bytes.length) return undefined;
+    const [look, own] = [lookOf(member, listed)!, bytes.slice(member.at, member.at! + member.size!)];
+    return { look: () => look, read: (offset, into) => readBytes(own, offset, into), close() {} };
+  }
+
+  /** One bad member fails its whole block. Members that have a key are then read one by one. */
+  async #alone(thrown: unknown, call: Call): Promise<MemberOutput> {
+    if (!(thrown instanceof ModuleFailure) || !isSeparable(await this.member(call))) throw thrown;
+    return new MemberOutput(this.tree, this.names, this.type, true);
+  }
+
+  #open(call: Call): Promise<Opened> {
     return this.tree.use(call, async (open, asking) => {
       const member = this.#memberOf(open);
       const look = lookOf(member, open);
@@ -112,9 +136,13 @@ export class MemberOutput extends Output {
     const open = await this.tree.open(asking, call, start);
     if (!open) return false;
     if (this.#memberOf(open).at === undefined) return await super.addTo(request, path);
-    const input = await this.#range(open, asking, call, start);
-    if (input) inputs.list.push(input);
-    return input !== undefined;
+    try {
+      const input = await this.#range(open, asking, call, start);
+      if (input) inputs.list.push(input);
+      return input !== undefined;
+    } catch (thrown) {
+      return await (await this.#alone(thrown, call)).addTo(request, path);
+    }
   }
 
   sources(call: Call): Promise<Sources> {
@@ -139,7 +167,14 @@ export class MemberOutput extends Output {
       if (call.signal.aborted) throw thrown;
       return { path, inputs: [], stages: [], failure: reasonOf(thrown) };
     }
-    const { type, at, size } = this.#memberOf(open);
+    const member = this.#memberOf(open);
+    const { type, at, size } = member;
+    // Reads use the block, so that is the result to make.
+    const block = isSpread && member.block !== undefined ? await super.explain(call, true) : undefined;
+    if (block && (block.failure === undefined || !isSeparable(member))) return { ...block, size };
+    if (isSeparable(member)) {
+      return await new MemberOutput(this.tree, this.names, type, true).explain(call, isSpread);
+    }
     const own = type === "file" && at === undefined
       ? await super.explain(call, isSpread)
       : { path, size, stages: [] };
@@ -177,7 +212,9 @@ export class MemberOutput extends Output {
     if (!evaluation) return undefined;
     const block = new Inputs();
     try {
-      block.list.push(resultInput(await evaluation.result(call.signal), this.path, 0));
+      const result = await evaluation.result(call.signal);
+      block.list.push(resultInput(result, this.path, 0));
+      await this.tree.lastBlock.keep(open, member.block, result);
       return await rangeInput(block, member, about);
     } finally {
       evaluation.release();
@@ -195,9 +232,15 @@ export class MemberOutput extends Output {
 
   #memberOf(listed: Listed): Member {
     const member = listed.listing.member(this.#numberIn(listed));
-    if (member.type === this.type) return member;
-    throw new NineError("ENOENT", `${this.path} is a ${member.type} now: its tree's input has changed`);
+    if (member.type !== this.type) {
+      throw new NineError("ENOENT", `${this.path} is a ${member.type} now: its tree's input has changed`);
+    }
+    return this.isAlone ? { ...member, path: member.path, key: member.key } : member;
   }
+}
+
+function isSeparable({ block, key }: Member): boolean {
+  return block !== undefined && key !== "";
 }
 
 /** Undefined for a file whose size is not listed. */

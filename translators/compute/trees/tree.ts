@@ -1,5 +1,7 @@
 import { type Call, errnoOf, type Later, NineError, reasonOf, then, type User } from "../../../9p/mod.ts";
 import { LIST, type Listing, LISTING_BYTES_MAX } from "../../listing/mod.ts";
+import type { Module } from "../../library/mod.ts";
+import { LastBlock } from "./last_block.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Asking } from "../asking.ts";
 import type { RunStage } from "../runs/steps.ts";
@@ -34,6 +36,7 @@ export interface OpenTree extends Listed {
   readonly inputs: Inputs;
   /** The tree translator's. */
   readonly stage: Stage;
+  readonly module: Module;
   /** The ended evaluations of the stages before it, if any, and of the listing. */
   readonly evaluations: readonly Evaluation[];
 }
@@ -49,7 +52,11 @@ export class Tree {
     }
     | undefined;
 
-  constructor(readonly source: PipelineOutput) {}
+  readonly lastBlock: LastBlock;
+
+  constructor(readonly source: PipelineOutput) {
+    this.lastBlock = new LastBlock(source);
+  }
 
   /** As the inputs are now. At once, if this user has just asked. */
   listed(call: Call): Later<Listed> {
@@ -148,6 +155,7 @@ export class Tree {
         isRestTree: await trees.makesTree(rest),
         inputs,
         stage,
+        module: first.module,
         evaluations,
       };
     } finally {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { galleryFolder } from "../../gallery/mod.ts";
 import { isScriptModule, SCRIPT_HEAD_BYTES, scriptOf } from "../../script/mod.ts";
@@ -8,12 +9,15 @@ import type { ModuleSource, RunRequest } from "../run.ts";
 
 /** Of all scripts that are kept. */
 const KEPT_CHARS_MAX = 16 * 1024 * 1024;
+const NATIVE_MAX = 1000;
 
 /** Puts the module js in the place of a module that only carries a script. */
 export class Scripts {
   readonly #moduleBytesMax: number;
   /** By their modules' hashes, the oldest first. */
   readonly #texts = new Map<string, string>();
+  /** The hashes of modules that have run by themselves, so that their files are not opened for each run. */
+  readonly #native = new Map<string, true>();
   #keptChars = 0;
   #interpreter: ModuleSource | undefined;
 
@@ -23,10 +27,15 @@ export class Scripts {
 
   /** The module to run, and its variables. */
   async resolve<R extends Pick<RunRequest, "module" | "env">>(request: R): Promise<R> {
+    if (this.#native.has(request.module.hash)) return request;
     const text = this.#texts.get(request.module.hash) ?? await this.#read(request.module);
     if (text === undefined) return request;
     const module = this.#interpreter ??= await interpreter();
     return { ...request, module, env: [...request.env ?? [], ["LUX9_SCRIPT", text]] };
+  }
+
+  ranByItself({ hash }: ModuleSource): void {
+    evictOldest(this.#native.set(hash, true), NATIVE_MAX);
   }
 
   async #read(source: ModuleSource): Promise<string | undefined> {

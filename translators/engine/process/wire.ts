@@ -21,14 +21,20 @@ const decoder = new TextDecoder();
 export function encode(message: ToProcess | FromProcess): Uint8Array {
   const parts: Uint8Array[] = [];
   let dataBytes = 0;
-  const json = encoder.encode(JSON.stringify(message, function (key, converted) {
-    // A Buffer has `toJSON`.
-    const value = this[key];
+  // With a replacer or a reviver, V8 takes several times as long.
+  function plain(value: unknown): unknown {
     if (typeof value === "bigint") return { $u64: String(value) };
-    if (!(value instanceof Uint8Array)) return converted;
-    parts.push(value);
-    return { $bytes: [dataBytes, dataBytes += value.length] };
-  }));
+    if (typeof value !== "object" || value === null) return value;
+    if (Array.isArray(value)) return value.map(plain);
+    if (value instanceof Uint8Array) {
+      parts.push(value);
+      return { $bytes: [dataBytes, dataBytes += value.length] };
+    }
+    const copy: Record<string, unknown> = { ...value };
+    for (const key of Object.keys(copy)) copy[key] = plain(copy[key]);
+    return copy;
+  }
+  const json = encoder.encode(JSON.stringify(plain(message)));
   const frame = new Uint8Array(HEAD_BYTES + json.length + dataBytes);
   const head = new DataView(frame.buffer);
   head.setUint32(0, json.length, true);
@@ -52,11 +58,16 @@ export function frameFormat(bounds: () => { jsonBytes: number; dataBytes: number
     },
     frame(head, payload) {
       const jsonBytes = head.getUint32(0, true);
-      const data = payload.subarray(jsonBytes);
-      return JSON.parse(decoder.decode(payload.subarray(0, jsonBytes)), (_, value) => {
-        if (typeof value?.$u64 === "string") return BigInt.asIntN(65, BigInt(value.$u64));
-        return Array.isArray(value?.$bytes) ? data.subarray(value.$bytes[0], value.$bytes[1]) : value;
-      });
+      return revived(JSON.parse(decoder.decode(payload.subarray(0, jsonBytes))), payload.subarray(jsonBytes));
     },
   };
+}
+
+function revived(value: unknown, data: Uint8Array): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const fields = value as Record<string, unknown>;
+  if (typeof fields.$u64 === "string") return BigInt.asIntN(65, BigInt(fields.$u64));
+  if (Array.isArray(fields.$bytes)) return data.subarray(fields.$bytes[0], fields.$bytes[1]);
+  for (const key of Object.keys(fields)) fields[key] = revived(fields[key], data);
+  return fields;
 }

@@ -11,11 +11,14 @@ use rawzip::time::{UtcDateTime, ZipDateTimeKind};
 use rawzip::{CreatorSystem, ZipArchive, ZipFileHeaderRecord as Record};
 use tree::{Kind, Member};
 
-use crate::member::{ENCRYPTED, LOCAL_HEADER_BYTES, Stored};
+use crate::block::Block;
+use crate::member::{DIRECT_BYTES_MIN, ENCRYPTED, LOCAL_HEADER_BYTES, Stored};
 
 /// A record's name, extra fields and comment have up to 64 KiB each.
 const RECORD_BYTES_MAX: usize = 256 * 1024;
 const TARGET_BYTES_MAX: u64 = 4096;
+/// With fewer members, a run for each costs little.
+const BLOCKED_MEMBERS_MIN: usize = 32;
 const MULTI_PART: &str =
     "This is one part of a multi-part zip archive: join the parts with zip -s 0 NAME.zip --out WHOLE.zip";
 const TRUNCATED: &str =
@@ -59,12 +62,21 @@ pub fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> R
         return Err(Failure::input("Members of the zip archive overlap, as in a zip bomb"));
     }
 
+    // After the start of a block, no member can be read in place.
+    let mut block = Block::new(
+        extents.len() >= BLOCKED_MEMBERS_MIN
+            && extents.iter().all(|(start, end)| end - start < DIRECT_BYTES_MIN),
+    );
     let mut encrypted = 0;
     let mut records = zip.entries(&mut buffer);
     while let Some(record) = records.next_entry().map_err(corrupt)? {
         encrypted += usize::from(record.flags().is_encrypted());
-        write_member(input, &record, &names, output)?;
+        write_member(input, &record, &names, &mut block)?;
+        if block.is_full() {
+            block.flush(output)?;
+        }
     }
+    block.flush(output)?;
     names.note();
     if encrypted > 0 {
         eprintln!("Encrypted members cannot be read; there are {encrypted}");
@@ -72,7 +84,7 @@ pub fn list(parameters: &Parameters, input: &mut File, output: &mut Output) -> R
     Ok(())
 }
 
-fn write_member(input: &File, record: &Record, names: &Names, output: &mut Output) -> io::Result<()> {
+fn write_member(input: &File, record: &Record, names: &Names, block: &mut Block) -> io::Result<()> {
     let mut path = declared_name(record).unwrap_or_else(|| names.decode(record.file_path().as_bytes()));
     // As unzip does: programs on Windows write backslashes, although the format forbids it.
     if record.version_made_by().creator_system() == CreatorSystem::FAT && !path.contains('/') {
@@ -91,7 +103,7 @@ fn write_member(input: &File, record: &Record, names: &Names, output: &mut Outpu
     };
     let member = Member { path: &path, mtime: Some(mtime(record)), ..Member::default() };
     if path.ends_with('/') {
-        return Member { kind: Kind::Directory, ..member }.write(output);
+        return Member { kind: Kind::Directory, ..member }.write(&mut block.lines);
     }
     let mut target = Vec::new();
     // A link that cannot be read is listed as a file, whose read gives the reason.
@@ -99,17 +111,17 @@ fn write_member(input: &File, record: &Record, names: &Names, output: &mut Outpu
         && (1..TARGET_BYTES_MAX).contains(&stored.size)
         && stored.unpack(input, &path, &mut target).is_ok()
     {
-        return Member { kind: Kind::Symlink(&names.decode(&target)), ..member }.write(output);
+        return Member { kind: Kind::Symlink(&names.decode(&target)), ..member }.write(&mut block.lines);
     }
     let executable = record.mode().permissions() & 0o111 != 0;
     Member {
         size: Some(stored.size),
         executable,
         key: &stored.key(),
-        at: stored.direct_offset(input),
+        at: block.add(&stored).or_else(|| stored.direct_offset(input)),
         ..member
     }
-    .write(output)
+    .write(&mut block.lines)
 }
 
 /// The name, where the record says that it is UTF-8: by flag 11, or by Info-ZIP's field: version[1] crc[4] name.
