@@ -3,11 +3,11 @@
  *
  * @module
  */
-export { Compute } from "./runs/compute.ts";
+export { Compute } from "./compute.ts";
 export { type Opened, Output } from "./output.ts";
 export { Outputs } from "./outputs.ts";
 export { Pipes } from "./pipes.ts";
-export { type JobFile, type Peers, stampOf, type StoredOrigin } from "./remote/peers.ts";
+export { type JobFile, type Peers, stampOf, type StoredOrigin } from "./peers.ts";
 export { RemoteRuns } from "./remote/remote_runs.ts";
 export { ServedJobs } from "./remote/served_jobs.ts";
 export { RefusedTexts } from "./views/refused_texts.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../9p/mod.ts";
 import { parsePipeline, type Stage } from "../pipeline/mod.ts";
 import { parseRecipe, type Recipe } from "../recipe/mod.ts";
-import type { Compute } from "./runs/compute.ts";
+import type { Compute } from "./compute.ts";
 import { Attempts } from "./runs/attempts.ts";
 import { Dependents } from "./dependents.ts";
 import { type Input, textInput } from "./inputs/input.ts";
@@ -21,7 +21,7 @@ import { PatientWait } from "./patient_wait.ts";
 import { InputOutput, PathOutput } from "./pipeline_output.ts";
 import { RecipeOutput } from "./recipe_output.ts";
 import { HashCache } from "./inputs/hash_cache.ts";
-import type { Peers } from "./remote/peers.ts";
+import type { Peers } from "./peers.ts";
 import { RecipeFile } from "./recipe_file.ts";
 import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";

@@ -13,14 +13,14 @@ const PHOTOS_IN_FOLDER = 100;
 const SYNC_MS_MAX = 120_000;
 const MAKEFILE = `all: $(patsubst photos/%,thumbs/%,$(wildcard photos/*/*.jpg))
 thumbs/%.jpg: photos/%.jpg
-\tconvert $< -thumbnail 256x256 $@
+\tdjpeg $< | cjpeg >$@
 `;
 
 /** Each node is held to one core. */
 export async function measureMesh(rounds: number, count: number): Promise<string[][]> {
   await using lab = await Lab.meshed(["alpha", "beta"]);
   const [alpha, beta] = lab.nodes;
-  await writePhotos(`${lab.network.folder}/photos`, count, "1600x1200");
+  await writePhotos(`${lab.network.folder}/photos`, count, 1600);
   await alpha.run("put", "-r", `${lab.network.folder}/photos`, "/data/");
   await alpha.run("mkdir", "/data/written");
   await until("the photos have arrived", async () => {
@@ -92,7 +92,7 @@ export async function measureAgain(rounds: number, counts: readonly number[]): P
   const rows: string[][] = [];
   for (const count of counts) {
     const [folder, top] = [`${lab.network.folder}/${count}`, `/data/${count}`];
-    const photo = await writePhotos(`${folder}/photos`, count, "32x24");
+    const photo = await writePhotos(`${folder}/photos`, count, 32);
     await node.run("put", "-r", folder, "/data/");
     await tree.writeFile(`${top}/thumbs.fn`, "each: photos/**/*.jpg\npipe: thumbnail\n");
     await compute(node, `${top}/thumbs`);
@@ -106,7 +106,7 @@ export async function measureAgain(rounds: number, counts: readonly number[]): P
       await Deno.writeFile(`${folder}/photos/${nameOf(round)}`, changed);
       seconds[0].push(await timed(() => compute(node, `${top}/thumbs`)));
       seconds[1].push(
-        await timed(async () => assert.equal(Number(await sh('make -C "$1" | grep -c ^convert', folder)), 1)),
+        await timed(async () => assert.equal(Number(await sh('make -C "$1" | grep -c ^djpeg', folder)), 1)),
       );
       assert.equal(await runs() - before, 1);
     }
@@ -132,9 +132,15 @@ async function timed(act: () => Promise<unknown>): Promise<number> {
 }
 
 /** Returns the picture that all of them show. */
-async function writePhotos(folder: string, count: number, size: string): Promise<Uint8Array> {
+async function writePhotos(folder: string, count: number, width: number): Promise<Uint8Array> {
   await Deno.mkdir(folder, { recursive: true });
-  await sh('convert -seed 1 -size "$1" plasma: -quality 75 "$2.jpg"', size, folder);
+  const height = width * 3 / 4;
+  // Waves with some noise compress about as a photo does.
+  const pixels = randomBytes(width * height * 3).map((noise, i) =>
+    110 + 50 * Math.sin(i / 3 % width / 40 + i % 3) + 50 * Math.sin(i / 3 / width / 30) + noise / 10
+  );
+  await Deno.writeFile(`${folder}.ppm`, Buffer.concat([Buffer.from(`P6 ${width} ${height} 255\n`), pixels]));
+  await sh('cjpeg "$1.ppm" >"$1.jpg"', folder);
   const photo = await Deno.readFile(`${folder}.jpg`);
   for (let i = 0; i < count; i++) {
     if (i % PHOTOS_IN_FOLDER === 0) Deno.mkdirSync(`${folder}/${i / PHOTOS_IN_FOLDER}`);

@@ -1,7 +1,7 @@
 /**
  * Six figures of computed files, each taking turns with its peer:
  * `deno task bench-compute [--only mesh|again|zip|reads] [--rounds N] [--scale FRACTION]`.
- * It needs root for network namespaces, two cores, FUSE, ImageMagick, make, zip, rustc and cc.
+ * It needs root for network namespaces, two cores, FUSE, libjpeg-turbo-progs, make, zip, rustc and cc.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

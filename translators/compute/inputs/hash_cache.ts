@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { ResultCache } from "../../cache/mod.ts";
 import { hashOfParts } from "../key.ts";
-import type { Origin } from "../remote/peers.ts";
+import type { Origin } from "../peers.ts";
 
 /** A volume never evicts contents up to this size, so their hashes need not be saved. */
 const KEPT_BYTES_MAX = 64 * 1024;

@@ -4,7 +4,7 @@ import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { versionOf } from "../key.ts";
-import type { Origin } from "../remote/peers.ts";
+import type { Origin } from "../peers.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */

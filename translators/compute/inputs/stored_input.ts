@@ -14,7 +14,7 @@ import { pause } from "../../../lib/async/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
 import { ageMs, GRAIN_MS, isRacy } from "../../../lib/time/clock_grain.ts";
 import { hashOfParts } from "../key.ts";
-import { type Origin, type Peers, stampOf } from "../remote/peers.ts";
+import { type Origin, type Peers, stampOf } from "../peers.ts";
 import type { HashCache } from "./hash_cache.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";

@@ -11,7 +11,7 @@ import { pathOf } from "../places.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { identityOf } from "../inputs/stored_input.ts";
 import { Job } from "./job.ts";
-import { stampOf } from "./peers.ts";
+import { stampOf } from "../peers.ts";
 
 /** A pipeline, and its inputs in the tree. */
 export interface Chain {

@@ -5,7 +5,7 @@ import { type About, notesOf, type Result, type ResultCache, type Spool } from "
 import { ModuleFailure } from "../runs/module_failure.ts";
 import type { Job } from "./job.ts";
 import { ANSWER, ANSWER_BYTES_MAX } from "./messages.ts";
-import type { JobFile } from "./peers.ts";
+import type { JobFile } from "../peers.ts";
 
 /** A longer result goes to a file. */
 const INLINE_BYTES_MAX = 256 * 1024;

@@ -5,7 +5,7 @@ import { hashOfParts, keyOf } from "../key.ts";
 import type { Step } from "../runs/steps.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Question } from "./messages.ts";
-import type { Origin } from "./peers.ts";
+import type { Origin } from "../peers.ts";
 
 /** A pipeline over inputs that other nodes may hold. */
 export class Job implements Origin {

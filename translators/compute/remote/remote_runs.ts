@@ -7,7 +7,7 @@ import { ModuleFailure } from "../runs/module_failure.ts";
 import { SharedRun } from "../runs/shared_run.ts";
 import { fetchResult } from "./fetch_result.ts";
 import type { Job } from "./job.ts";
-import type { Peers } from "./peers.ts";
+import type { Peers } from "../peers.ts";
 
 const HERE = "";
 /** For so long, a node that gave no result is asked only if no other can run the job. */

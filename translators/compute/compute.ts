@@ -8,23 +8,23 @@ import {
   reasonOf,
   then,
   type User,
-} from "../../../9p/mod.ts";
-import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../../cache/mod.ts";
-import { Slice } from "../../../lib/async/turns.ts";
-import type { FailureReason, Preopen, RunResult } from "../../engine/mod.ts";
-import type { Library, Module } from "../../library/mod.ts";
-import { runLimits } from "../../manifest/mod.ts";
-import { Job } from "../remote/job.ts";
-import type { RemoteRuns } from "../remote/remote_runs.ts";
-import { ModuleFailure } from "./module_failure.ts";
-import { type RunStage, type Step, stepsOf } from "./steps.ts";
-import type { Askers } from "./askers.ts";
-import { Evaluation, reportOf } from "../evaluation.ts";
-import { type Input, type InputName, Inputs, resultInput } from "../inputs/input.ts";
-import { keyOf } from "../key.ts";
-import type { Runner } from "./runner.ts";
-import { SharedRun } from "./shared_run.ts";
-import { standardInput } from "../inputs/standard_input.ts";
+} from "../../9p/mod.ts";
+import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../cache/mod.ts";
+import { Slice } from "../../lib/async/turns.ts";
+import type { FailureReason, Preopen, RunResult } from "../engine/mod.ts";
+import type { Library, Module } from "../library/mod.ts";
+import { runLimits } from "../manifest/mod.ts";
+import { Job } from "./remote/job.ts";
+import type { RemoteRuns } from "./remote/remote_runs.ts";
+import { ModuleFailure } from "./runs/module_failure.ts";
+import { type RunStage, type Step, stepsOf } from "./runs/steps.ts";
+import type { Askers } from "./runs/askers.ts";
+import { Evaluation, reportOf } from "./evaluation.ts";
+import { type Input, type InputName, Inputs, resultInput } from "./inputs/input.ts";
+import { keyOf } from "./key.ts";
+import type { Runner } from "./runs/runner.ts";
+import { SharedRun } from "./runs/shared_run.ts";
+import { standardInput } from "./inputs/standard_input.ts";
 
 /** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
 const INLINE_BYTES_MAX = 256 * 1024;
