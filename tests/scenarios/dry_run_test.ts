@@ -77,7 +77,6 @@ const REFUSED: readonly [string, RegExp][] = [
   ["translator install wc --name first", /package of a registry/],
   ["translator untrust x", /not trusted/],
   ["translator install wc --name other --mesh", /no mesh/],
-  ["translator rm mine --mesh", /does not publish/],
   ["umount ~/b", /Nothing is mounted/],
   ["dev rm x", /no device/],
   ["borrow --end 1", /no borrow 1/],

@@ -90,8 +90,8 @@ export async function buildTranslator(
   const built = join(folder, output);
   await checkModule(built);
   if (built !== module) await Deno.copyFile(built, module);
-  // Afterwards, since a command may generate sources.
-  await recordBuild(folder, await sourcesOf(folder));
+  // Not the sources from before, since a command may generate some.
+  await recordBuild(folder);
   return module;
 }
 

@@ -9,8 +9,9 @@ const RECORD_FILE = ".built.json";
 const RECORD = z.object({ module: z.string(), sources: z.record(z.string(), z.string()) });
 const CODE =
   /\.([cm]?[jt]sx?|[ch](pp|xx)?|cc|s|rs|go|zig|wat|swift|nim|py|rb|sh|mk)$|(^|\/)(build\.json|deno\.jsonc?|Cargo\.toml|go\.mod|Makefile)$/;
-/** `import "../lib.ts"`, `#include "table.inc"`, `path = "../crate"`, `//go:embed words.txt`, `replace a => ../a` */
+/** The path of an import, `#include "table.inc"`, `path = "../crate"`, `//go:embed words.txt`, `replace a => ../a` */
 const MENTION = /["']([^"'\n\0]{1,255})(?=["'])|(?:go:embed |=> (?=\.\.))(\S+)/g;
+const LOCKS = ["deno.lock", "Cargo.lock"];
 const NO_SOURCE = /\.wasm$|(^|\/)lux9\.d\.ts$/;
 const SCANNED_BYTES_MAX = 4 * 1024 * 1024;
 const SOURCES_MAX = 10_000;
@@ -23,7 +24,7 @@ type Sources = Record<string, string>;
 export async function sourcesOf(folder: string): Promise<Sources> {
   const top = await Deno.realPath(folder);
   const codeBelow = async (dir: string) => [...(await stampsBelow(dir, new Map(), CODE)).keys()];
-  const paths = new Set(await codeBelow(top));
+  const paths = new Set([...await codeBelow(top), ...LOCKS.map((name) => join(top, name))]);
   const sources = new Map<string, string>();
   for (const path of paths) {
     const info = statOf(path);
@@ -44,7 +45,10 @@ export async function sourcesOf(folder: string): Promise<Sources> {
   return Object.fromEntries(sources);
 }
 
-export async function recordBuild(folder: string, sources: Sources): Promise<void> {
+/** With the sources from `before` the build, a save during it counts as a change. The build itself writes the lock files. */
+export async function recordBuild(folder: string, before: Sources = {}): Promise<void> {
+  const unlocked = Object.entries(before).filter(([path]) => !LOCKS.includes(path));
+  const sources = { ...await sourcesOf(folder), ...Object.fromEntries(unlocked) };
   await Deno.writeTextFile(
     join(folder, RECORD_FILE),
     JSON.stringify({ module: await moduleHash(folder), sources }),

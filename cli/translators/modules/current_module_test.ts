@@ -46,6 +46,9 @@ Deno.test("a stale module that a command builds is refused, and other files do n
     await buildTranslator(folder);
     write(folder, { "cases.yaml": "[]", "sample.txt": "a", "manifest.yaml": "name: one" });
     await currentModule(folder);
+    write(folder, { "Cargo.lock": "" });
+    await assert.rejects(currentModule(folder), /Cargo\.lock has changed/);
+    await buildTranslator(folder);
     write(folder, { "table.inc": "2" });
     await assert.rejects(currentModule(folder), /table\.inc has changed/);
     Deno.removeSync(`${folder}/.built.json`);
