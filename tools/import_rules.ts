@@ -29,12 +29,12 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
   ["services/update/roll", "node/releases/manifest", "a simulation runs a roll as a node does"],
   [
     "state/volume",
-    "9p state/disk state/log state/chunks state/operation state/store state/record state/guard",
+    "9p state/disk state/log state/chunks state/operation state/store state/record state/guard state/ingest",
     "Automerge in the main isolate would cost an idle node memory",
   ],
   ["mesh/home mesh/exports", "9p policies", "idle nodes and commands load it without the mesh"],
   ["servers/dev servers/kv servers/net servers/queue", "sdk", "it is written on the public interface"],
-  ["servers/volume", "9p state/operation state/store", "the store is handed to it"],
+  ["servers/volume", "9p state/operation state/store state/ingest", "the store is handed to it"],
   ["servers/*", "9p", "a file server knows no other server, and no namespace"],
   ["translators/wasi", "9p", "it also runs in a browser, so it names no engine"],
   ["faces/page/app", "", "a browser gets no other folder"],
@@ -53,8 +53,8 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
   ["docs/examples", "9p sdk servers namespace", "an example uses the public interface"],
 ];
 
-/** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node. */
+/** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node, or since that mod.ts is public. */
 export const SIDE_DOORS: readonly string[] = `
   9p/client_only.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
   lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts
-  state/store/sqlite_files.ts state/volume/for_worker.ts`.trim().split(/\s+/);
+  servers/volume/append_chunks.ts state/store/sqlite_files.ts state/volume/for_worker.ts`.trim().split(/\s+/);

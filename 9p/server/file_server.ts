@@ -137,6 +137,16 @@ export interface Creation {
   target?: string;
   /** The client did not ask for O_EXCL: a server need not make sure that no other node takes the name. */
   mayExist?: boolean;
+  /**
+   * The bytes and times that the creator is going to give a regular file. A server may store them at once, and then calls
+   * `stored`. A server that changes written bytes must not pass this on.
+   */
+  whole?: {
+    readonly bytes: Uint8Array;
+    readonly atime?: Timestamp;
+    readonly mtime?: Timestamp;
+    stored(): void;
+  };
 }
 
 export interface StatFs {

@@ -15,15 +15,16 @@ const SETTLE_MS = 2000;
 const SETTLE_LOOK_MS = 50;
 const SHOWN_MAX = 10;
 
-/** Adds a folder, or changes its direction, and waits until it is in sync. `next` also runs if some names have failed. */
+/** Adds a folder, or changes its direction, and waits until it is in sync. `meanwhile` runs during the scan. */
 export async function syncFolder(
   tree: Tree,
   folder: string,
   path: string,
   direction: FolderRow["direction"],
-  next?: () => Promise<void>,
+  meanwhile?: () => Promise<void>,
 ): Promise<void> {
   await orderFolder(tree, ["add", folder, path, direction]);
+  await meanwhile?.();
   const row = await orderAndReport(tree, "wait", folder);
   const bytes = row?.bytes ?? 0;
   if (bytes > 0) {
@@ -33,7 +34,7 @@ export async function syncFolder(
       }`,
     );
   }
-  await next?.();
+
   checkComplete(row);
 }
 

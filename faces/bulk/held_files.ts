@@ -154,10 +154,23 @@ export class HeldFiles {
       if (entry.atime || entry.mtime) await this.change(path, entry);
       return;
     }
-    const { node, handle } = await server.create!(dir, name, { mode: mode | 0o200, uid }, O.WRONLY, call);
+    let isStored = false;
+    // For other users, a policy may allow the creation and deny the times.
+    const whole = bytes && mode & 0o200 && call.user.standing === "owner"
+      ? { bytes, atime: entry.atime, mtime: entry.mtime, stored: () => void (isStored = true) }
+      : undefined;
+    const { node, handle } = await server.create!(
+      dir,
+      name,
+      { mode: mode | 0o200, uid, whole },
+      O.WRONLY,
+      call,
+    );
     server.hold?.(node);
     try {
       try {
+        // An empty write gives watchers their event.
+        if (isStored) return void await server.write!(node, handle, 0, bytes!.subarray(0, 0), call);
         for (let done = 0; bytes && done < bytes.byteLength;) {
           const count = await server.write!(node, handle, done, bytes.subarray(done), call);
           if (count === 0) throw new NineError("EIO", "The file server wrote nothing and gave no reason");

@@ -454,7 +454,16 @@ export class AntiEntropy implements Disposable {
   #sync(met: ConnectedPeer): Partial<Wish> {
     met.isHealing = this.#healing.isWanted;
     const isBrief = !this.#schedule.relaysStatements(met.peer.key, performance.now());
-    return { do: "sync", name: this.#options.self.name, peer: met.peer.key, heals: met.isHealing, isBrief };
+    // A folder keeps its old file until the new one is whole. A mount would show a file that cannot be read offline.
+    const yields = this.#options.store.folders > 0;
+    return {
+      do: "sync",
+      yields,
+      name: this.#options.self.name,
+      peer: met.peer.key,
+      heals: met.isHealing,
+      isBrief,
+    };
   }
 
   /** Returns the turn to pass to `#ended`. */
@@ -493,6 +502,10 @@ export class AntiEntropy implements Disposable {
     else if (has !== undefined) this.#stalls.forget(met.peer);
     this.#confirm(met);
     this.#schedule.ended(met.peer.key, has, performance.now(), outcome.peer.failed === "later");
+    const hasPutOff = outcome.own && "ended" in outcome.own && outcome.own.summary.putOff > 0;
+    if (hasPutOff && !this.#isOnDemand && this.#lacking > 0) {
+      this.#schedule.want(performance.now(), met.peer.key);
+    }
     this.#runDue();
   }
 

@@ -43,7 +43,7 @@ export class ExchangeDriver {
   /** Passes on a message from the peer, and resolves when there is room for more. An ended exchange drops it. */
   async take(message: Uint8Array): Promise<void> {
     try {
-      await this.#exchange.write(packFrame({ kind: FRAME.message, payload: message }));
+      await this.#exchange.give([{ kind: FRAME.message, payload: message }]);
     } catch {
       // The exchange has ended, and `told` says why.
     }

@@ -54,6 +54,11 @@ export class Contents {
     this.#extents.cut(size);
   }
 
+  add(span: Span): void {
+    if (span.start === undefined) this.cut(span, span.end);
+    else this.write(span, span.start, span.end, span.lost);
+  }
+
   /** Whether it has changes for which no version was requested yet. */
   get isBeingWritten(): boolean {
     return this.#changesSince > 0;

@@ -49,6 +49,8 @@ export interface VolumeStore {
   /** Opens settled contents by their descriptor from the index. */
   openContent(content: Uint8Array): StoredContent;
   readonly hasAbsent: boolean;
+  /** Whether `append` takes the operation `file`. */
+  readonly takesWholeFiles?: boolean;
   /**
    * Whether a chunk that these bytes need is absent. With `withLists`, any of the content's chunk lists
    * counts too.

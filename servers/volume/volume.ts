@@ -82,11 +82,24 @@ export function volume(
     const [ino, eid] = [store.nextIno(), store.nextEid()];
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
-    const logged = tree.log("create", by, now, fields);
+    const whole = what.whole?.bytes.length && store.takesWholeFiles ? what.whole : undefined;
+    checkTime(dir, whole?.atime);
+    checkTime(dir, whole?.mtime);
+    const [atime, mtime] = [within(whole?.atime) ?? now, within(whole?.mtime) ?? now];
+    const logged = whole
+      ? tree.log("file", by, now, { ...fields, atime, mtime, bytes: whole.bytes })
+      : tree.log("create", by, now, fields);
     const inode = new Inode(newNode(fields, now, logged.number));
     inode.isCapable = false;
     const place = tree.places.add(dir, name, eid, inode);
     tree.entered(place, logged, by, now);
+    if (whole) {
+      [inode.atime, inode.mtime, inode.muid] = [atime, mtime, by];
+      inode.contents!.write(logged, 0, whole.bytes.length);
+      inode.contents!.versionAsked();
+      tree.pend(logged.number, place, { settles: true });
+      whole.stored();
+    }
     return place;
   }
 
@@ -401,13 +414,13 @@ function setattr(tree: Tree, place: Place, change: Change, call: Call): void {
  * A time arrives as a double, which is exact only below 2^53. A larger one would be stored wrongly, or not at
  * all.
  */
-function checkTime({ path }: Place, time: Change["mtime"]): void {
+function checkTime(place: Place, time: Change["mtime"]): void {
   if (time === undefined || time === "now") return;
   const { sec, nsec } = time;
   if (Number.isSafeInteger(sec) && Number.isInteger(nsec) && nsec >= 0 && nsec < 1e9) return;
   throw new NineError(
     "EINVAL",
-    `A time of ${sec} seconds and ${nsec} nanoseconds for ${path}; allowed: whole numbers below 2^53 and 1,000,000,000`,
+    `A time of ${sec} seconds and ${nsec} nanoseconds for ${place.path}; allowed: whole numbers below 2^53 and 1,000,000,000`,
   );
 }
 

@@ -1,15 +1,16 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
-import { Slice } from "../../lib/async/turns.ts";
 import { namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
-import { type Content, decodeDescriptor } from "../../state/chunks/mod.ts";
+import { decodeDescriptor } from "../../state/chunks/mod.ts";
 import { ownAuthor } from "../../state/store/mod.ts";
 import { mergeText } from "../../state/text/mod.ts";
 import { MERGE_BYTES_MAX, MergeRules } from "../../state/tree/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "../volumes/volumes.ts";
+import { appendChunks } from "../../servers/volume/append_chunks.ts";
+import { arrival, piecesOf, sameBlocks } from "./stored_blocks.ts";
 
 type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
 
@@ -23,8 +24,8 @@ export interface FolderHost {
 
 /** The base of a merge is looked for among so many rows of history. */
 const ROWS_MAX = 500;
-/** A crafted list of chunks can have 2^53 entries. */
-const CHUNKS_MAX = 4_000_000;
+/** On a disk with less room to spare, files go through the log, which makes room as it goes. */
+const SPARE_BYTES = 16 << 20;
 
 const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
 
@@ -102,6 +103,10 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     openings.set(store, opening);
     store.events.closing.subscribe(() => void (opening.isClosed = true));
   }
+  const settled = (node: object) => {
+    const contents = placeOf(node)?.inode.contents;
+    return contents?.changes === 0 ? contents.settledContent(store) : null;
+  };
   const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
   return {
     id: String(store.index.meta("volume")),
@@ -115,6 +120,20 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     },
     holds: (node) => !(node as Node).point?.members.length && placeOf(node) !== undefined,
     ready: () => store.behind(),
+    key: store.index.meta("key") as Uint8Array,
+    spools: store.spools,
+    takesSpool: (bytes) => store.takesWholeFiles && store.space().free > bytes + SPARE_BYTES,
+    appendChunks(node, chunks) {
+      const place = placeOf(node);
+      if (place === undefined) throw new NineError("ESTALE", "Its directory is no part of the volume");
+      return appendChunks(store, place, chunks, host.call);
+    },
+    piecesOf: (node, block) => store.takesWholeFiles ? piecesOf(store, settled(node), block) : [],
+    arrival: (node, block) => arrival(store, () => opening.isClosed ? null : settled(node), block),
+    follow() {
+      store.folders++;
+      return { [Symbol.dispose]: () => void store.folders-- };
+    },
     recorded: () => store.lag(),
     isBeingWritten: (node) => placeOf(node)?.inode.contents?.isBeingWritten ?? false,
     async contentOf(id, version) {
@@ -148,28 +167,4 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
         : undefined;
     },
   };
-}
-
-/** A block is the same if both contents have the same chunks at the same offsets there. No chunk is read. */
-async function sameBlocks(before: Content, after: Content, blockBytes: number): Promise<Uint8Array> {
-  const [oldSize, size] = [before.descriptor.size, after.descriptor.size];
-  if (size / blockBytes > CHUNKS_MAX) return new Uint8Array();
-  const same = new Uint8Array(Math.ceil(size / blockBytes)).fill(1);
-  const differ = (start: number, end: number) =>
-    same.fill(0, Math.floor(start / blockBytes), Math.ceil(end / blockBytes));
-  const slice = new Slice();
-  const olds = before.entries().take(CHUNKS_MAX);
-  let [old, oldStart, start] = [olds.next().value, 0, 0];
-  for (const { length, id } of after.entries().take(CHUNKS_MAX)) {
-    for (; old !== undefined && oldStart < start; old = olds.next().value) oldStart += old.length;
-    if (oldStart !== start || old?.length !== length || old.id?.toHex() !== id?.toHex()) {
-      differ(start, start + length);
-    }
-    start += length;
-    await slice.breathe();
-  }
-  if (start < size) differ(start, size);
-  // The last block of the shorter one has another length, and so another hash.
-  if (oldSize !== size) differ(Math.min(oldSize, size), size + blockBytes);
-  return same;
 }

@@ -3,6 +3,7 @@ import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Timestamp } from "../../9p/mod.ts";
 import type {
   Create,
+  CreateFile,
   Link,
   Logged,
   Operation,
@@ -40,13 +41,20 @@ export interface ApplierOptions {
 export class Applier {
   constructor(readonly options: ApplierOptions) {}
 
-  apply(operation: Operation, place: Logged): void {
+  /** `lost`: why the bytes of a new file cannot be read. */
+  apply(operation: Operation, place: Logged, lost?: string): void {
     const { index, unsettled, documents } = this.options;
-    if (operation.kind === "create" || operation.kind === "link") this.#freeName(operation, place);
+    if (operation.kind === "create" || operation.kind === "file" || operation.kind === "link") {
+      this.#freeName(operation, place);
+    }
     documents.apply(operation);
     switch (operation.kind) {
       case "create":
         return this.#create(operation, place);
+      case "file":
+        this.#create(operation, place);
+        unsettled.note(operation, place, lost);
+        return this.settle(operation.ino);
       case "link": {
         const { ino, parent, eid, name } = operation;
         const row = index.change(ino);
@@ -64,6 +72,7 @@ export class Applier {
         unsettled.note(operation, place);
         return this.#attributes(operation);
       case "write":
+      case "chunks":
         return unsettled.note(operation, place);
       case "settle":
         return this.settle(operation.ino);
@@ -147,7 +156,7 @@ export class Applier {
    * Frees a name that is unexpectedly taken, because the operation that removed it was lost to damage in the
    * log. The old file is kept under another name.
    */
-  #freeName({ parent, name, by, time }: Create | Link, place: Logged): void {
+  #freeName({ parent, name, by, time }: Create | CreateFile | Link, place: Logged): void {
     const { index, onDamage } = this.options;
     const before = index.edge(parent, name);
     if (before === undefined) return;
@@ -162,11 +171,12 @@ export class Applier {
     this.apply({ kind: "rename", ino, ...words, by, time }, place);
   }
 
-  #create(operation: Create, { number }: Logged): void {
+  #create(operation: Create | CreateFile, { number }: Logged): void {
     const { index, documents } = this.options;
     const { ino, parent, eid, name, time } = operation;
     const row = newNode(operation, time, number);
     row.author = documents.author;
+    if (operation.kind === "file") [row.atime, row.mtime] = [operation.atime, operation.mtime];
     index.addNode(row, documents.idOf(ino));
     index.addEdge(parent, { eid, name, ino });
     this.#entered(parent, row, operation, { number });

@@ -8,7 +8,7 @@ const TRANSACTIONS_MAX = 2000;
 /** A checkpoint is also due when the WAL has grown by this much, or less on a nearly full disk. */
 const WAL_BYTES_MAX = 32 * 1024 * 1024;
 /** For a full disk: the most that one operation adds to the WAL, and the smallest size of a transaction. */
-const OPERATION_BYTES = 8192;
+const OPERATION_BYTES = 16_384;
 const OPERATIONS_MIN = 16;
 
 export interface CheckpointsOptions {

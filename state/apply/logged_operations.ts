@@ -2,11 +2,13 @@ import { S } from "../../9p/qid.ts";
 import { killPoint } from "../../lib/supervisor/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";
-import { decode, type Logged, type Operation, RECORD_TYPES } from "../operation/mod.ts";
+import { type CreateFile, decode, type Logged, type Operation } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
 import type { LostWrite, Together } from "../volume/mod.ts";
 import type { Applier } from "./applier.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
+import { bytesOf } from "../ingest/mod.ts";
+import { isName } from "../entries/mod.ts";
 
 /** The most operations, and bytes of payload, in one transaction. */
 const OPERATIONS_MAX = 5000;
@@ -63,7 +65,7 @@ export class LoggedOperations {
     const mayEnd = () => !together.some(({ from, to }) => applied > from && applied < to);
     const onDamage = (found: LogDamage) => {
       const { first, last } = found;
-      const outcome = this.#takeDamaged(found);
+      const outcome = this.#takeDamaged(found, applier);
       damage.push(outcome ?? `Operations ${first} to ${last} are damaged in the log and were skipped`);
       if (!found.isMended) applied = Math.max(applied, last);
     };
@@ -88,7 +90,7 @@ export class LoggedOperations {
       applied = number;
       time = sec;
       lastSegment = segment;
-      bytes += payload.byteLength;
+      bytes += operation.kind === "chunks" ? bytesOf(operation.table) : payload.byteLength;
       const isBoundary = operation.kind === "snapshot";
       if (isBoundary || (++operations >= OPERATIONS_MAX || bytes >= BYTES_MAX) && mayEnd()) break;
     }
@@ -101,19 +103,20 @@ export class LoggedOperations {
   resume(applied: number, damage: string[]): void {
     const unsettled = this.#index.unsettled();
     if (unsettled.size === 0) return;
+    for (const ino of unsettled.keys()) this.#unsettled.resume(ino);
     const from = Math.min(...unsettled.values());
     const onDamage = (found: LogDamage) => {
       const { first, last } = found;
-      const outcome = this.#takeDamaged(found, unsettled);
+      const outcome = this.#takeDamaged(found, undefined, unsettled);
       damage.push(
         outcome ?? `Operations ${first} to ${last} are damaged in the log: the data that they wrote is lost`,
       );
     };
     for (const record of this.#log.records(from, { to: applied, onDamage, mends: true })) {
       const { number, type, payload } = record;
-      if (type !== RECORD_TYPES.write && type !== RECORD_TYPES.attributes) continue;
       const operation = decode(type, payload);
-      if (operation.kind !== "write" && operation.kind !== "attributes") continue;
+      const { kind } = operation;
+      if (kind !== "write" && kind !== "attributes" && kind !== "file" && kind !== "chunks") continue;
       const first = unsettled.get(operation.ino);
       if (first === undefined || number < first) continue;
       this.#unsettled.note(operation, placeOf(record, operation));
@@ -133,25 +136,27 @@ export class LoggedOperations {
    */
   #takeDamaged(
     { first, last, isMended, found, segment, offset, bytes }: LogDamage,
+    applier: Applier | undefined,
     unsettled?: ReadonlyMap<number, number>,
   ): string | undefined {
     if (isMended) return `Operation ${first} was damaged in the log, and is repaired`;
-    if (first !== last || found?.type !== RECORD_TYPES.write) return undefined;
+    if (first !== last || found === undefined) return undefined;
     try {
       const operation = decode(found.type, found.payload);
-      if (operation.kind !== "write") return undefined;
-      const { ino, offset: start, bytes: written } = operation;
-      const row = this.#index.node(ino);
-      if (row === undefined || (row.mode & S.IFMT) !== S.IFREG || !Number.isSafeInteger(start) || start < 0) {
-        return undefined;
-      }
+      if (operation.kind !== "write" && operation.kind !== "file") return undefined;
+      const { ino, bytes: written } = operation;
+      const start = operation.kind === "write" ? operation.offset : 0;
+      const creates = operation.kind === "file" && applier !== undefined;
+      const fits = creates ? this.#isNewFile(operation) : this.#typeOf(ino) === S.IFREG;
+      if (!fits || !Number.isSafeInteger(start) || start < 0) return undefined;
       const from = unsettled?.get(ino);
       if (unsettled !== undefined && (from === undefined || first < from)) return undefined;
       const lost =
         `The ${written.byteLength} bytes at ${start} that operation ${first} wrote to file ${ino} are ` +
         `damaged in ${LOG}: write them again`;
       const position = offset + bytes - written.byteLength;
-      this.#unsettled.note(operation, { number: first, segment, position }, lost);
+      if (creates) applier.apply(operation, { number: first, segment, position }, lost);
+      else this.#unsettled.note(operation, { number: first, segment, position }, lost);
       this.#lost.push({ number: first, ino, reason: lost });
       return lost;
     } catch {
@@ -159,11 +164,25 @@ export class LoggedOperations {
       return undefined;
     }
   }
+
+  /** Whether the unverified fields of a damaged record make sense. */
+  #isNewFile({ ino, eid, parent, name, mode, time, atime, mtime }: CreateFile): boolean {
+    return [ino, eid].every((number) => number > 0 && number < 2 ** 48 && number % 2 === 0) &&
+      [time, atime, mtime].every(({ sec, nsec }) =>
+        Number.isInteger(sec) && Math.abs(sec) <= 2 ** 51 && nsec < 1e9
+      ) &&
+      (mode & S.IFMT) === S.IFREG && isName(name) && this.#typeOf(parent) === S.IFDIR &&
+      this.#typeOf(ino) === 0;
+  }
+
+  #typeOf(ino: number): number {
+    return (this.#index.node(ino)?.mode ?? 0) & S.IFMT;
+  }
 }
 
 /** A write's data is either in a spool or at the end of its record. */
 function placeOf({ number, payload, segment, offset, body }: LogRecord, operation: Operation): Logged {
   if (body !== undefined) return { number, ...body };
-  const bytes = operation.kind === "write" ? operation.bytes.byteLength : 0;
+  const bytes = "bytes" in operation ? operation.bytes.byteLength : 0;
   return { number, segment, position: offset + payload.byteLength - bytes };
 }

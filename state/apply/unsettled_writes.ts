@@ -1,6 +1,7 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
-import type { Logged, SetAttributes, Span, Write } from "../operation/mod.ts";
+import type { AppendChunks, CreateFile, Logged, SetAttributes, Span, Write } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
+import { spansOf } from "../ingest/mod.ts";
 
 /** The writes to a file since its last version. */
 export interface FileWrites {
@@ -21,8 +22,8 @@ export class UnsettledWrites {
   readonly #files = new Map<number, FileWrites>();
   /** The files for which settling failed. */
   readonly #left = new Set<number>();
-  /** The files that became settled or unsettled since the last transaction. */
-  readonly #changed = new Set<number>();
+  /** The files that became settled or unsettled since the last transaction, and whether the index may have a row for each. */
+  readonly #changed = new Map<number, boolean>();
 
   get files(): ReadonlyMap<number, FileWrites> {
     return this.#files;
@@ -46,7 +47,11 @@ export class UnsettledWrites {
     return first;
   }
 
-  note(operation: Write | SetAttributes, { number, segment, position }: Logged, lost?: string): void {
+  note(
+    operation: Write | SetAttributes | CreateFile | AppendChunks,
+    { number, segment, position }: Logged,
+    lost?: string,
+  ): void {
     const { ino } = operation;
     let file = this.#files.get(ino);
     if (operation.kind === "attributes" && operation.size === undefined) {
@@ -56,7 +61,7 @@ export class UnsettledWrites {
     if (file === undefined) {
       file = { first: number, spans: [], version: number, by: operation.by, time: undefined };
       this.#files.set(ino, file);
-      this.#changed.add(ino);
+      if (!this.#changed.has(ino)) this.#changed.set(ino, false);
     }
     this.#left.delete(ino);
     file.version = number;
@@ -65,10 +70,20 @@ export class UnsettledWrites {
       const { offset, bytes } = operation;
       file.spans.push({ number, start: offset, end: offset + bytes.byteLength, segment, position, lost });
       file.time = operation.time;
+    } else if (operation.kind === "file") {
+      file.spans.push({ number, start: 0, end: operation.bytes.byteLength, segment, position, lost });
+    } else if (operation.kind === "chunks") {
+      for (const span of spansOf(operation, { number, segment, position })) file.spans.push(span);
+      file.time = operation.time;
     } else {
       file.spans.push({ number, start: undefined, end: operation.size!, segment, position });
       file.time = undefined;
     }
+  }
+
+  /** Call for a file that the index lists as unsettled, before its writes are noted again. */
+  resume(ino: number): void {
+    this.#changed.set(ino, true);
   }
 
   take(ino: number): FileWrites | undefined {
@@ -76,7 +91,7 @@ export class UnsettledWrites {
     if (file === undefined) return undefined;
     this.#files.delete(ino);
     this.#left.delete(ino);
-    this.#changed.add(ino);
+    if (!this.#changed.has(ino)) this.#changed.set(ino, true);
     return file;
   }
 
@@ -93,7 +108,10 @@ export class UnsettledWrites {
 
   /** Stores the changes to the set of unsettled files in the open transaction. */
   write(index: IndexWriter): void {
-    for (const ino of this.#changed) index.setUnsettled(ino, this.#files.get(ino)?.first);
+    for (const [ino, hasRow] of this.#changed) {
+      const first = this.#files.get(ino)?.first;
+      if (hasRow || first !== undefined) index.setUnsettled(ino, first);
+    }
     this.#changed.clear();
   }
 }

@@ -109,6 +109,11 @@ export class ContentBuilder {
     this.#cutter.write(bytes);
   }
 
+  /** Adds a chunk that is stored already, or without an id a hole. Not to be mixed with `write` and `zeros`. */
+  add(length: number, id: Uint8Array | undefined): void {
+    this.#lists.add(length, id);
+  }
+
   /** Equivalent to writing `count` zeros, in constant time. */
   zeros(count: number): void {
     this.#cutter.zeros(count);

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { findCut } from "./rolling_hash.ts";
 
 /** Bounds of a chunk in bytes. The last one of a run of data may be shorter. */
 export const CHUNK_MIN = 16384;
@@ -39,20 +40,6 @@ export function cutPoint(gear: GearTable, bytes: Uint8Array, from: number, to: n
   if (to - from <= CHUNK_MIN) return to;
   const middle = Math.min(to, from + CHUNK_AVERAGE);
   const end = Math.min(to, from + CHUNK_MAX);
-  return find(gear, bytes, from + CHUNK_MIN, middle, BITS_BEFORE) ||
-    find(gear, bytes, middle, end, BITS_BEHIND) || end;
-}
-
-/** The window of the rolling hash, in bytes. */
-const HASH_WINDOW = 32;
-
-/** The first cut point after a byte in from…end, or 0. Unrolling the loop makes it slower (cut_bench.ts). */
-function find(gear: GearTable, bytes: Uint8Array, from: number, end: number, shift: number): number {
-  let hash = 0;
-  for (let at = from - HASH_WINDOW; at < from; at++) hash = (hash << 1) + gear[bytes[at]] | 0;
-  for (let at = from; at < end; at++) {
-    hash = (hash << 1) + gear[bytes[at]] | 0;
-    if (hash >>> shift === 0) return at + 1;
-  }
-  return 0;
+  return findCut(gear, bytes, from + CHUNK_MIN, middle, 1 << BITS_BEFORE) ||
+    findCut(gear, bytes, middle, end, 1 << BITS_BEHIND) || end;
 }

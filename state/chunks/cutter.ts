@@ -69,16 +69,22 @@ export class Cutter {
 
   /** Buffers the bytes and emits every chunk whose end is certain, which takes CHUNK_MAX bytes of data. */
   #take(bytes: Uint8Array, from: number, to: number): void {
+    const start = from;
     while (from < to) {
       if (this.#from === this.#to && to - from >= CHUNK_MAX) {
         from = this.#cut(bytes, from, to);
         continue;
       }
-      const count = Math.min(to - from, this.#room(to - from));
+      const wanted = Math.min(to - from, CHUNK_MAX - (this.#to - this.#from));
+      const count = Math.min(wanted, this.#room(wanted));
       this.#buffer.set(bytes.subarray(from, from + count), this.#to);
       this.#to += count;
       from += count;
-      while (this.#to - this.#from >= CHUNK_MAX) this.#from = this.#cut(this.#buffer, this.#from, this.#to);
+      if (this.#to - this.#from < CHUNK_MAX) continue;
+      this.#from = this.#cut(this.#buffer, this.#from, this.#to);
+      // Once the bytes of earlier writes are cut, the rest is cut where it lies.
+      const rest = from - (this.#to - this.#from);
+      if (rest >= start && to - rest >= CHUNK_MAX) [from, this.#from, this.#to] = [rest, 0, 0];
     }
   }
 

@@ -6,6 +6,8 @@ export const PACK_BYTES = 256 << 20;
 /** Offsets in a pack have 30 bits. */
 const ADOPTED_BYTES_MAX = 512 << 20;
 const OPEN_MAX = 64;
+/** The disk gets each stretch of this size at once, so that the sync has little left to do. */
+const WRITEBACK_BYTES = 4 << 20;
 
 /** A pack's file name, such as `000001`. */
 export function packName(pack: number): string {
@@ -146,6 +148,8 @@ export class PackWriter extends Packs {
     // The next append overwrites any bytes that a failed write leaves past the end.
     file.pwrite(bytes, offset);
     this.#end = offset + bytes.length;
+    const whole = this.#end - this.#end % WRITEBACK_BYTES;
+    if (whole > offset) file.startWriteback?.(whole - WRITEBACK_BYTES, WRITEBACK_BYTES);
     this.#dirty.set(this.#pack, { file, change: ++this.#changes });
     return { pack: this.#pack, offset };
   }
@@ -161,9 +165,8 @@ export class PackWriter extends Packs {
     const { inode, links, size } = disk.stat(path);
     // The file is already a pack if a crash undid the transaction that adopted it. It must not become two
     // packs: a hole punched in one would also be in the other.
-    const adopted = links > 1
-      ? this.list().findLast((pack) => disk.stat!(this.path(pack)).inode === inode)
-      : undefined;
+    const isIt = (pack: number) => pack > 0 && disk.stat!(this.path(pack)).inode === inode;
+    const adopted = links === 1 ? undefined : isIt(this.#pack) ? this.#pack : this.list().findLast(isIt);
     if (adopted !== undefined) return adopted;
     if (size > ADOPTED_BYTES_MAX || !isWorthIt(size) || !disk.link(path, this.path(this.#pack + 1))) {
       return undefined;

@@ -1,10 +1,12 @@
 import {
   appendToTail,
+  CHUNK_MAX,
   CHUNK_MIN,
   type ChunkIndex,
   ChunkReader,
   type ChunkSink,
   ChunkStore,
+  chunkSum,
   ContentBuilder,
   decodeDescriptor,
   type Descriptor,
@@ -22,6 +24,7 @@ import { Extents, type ExtentSource, type Span } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import { NewChunks } from "./new_chunks.ts";
+import { entriesOf } from "../ingest/mod.ts";
 
 /** Bytes taken from the log at once. */
 const STEP = 1 << 20;
@@ -71,7 +74,9 @@ export class ContentWriter {
     let now: Descriptor;
     try {
       if (!room.takeForVersion(copied)) throw diskFull(PACKS);
-      now = content === null || extents.baseEnd === 0
+      now = areOnlyChunks(spans, size)
+        ? this.#append(chunks, content, spans)
+        : content === null || extents.baseEnd === 0
         ? this.#build(chunks, extents)
         : this.#change(chunks, decodeDescriptor(content), extents);
       chunks.pack();
@@ -108,9 +113,12 @@ export class ContentWriter {
    * peer that receives wrong bytes treats this replica as dishonest.
    */
   chunk(id: Uint8Array): Uint8Array | undefined {
-    if (this.store.index.find(id) === undefined) return undefined;
+    const place = this.store.index.find(id);
+    if (place === undefined || place.length > CHUNK_MAX) return undefined;
     try {
-      return this.reader.chunk(id, true);
+      const bytes = new Uint8Array(place.length);
+      this.store.packs.read(place.pack, place.offset, bytes);
+      return place.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
     } catch {
       return undefined;
     }
@@ -151,6 +159,24 @@ export class ContentWriter {
 
   close(): void {
     this.store.packs.close();
+  }
+
+  /** Lists the old chunks and those of the tables. The writer of the tables has cut the file as one stream. */
+  #append(chunks: NewChunks, content: Uint8Array | null, spans: readonly Span[]): Descriptor {
+    const builder = new ContentBuilder(chunks);
+    for (const { length, id } of content ? this.reader.open(decodeDescriptor(content)).entries() : []) {
+      builder.add(length, id);
+    }
+    for (const { spool, position, table } of spans.flatMap((span) => span.chunks ?? [])) {
+      let offset = position;
+      for (const { length, id, sum } of entriesOf(table)) {
+        builder.add(length, id);
+        if (id === undefined) continue;
+        chunks.putSpooled(spool, { id, offset, length, sum });
+        offset += length;
+      }
+    }
+    return builder.finish();
   }
 
   /** Builds the content of a file in which nothing of an earlier version is visible. */
@@ -214,4 +240,14 @@ export class ContentWriter {
   #source(base: ExtentSource["base"]): ExtentSource {
     return { log: (segment, position, into) => this.#log.read(segment, position, into), base };
   }
+}
+
+/** Whether nothing but tables of chunks has followed a version of this size. */
+function areOnlyChunks(spans: readonly Span[], size: number): boolean {
+  let last: Span | undefined;
+  for (const span of spans) {
+    if (span.chunks?.offset === (last?.end ?? size)) last = span;
+    else if (span.number !== last?.number) return false;
+  }
+  return true;
 }

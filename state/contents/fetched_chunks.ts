@@ -2,7 +2,7 @@ import type { ChunkPlace } from "../chunks/mod.ts";
 import type { ContentWriter } from "./content_writer.ts";
 
 /** Fetched chunks are indexed after this many bytes, unless a transaction indexes them sooner. */
-const PENDING_BYTES = 16 * 1024 * 1024;
+const PENDING_BYTES = 64 * 1024 * 1024;
 
 interface Fetched {
   readonly id: Uint8Array;
@@ -57,6 +57,15 @@ export class FetchedChunks {
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes >= PENDING_BYTES) this.flush();
     return true;
+  }
+
+  /** The bytes of a chunk that is not indexed yet. */
+  pending(id: Uint8Array): Uint8Array | undefined {
+    const place = this.#pending.get(id.toHex())?.place;
+    if (place === undefined) return undefined;
+    const bytes = new Uint8Array(place.length);
+    this.#contents.store.packs.read(place.pack, place.offset, bytes);
+    return bytes;
   }
 
   /** Protects a chunk from garbage collection until the exchange `by` is released. */

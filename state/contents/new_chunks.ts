@@ -3,10 +3,7 @@ import { type LogReader, spoolPath } from "../log/mod.ts";
 import type { Extents } from "../operation/mod.ts";
 import { LOG } from "../guard/mod.ts";
 
-/**
- * A spool becomes a pack if its new chunks have at least this size and fill this fraction of it. Otherwise
- * they are copied.
- */
+/** A spool of this size becomes a pack if new chunks fill this fraction of the file's part of it. Otherwise they are copied. */
 const ADOPTED_BYTES_MIN = 1024 * 1024;
 const ADOPTED_PART_MIN = 7 / 8;
 
@@ -37,6 +34,9 @@ export class NewChunks implements ChunkSink {
   readonly #placed: { readonly id: Uint8Array; readonly place: ChunkPlace }[] = [];
   readonly #spooled = new Map<number, SpooledChunk[]>();
 
+  /** How many bytes this file has in each spool that it may share with others. */
+  readonly #shares = new Map<number, number>();
+
   constructor(options: NewChunksOptions) {
     this.#options = options;
     this.gear = options.store.gear;
@@ -58,11 +58,30 @@ export class NewChunks implements ChunkSink {
     return id;
   }
 
+  /** Takes a chunk that was hashed on its way into a spool. It is read only if the store may have it already. */
+  putSpooled(segment: number, chunk: SpooledChunk): void {
+    const { store, log } = this.#options;
+    const { id, offset, length } = chunk;
+    this.#shares.set(segment, (this.#shares.get(segment) ?? 0) + length);
+    const name = String.fromCharCode(...id);
+    if (this.#seen.has(name)) return;
+    this.#seen.add(name);
+    if (store.index.find(id) !== undefined) {
+      const bytes = new Uint8Array(length);
+      log.read(segment, offset, bytes);
+      // A damaged spool must not replace a stored chunk.
+      if (store.has(id, bytes) || chunkSum(id, bytes) !== chunk.sum) return;
+    }
+    this.#spooled.getOrInsert(segment, []).push(chunk);
+  }
+
   /** Moves the spooled chunks into packs, by adopting their spool or by copying them. */
   pack(): void {
     const { store, log } = this.#options;
     for (const [segment, chunks] of this.#spooled) {
-      const pack = this.#adopt(spoolPath(LOG, segment), chunks);
+      // Throws EIO if the spool is missing or cut short.
+      log.read(segment, chunks.at(-1)!.offset + chunks.at(-1)!.length - 1, new Uint8Array(1));
+      const pack = this.#adopt(segment, chunks);
       for (const { id, ...place } of chunks) {
         if (pack !== undefined) {
           this.#placed.push({ id, place: { pack, keyId: 0, ...place } });
@@ -77,14 +96,20 @@ export class NewChunks implements ChunkSink {
 
   /** Adds the chunks to the index. Call after `pack`. */
   addToIndex(): void {
-    for (const { id, place } of this.#placed) this.#options.store.enter(id, place);
+    const { store } = this.#options;
+    for (const { id, place } of this.#placed) {
+      // Bytes that were never read here do not count as verified.
+      if (this.#shares.size > 0) store.index.add(id, place);
+      else store.enter(id, place);
+    }
   }
 
-  #adopt(path: string, chunks: readonly SpooledChunk[]): number | undefined {
+  #adopt(segment: number, chunks: readonly SpooledChunk[]): number | undefined {
     const { store, hasRoom } = this.#options;
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     const isWorthIt = (size: number) =>
-      bytes >= Math.max(ADOPTED_BYTES_MIN, size * ADOPTED_PART_MIN) || !hasRoom(bytes);
-    return store.packs.adopt(path, isWorthIt);
+      size >= ADOPTED_BYTES_MIN && bytes >= (this.#shares.get(segment) ?? size) * ADOPTED_PART_MIN ||
+      !hasRoom(bytes);
+    return store.packs.adopt(spoolPath(LOG, segment), isWorthIt);
   }
 }

@@ -47,6 +47,8 @@ export type Wish = {
   heals: boolean;
   /** Send this replica's statement only, and none of the others'. */
   isBrief?: boolean;
+  /** Large contents may follow their records, in later sessions. */
+  yields?: boolean;
   /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
   contents?: ContentsChoice;
   /** With `choose`: evict the contents of files that have not changed since this transaction. */
@@ -63,6 +65,7 @@ const wish = object<Wish>({
   settles: optional(flag, false),
   heals: optional(flag, false),
   isBrief: optional(flag),
+  yields: optional(flag),
   contents: optional(oneOf(CONTENTS)),
   evictsUpTo: optional(count),
 });

@@ -162,13 +162,13 @@ export class ExchangeSessions {
     if (wish.do === "state") return this.#sendState(exchange);
     if (wish.do === "rejoin") return this.#rejoin(exchange);
     if (wish.do === "fetch") return this.#serveDemands(exchange);
-    const { name, peer, heals, isBrief, isDry, contents, settles } = wish;
+    const { name, peer, heals, isBrief, isDry, contents, settles, yields } = wish;
     // If that fails, as on a full disk, exchange the versions that exist.
     if (settles) await this.#options.settle().catch(() => {});
     // The exchange may have ended during the wait.
     if (this.#open.get(exchange.id) !== exchange) return;
     const store = this.#options.store({
-      ...{ name, peer, heals, isBrief, take: this.#options.take },
+      ...{ name, peer, heals, isBrief, yields, take: this.#options.take },
       ...isDry ? {} : { contents },
     });
     exchange.session = new Session(store);

@@ -7,6 +7,7 @@ import { type ReplicaParts, ReplicaStore, type ReplicaStoreOptions } from "./rep
 import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents/mod.ts";
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
+import { PutOffContents } from "./put_off_contents.ts";
 
 /**
  * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
@@ -17,7 +18,7 @@ const FOUND = "found";
 
 /** How this replica presents itself in one exchange. `contents` changes its choice permanently. */
 export type CopyOptions =
-  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer">
+  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer" | "yields">
   & { readonly contents?: ContentsChoice };
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
@@ -38,10 +39,12 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
 /** The Keeper's replication side: it presents this replica to peers, and applies their records and states. */
 export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
+  readonly #putOff: PutOffContents;
   readonly merged = new MergedFiles();
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
+    this.#putOff = new PutOffContents(options.contents.reader);
   }
 
   /** The paths of the remembered text merges since the total was `count`. */
@@ -59,6 +62,7 @@ export class ReplicaKeeper {
       documents: this.#options.documents(),
       isOnDemand: (choice ?? before) === "on-demand",
       durable: beShared,
+      putOff: this.#putOff,
     });
   }
 
@@ -160,6 +164,7 @@ export class ReplicaKeeper {
     for (const content of contents) {
       const piece = store.pieceOf(content);
       if (piece) this.#noteLacking(piece, store.putsOff!(content));
+      if (piece && !store.putsOff!(content)) this.#putOff.add(piece);
     }
   }
 

@@ -1,4 +1,4 @@
-import { decodeDescriptor } from "../chunks/mod.ts";
+import { decodeDescriptor, List } from "../chunks/mod.ts";
 import { type Authors, packRecord, packSeen, type SignedRecord } from "../record/mod.ts";
 import {
   type AbsentRows,
@@ -29,6 +29,7 @@ import { whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
+import type { PutOffContents } from "./put_off_contents.ts";
 
 /** An estimate of a record's size in the database. */
 const RECORD_ROWS_BYTES = 1024;
@@ -69,6 +70,9 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   readonly isBrief?: boolean;
   /** Fetch contents only when they are read, unless a merge needs them. */
   readonly isOnDemand: boolean;
+  /** Large contents may follow their records. */
+  readonly yields?: boolean;
+  readonly putOff: PutOffContents;
   /** Makes all commits durable. */
   durable(): void;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
@@ -77,6 +81,7 @@ export interface ReplicaStoreOptions extends ReplicaParts {
 /** Implements SyncStore on a volume's database and packs, for one exchange. */
 export class ReplicaStore implements SyncStore, Disposable {
   readonly self: Self;
+  readonly nowMs: (() => number) | undefined;
   readonly #options: ReplicaStoreOptions;
   /** The ids of stored chunks that are damaged. */
   readonly #damaged = new Set<string>();
@@ -84,6 +89,7 @@ export class ReplicaStore implements SyncStore, Disposable {
   constructor(options: ReplicaStoreOptions) {
     this.#options = options;
     const { index, documents, name, isOnDemand, peer } = options;
+    if (options.yields && !options.heals && !isOnDemand) this.nowMs = () => performance.now();
     this.self = {
       volume: new TextEncoder().encode(String(index.meta("volume"))),
       format: EXCHANGE_FORMAT,
@@ -181,8 +187,8 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   piecesOf({ id, depth, size }: Piece): Piece[] {
     const { fetched, contents } = this.#options;
-    fetched.flush();
-    return contents.reader.list(id, size).list.parts(depth);
+    const bytes = fetched.pending(id);
+    return (bytes ? new List(bytes, size) : contents.reader.list(id, size).list).parts(depth);
   }
 
   chunk(id: Uint8Array): Uint8Array | undefined {
@@ -204,6 +210,9 @@ export class ReplicaStore implements SyncStore, Disposable {
         yield piece;
       }
     }
+    const ordered = this.nowMs ? this.#options.putOff.take(this) : [];
+    if (ordered === undefined) return;
+    yield* ordered;
     // Includes chunks that arrived for a cancelled read. They are not requested again, but are entered with
     // the rest.
     yield* absent.all(!isOnDemand);
@@ -211,6 +220,7 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   /** Releases the chunks that were protected for this exchange. */
   [Symbol.dispose](): void {
+    this.#options.putOff.release(this);
     this.#options.fetched.release(this);
   }
 

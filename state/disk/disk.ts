@@ -68,6 +68,8 @@ export interface DiskFile {
    * If it throws (ENOSPC, EIO, EDQUOT), some of them may have been written.
    */
   pwrite(bytes: Uint8Array, offset: number): void;
+  /** Begins to write a range to the disk, without waiting. It makes nothing durable. */
+  startWriteback?(offset: number, length: number): void;
   /** Maps whole pages from `offset` on into memory. Undefined if that fails. */
   map?(offset: number, length: number): DiskMapping | undefined;
   /** Sets the file's size, by truncating it or extending it with zeros. */

@@ -191,6 +191,11 @@ class RealFile implements DiskFile {
     }
   }
 
+  startWriteback(offset: number, length: number): void {
+    const SYNC_FILE_RANGE_WRITE = 2;
+    c.sync_file_range(this.#open(), offset, length, SYNC_FILE_RANGE_WRITE);
+  }
+
   map(offset: number, length: number): DiskMapping | undefined {
     const pointer = c.mmap(0, length, PROT_READ, MAP_SHARED, this.#open(), offset);
     const address = Number(Deno.UnsafePointer.value(pointer));

@@ -1,5 +1,5 @@
 import type { Timestamp } from "../../9p/mod.ts";
-import type { Create, Link, Operation, Rename, SetAttributes } from "../operation/mod.ts";
+import type { Create, CreateFile, Link, Operation, Rename, SetAttributes } from "../operation/mod.ts";
 import { type IndexWriter, type NodeRow, ROOT_INO, sameTime, type SqliteTreeIndex } from "../store/mod.ts";
 import {
   type At,
@@ -45,6 +45,7 @@ export class DocumentOperations {
     const { index, writer, affected } = this.#options;
     switch (operation.kind) {
       case "create":
+      case "file":
         return this.#create(operation);
       case "link": {
         const { ino, parent: parentIno, name, time } = operation;
@@ -106,15 +107,18 @@ export class DocumentOperations {
     affected.compare(as);
   }
 
-  #create(operation: Create): void {
+  #create(operation: Create | CreateFile): void {
     const { author, writer, affected } = this.#options;
     const { ino, parent: parentIno, name, mode, uid, gid, flags, rdev, target, time } = operation;
     const parent = this.#id(parentIno);
     if (!parent) return;
     const node = nodeId(author, ino);
     affected.addedName(node, parent, name);
-    const times = { atime: time, mtime: time, ctime: time };
-    writer.create({ node, parent, name }, attributesOf({ mode, uid, gid, rdev, target, ...times }));
+    const { atime, mtime } = operation.kind === "file" ? operation : { atime: time, mtime: time };
+    writer.create(
+      { node, parent, name },
+      attributesOf({ mode, uid, gid, rdev, target, atime, mtime, ctime: time }),
+    );
     if (flags !== 0) writer.setxattr(node, FLAGS_XATTR, new Uint8Array([flags]), time);
   }
 

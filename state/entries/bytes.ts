@@ -108,7 +108,7 @@ export class Packer {
 
 /**
  * Decodes a value, and throws Malformed at the first byte that Packer would not have written. Returns copies,
- * except from `restView`.
+ * except from `view` and `restView`.
  */
 export class Unpacker {
   readonly #bytes: Uint8Array;
@@ -139,7 +139,7 @@ export class Unpacker {
   }
 
   raw(count: number): Uint8Array {
-    return this.#view(count).slice();
+    return this.view(count).slice();
   }
 
   bytes(max: number): Uint8Array {
@@ -147,7 +147,7 @@ export class Unpacker {
   }
 
   text(max: number): string {
-    const bytes = this.#view(this.number(max));
+    const bytes = this.view(this.number(max));
     // As in packing, a call of the decoder costs more than a short text in ASCII.
     if (bytes.length < SHORT_BYTES) {
       let text = "";
@@ -162,7 +162,7 @@ export class Unpacker {
   }
 
   author(): Author {
-    return authorOf(this.#view(AUTHOR_BYTES));
+    return authorOf(this.view(AUTHOR_BYTES));
   }
 
   stamp(expected: Author): Stamp {
@@ -188,7 +188,7 @@ export class Unpacker {
 
   /** A view of the remaining bytes. */
   restView(): Uint8Array {
-    return this.#view(this.#bytes.length - this.#at);
+    return this.view(this.#bytes.length - this.#at);
   }
 
   end(): void {
@@ -198,7 +198,7 @@ export class Unpacker {
   }
 
   /** Deno keeps no array on V8's heap, so even a copy of 8 bytes takes nine times as long as a view. */
-  #view(count: number): Uint8Array {
+  view(count: number): Uint8Array {
     if (count > this.#bytes.length - this.#at) throw new Malformed("It ends too early");
     this.#at += count;
     return this.#bytes.subarray(this.#at - count, this.#at);

@@ -183,6 +183,11 @@ export class Log {
     }
   }
 
+  /** For spools that are filled before their records are appended. */
+  get spools(): Pick<Spools, "lend" | "syncLent" | "release"> {
+    return this.#spools;
+  }
+
   /** Ends one stream, or all. The spool of an ended stream never changes again. */
   endStream(stream?: number): void {
     this.#spools.end(stream);

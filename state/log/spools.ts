@@ -15,6 +15,8 @@ import { get32, get64, put32, put64 } from "./record.ts";
 export const SPOOLED = 0x80;
 const REFERENCE_BYTES = 24;
 
+/** A lent spool has no first record yet, so it gets a random number beyond all records. */
+const LENT_FROM = 2 ** 51;
 const SPOOL_NAME = /^\d{10,16}\.spool$/;
 
 /** Where the body of a record is. */
@@ -109,7 +111,7 @@ export class Spools extends SpoolReader {
     super(disk, folder);
     for (const name of disk.list(folder).filter((name) => SPOOL_NAME.test(name))) {
       const segment = -parseInt(name, 10);
-      if (-segment > last) disk.remove(`${folder}/${name}`);
+      if (-segment > last && -segment < LENT_FROM) disk.remove(`${folder}/${name}`);
       else this.#all.set(segment, { segment, last, end: this.file(segment).size(), isDirty: synced < last });
     }
   }
@@ -137,6 +139,26 @@ export class Spools extends SpoolReader {
     put32(reference, 16, body.length);
     put32(reference, 20, crc32(body));
     return { place: { segment, position }, reference };
+  }
+
+  /** Makes an empty spool that the caller fills. It stays until `release`, or else until the next opening has replayed the log. */
+  lend(): { segment: number; path: string } {
+    const segment = -LENT_FROM - Math.floor(Math.random() * LENT_FROM);
+    const path = spoolPath(this.folder, segment);
+    this.files.set(segment, this.disk.open(path, { create: true, exclusive: true }));
+    this.#all.set(segment, { segment, last: Infinity, end: 0, isDirty: false });
+    return { segment, path };
+  }
+
+  async syncLent(segment: number): Promise<void> {
+    await Promise.all([this.file(segment).sync(), this.disk.syncFolder(this.folder)]);
+  }
+
+  /** No record after `last` refers to this lent spool. Without `last`, none does. */
+  release(segment: number, last: number | undefined): void {
+    const spool = this.#all.get(segment)!;
+    if (last === undefined) this.#remove(spool);
+    else Object.assign(spool, { last, end: this.file(segment).size() });
   }
 
   /** Removes a spool begun for record `number`, whose append failed. The next record reuses the number. */

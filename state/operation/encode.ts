@@ -2,7 +2,7 @@ import { NineError } from "../../os/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
 import { Packer, Unpacker } from "./packer.ts";
 
-/** An operation as a log record. For a write it lacks the data, which the caller appends. */
+/** An operation as a log record. For a write or a file it lacks the data, which the caller appends. */
 export interface Encoded {
   readonly type: number;
   /** A view that is valid until the next `encode`. */
@@ -18,9 +18,16 @@ export function encode(operation: Operation): Encoded {
   packer.begin().text(operation.by).time(operation.time);
   switch (operation.kind) {
     case "create":
+    case "file":
       packer.integer(operation.ino).integer(operation.parent).integer(operation.eid).text(operation.name)
         .u32(operation.mode).text(operation.uid).text(operation.gid).u8(operation.flags)
         .integer(operation.rdev).text(operation.target);
+      if (operation.kind === "file") packer.time(operation.atime).time(operation.mtime);
+      break;
+    case "chunks":
+      packer.integer(operation.ino).integer(operation.offset).integer(operation.spool).integer(
+        operation.position,
+      ).bytes(operation.table);
       break;
     case "link":
       packer.integer(operation.ino).integer(operation.parent).integer(operation.eid).text(operation.name);
@@ -68,7 +75,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
   const time = from.time();
   switch (type) {
     case RECORD_TYPES.create:
-      return {
+    case RECORD_TYPES.file: {
+      const created = {
         kind: "create",
         by,
         time,
@@ -82,6 +90,20 @@ export function decode(type: number, payload: Uint8Array): Operation {
         flags: from.u8(),
         rdev: from.integer(),
         target: from.text(),
+      } as const;
+      if (type === RECORD_TYPES.create) return created;
+      return { ...created, kind: "file", atime: from.time(), mtime: from.time(), bytes: from.rest() };
+    }
+    case RECORD_TYPES.chunks:
+      return {
+        kind: "chunks",
+        by,
+        time,
+        ino: from.integer(),
+        offset: from.integer(),
+        spool: from.integer(),
+        position: from.integer(),
+        table: from.bytes()!,
       };
     case RECORD_TYPES.link:
       return {

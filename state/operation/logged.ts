@@ -1,4 +1,5 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
+import type { Fields } from "./operation.ts";
 
 /** An operation's place in the log. */
 export interface Logged {
@@ -17,6 +18,8 @@ export interface Span extends Logged {
   readonly end: number;
   /** The reason, if the data cannot be read. */
   readonly lost?: string;
+  /** With the first span of an operation that appends chunks. */
+  readonly chunks?: Omit<Fields<"chunks">, "ino">;
 }
 
 /** A file whose writes could not be settled, for example because data that they depend on is damaged. */

@@ -7,6 +7,8 @@ import type { Principal, Timestamp } from "../../9p/mod.ts";
  */
 export type Operation =
   | Create
+  | CreateFile
+  | AppendChunks
   | Link
   | Unlink
   | Rename
@@ -43,6 +45,23 @@ export interface Create extends Of<"create"> {
   readonly rdev: number;
   /** A symlink's target. */
   readonly target: string;
+}
+
+/** Format 8: a new regular file with its times and its first version. */
+export interface CreateFile extends Omit<Create, "kind">, Of<"file"> {
+  readonly atime: Timestamp;
+  readonly mtime: Timestamp;
+  readonly bytes: Uint8Array;
+}
+
+/** Format 8: a write at the end of a file, whose bytes are cut, hashed and durable already. See state/ingest. */
+export interface AppendChunks extends Of<"chunks"> {
+  readonly ino: number;
+  readonly offset: number;
+  /** The spool as a negative segment, and the place of the first chunk in it. */
+  readonly spool: number;
+  readonly position: number;
+  readonly table: Uint8Array;
 }
 
 /** Adds a hard link to a file. */
@@ -154,6 +173,8 @@ export const RECORD_TYPES: { readonly [Kind in Operation["kind"]]: number } = {
   // 12 was a restore that referred to its snapshot by journal record.
   restore: 13,
   receive: 14,
+  file: 15,
+  chunks: 16,
 };
 
 /** The fields of one kind of operation, without those that all kinds have. */

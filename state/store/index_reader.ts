@@ -10,6 +10,7 @@ import { PastReader } from "./history/past_reader.ts";
 import { type Author, authorOf, lostName } from "../tree/mod.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";
+import { formatOf } from "./schema.ts";
 
 /**
  * Up to this many names, conflicts are counted at every call. Above it, counting takes at most
@@ -129,6 +130,10 @@ export class IndexReader implements Disposable {
   /** The number of absent chunks, not counting those that wait to be fetched on demand. */
   lacking(): number {
     return countLacking(this.#db);
+  }
+
+  get format(): number {
+    return formatOf(this.#db);
   }
 
   edge(parent: number, name: string): EdgeRow | undefined {

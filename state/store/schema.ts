@@ -7,7 +7,7 @@ import { run, transaction } from "./queries.ts";
  * The storage format that this version writes. A store with a higher number is from a newer version, and is
  * refused. Other replicas never see this number: see state/copies/exchange_format.ts.
  */
-export const FORMAT = 7;
+export const FORMAT = 8;
 
 /**
  * The oldest format that this version can serve without migrating it. An update on trial must leave the volumes readable for the
@@ -183,6 +183,8 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   `,
   // Format 7: the checksum by which reads verify a chunk. See chunkSum in state/chunks.
   "ALTER TABLE chunk ADD COLUMN sum INTEGER",
+  // Format 8: the log may have whole files and tables of chunks, and the bases of folders may have cuts.
+  "",
 ];
 
 /**

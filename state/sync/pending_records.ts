@@ -7,6 +7,8 @@ import type { Piece, Stored, SyncStore } from "./protocol/sync_store.ts";
 
 /** How many missing chunks are fetched in one round, each with its children. */
 const LACKING_AT_ONCE = 4096;
+/** Larger contents may follow their records. See `SyncStore.nowMs`. */
+const LARGE_BYTES = 16 * 1024 * 1024;
 
 /**
  * A batch of records that waits for its chunks. A batch without records repairs missing or damaged chunks.
@@ -28,7 +30,7 @@ export function pendingRecordsOf(store: SyncStore, good: Checked["good"]): Pendi
   return {
     records: good.map(({ signed }) => signed),
     ...{ contents, later },
-    fetching: new Fetching(store, roots),
+    fetching: new Fetching(store, roots, ({ size }) => size > LARGE_BYTES),
   };
 }
 
@@ -55,7 +57,7 @@ export class RepairBatches {
       else pieces.push(value);
     }
     if (pieces.length === 0) return undefined;
-    return { records: [], contents: [], later: [], fetching: new Fetching(this.#store, pieces) };
+    return { records: [], contents: [], later: [], fetching: new Fetching(this.#store, pieces, () => true) };
   }
 }
 

@@ -360,7 +360,8 @@ export class Session {
   async #apply(pending: PendingRecords): Promise<void> {
     const absent = absentIn(pending);
     this.#counters.absent += absent.length;
-    this.#counters.putOff += pending.later.length;
+    this.#counters.putOff += pending.later.length + Number(pending.fetching.hasPutOff);
+    if (pending.fetching.hasPutOff) this.#repairs = undefined;
     if (pending.records.length === 0) {
       this.#counters.absent += await this.#store.healed();
       return;

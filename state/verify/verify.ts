@@ -52,6 +52,8 @@ type OnProgress = (progress: Pick<Verified, "files" | "bytes">) => void;
 const PROBLEMS_MAX = 1000;
 /** The oldest format whose rows of files and names have the current layout. */
 const OLDEST = 3;
+/** The oldest format with today's tables. */
+const SAME_TABLES = 7;
 
 /**
  * Verifies a volume, even while a node has it open: every checksum of the index, every name and count, and
@@ -92,7 +94,10 @@ function verified(
     const { db } = read;
     db.exec("BEGIN");
     const format = formatOf(db);
-    if (format === FORMAT || what === "everything" && OLDEST <= format && format < FORMAT) {
+    if (
+      SAME_TABLES <= format && format <= FORMAT ||
+      what === "everything" && OLDEST <= format && format < FORMAT
+    ) {
       found = new Verification(db, disk, what, problems, onProgress, format).run();
     } else if (format > 0 && format < FORMAT) found = { ...none, problems, olderFormat: format };
     else {
@@ -162,7 +167,7 @@ class Verification {
       ).run();
     };
     const documents = () => this.#attempt("The documents", check);
-    const isOlder = this.format < FORMAT;
+    const isOlder = this.format < SAME_TABLES;
     const parts = this.what === "documents" ? [documents] : [
       () => this.#database(),
       () => this.#nodes(),

@@ -73,9 +73,14 @@ export class ExchangePort {
 
   /** Resolves when there is room for more. Throws EPIPE after the exchange has ended. */
   write(bytes: Uint8Array): void | Promise<void> {
+    return this.give(this.#reader.add(bytes));
+  }
+
+  /** Like `write`. Takes over the buffers of the payloads. */
+  give(frames: Iterable<Frame>): void | Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#isEnded) throw new NineError("EPIPE", "The exchange has ended: open a new one");
-    for (const frame of this.#reader.add(bytes)) {
+    for (const frame of frames) {
       this.#untaken += frame.payload.byteLength;
       this.options.post(frame);
     }

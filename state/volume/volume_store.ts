@@ -31,6 +31,7 @@ import { statusOf } from "./status.ts";
 import { VolumeEvents } from "./volume_events.ts";
 import { IndexView } from "./index/index_view.ts";
 import { WorkerListener } from "./worker_listener.ts";
+import { LentSpools } from "../ingest/mod.ts";
 
 /** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
 const CHANGES_NO_FILE = new Set<Operation["kind"]>(["receive", "settle", "forget", "snapshot", "unsnapshot"]);
@@ -63,6 +64,10 @@ export class VolumeStore {
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
   readonly openWrites: OpenWrites;
+  readonly spools: LentSpools;
+  /** The number of plain folders that are being synced with this volume. */
+  folders = 0;
+  #hasFormat8 = false;
   readonly #space: FreeSpace;
   readonly #writer: LogWriter;
   readonly #shrinker: LogShrinker;
@@ -98,6 +103,7 @@ export class VolumeStore {
     closing.subscribe(() => this.onClosing?.());
     damaged.subscribe(() => this.onDamaged?.());
     this.log = log;
+    this.spools = new LentSpools(folder, log);
     this.openedAfter = log.last;
     this.left = left;
     this.lock = lock;
@@ -214,6 +220,11 @@ export class VolumeStore {
     return this.#view.index;
   }
 
+  /** Whether the operations `file` and `chunks` may be logged. An update on trial holds the volume at format 7. */
+  get takesWholeFiles(): boolean {
+    return this.#hasFormat8 ||= this.index.format >= 8;
+  }
+
   nextIno(): number {
     return this.#nextIno += 2;
   }
@@ -232,7 +243,9 @@ export class VolumeStore {
         "This copy is receive-only: change the file on another node, or run lux9 subscribe VOLUME --no-receive-only",
       );
     }
+    if (operation.kind === "chunks") this.spools.use(operation.spool);
     const logged = this.#writer.append(operation);
+    if (operation.kind === "file") this.#progress.lastFile = logged.number;
     this.#groupCommit.begin();
     if (operation.kind !== "receive") this.#idleWatch.changed();
     this.#collections.changed();
@@ -408,6 +421,14 @@ export class VolumeStore {
     this.openWrites.schedule();
   }
 
+  get isHurried(): boolean {
+    return this.#groupCommit.isHurried;
+  }
+
+  get isExchanging(): boolean {
+    return this.#exchanges.isAny;
+  }
+
   /** Begins an exchange with another replica. The caller provides the transport. */
   exchange(): Promise<ExchangePort> {
     return this.#exchanges.begin();
@@ -472,6 +493,7 @@ export class VolumeStore {
 
   #end(): void {
     this.events.closing.emit();
+    this.spools.close();
     this.#incoming.close();
     this.#collections.close();
     this.#shrinker.close();

@@ -19,8 +19,8 @@ const INSTEAD_MS = 300;
 /** The delay after an exchange that finished and changed nothing: refused records would be refused again. */
 const REFUSED_MS = 60_000;
 const REFUSED_MS_MAX = 3600_000;
-/** The longest pause between two exchanges with one peer. Changes made during the pause are batched. */
-const PAUSE_MS_MAX = 500;
+/** An exchange is followed by a pause of its length, in which changes are batched. Both together take at most this long. */
+const PERIOD_MS = 500;
 /** How long other peers wait while one sends the same records: it may be slow, or never finish. */
 const BRINGS_MS = 15_000;
 /** The most concurrent exchanges. Idle ones do not count. */
@@ -273,7 +273,9 @@ export class AntiEntropySchedule {
       peer.refused = { pair, times, untilMs: this.#later(nowMs, ms) };
     } else peer.refused = undefined;
     peer.failures = 0;
-    peer.notBeforeMs = nowMs + Math.min(nowMs - peer.startedMs, PAUSE_MS_MAX);
+    // A long exchange has batched the changes itself.
+    peer.notBeforeMs = nowMs +
+      Math.min(nowMs - peer.startedMs, Math.max(0, peer.startedMs + PERIOD_MS - nowMs));
     return pair !== before;
   }
 

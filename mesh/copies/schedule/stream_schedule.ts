@@ -136,9 +136,9 @@ export class StreamSchedule {
   }
 
   /** More contents are missing or damaged: asks the active peers at once, and then the other holders. */
-  want(nowMs: number): void {
-    this.#exchanges.want();
-    if (this.#isSearching) this.#search.begin(nowMs, this.sources()[0]);
+  want(nowMs: number, only?: string): void {
+    this.#exchanges.want(only);
+    if (this.#isSearching) this.#search.begin(nowMs, only ?? this.sources()[0]);
   }
 
   /** The write rights have changed, so refused records may be accepted now. */

@@ -1,5 +1,13 @@
 import { type Call, type Later, NineError, S } from "../../../9p/mod.ts";
-import { type NameTarget, type NodeRow, type PastReader, ROOT_INO } from "../../../state/store/mod.ts";
+import {
+  type IndexReader,
+  isPartName,
+  type NameTarget,
+  type NodeRow,
+  type PastNode,
+  type PastReader,
+  ROOT_INO,
+} from "../../../state/store/mod.ts";
 import type { Place } from "../tree/place.ts";
 import type { Tree } from "../tree/tree.ts";
 
@@ -18,6 +26,9 @@ const VERSIONS_MAX = 300;
 const ROWS_MAX = 1500;
 /** The most files, latest first, that are followed for one path. */
 const FILES_MAX = 1000;
+
+/** A smaller version under a hidden name is whole, as the text that a folder had before a merge. */
+const PART_BYTES_MIN = 1 << 20;
 
 export interface FileVersion {
   /** The version's number. Later versions have higher ones. */
@@ -141,6 +152,15 @@ function isUnwritten({ size, btime, mtime }: NodeRow): boolean {
   return size === 0 && btime.sec === mtime.sec && btime.nsec === mtime.nsec;
 }
 
+/** The versions that a large file got while it was still being filled under a hidden name. */
+function unfinishedAmong({ changes }: IndexReader, rows: readonly PastNode[]): Set<number> {
+  const hidden = rows.filter(({ node, since }) =>
+    node.size > PART_BYTES_MIN &&
+    [since - 1, since].some((seq) => changes.namesOf(node.ino, seq).some(({ name }) => isPartName(name)))
+  );
+  return new Set(hidden.flatMap(({ node }) => node.size < hidden[0].node.size ? [node.version] : []));
+}
+
 /** The versions below `before` that each of the files had before its record in `files`. */
 function versionsOf(
   { store }: Tree,
@@ -155,9 +175,10 @@ function versionsOf(
   let oldest = 0;
   for (const [ino, until] of files) {
     const rows = past.history(ino, ROWS_MAX, { before, until });
+    const unfinished = unfinishedAmong(store.index, rows);
     for (const { node, sec } of rows) {
       const { version, muid: by, size } = node;
-      if ((node.mode & S.IFMT) !== S.IFREG || !isVisible(node)) continue;
+      if ((node.mode & S.IFMT) !== S.IFREG || !isVisible(node) || unfinished.has(version)) continue;
       if (isUnwritten(node) && version !== rows[0].node.version) continue;
       const at = `@${ino}.${version}`;
       // A version may have several rows, and the oldest, which comes last, has the time of writing. The mtime

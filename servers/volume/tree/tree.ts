@@ -8,6 +8,7 @@ import { type Place, Places } from "./place.ts";
 import { reload } from "./reload.ts";
 import type { VolumeStore } from "../store.ts";
 import type { Usage } from "./usage.ts";
+import { bytesOf } from "../../../state/ingest/mod.ts";
 
 export interface VolumeOptions {
   /** The volume's name, which a file's history reports. */
@@ -29,6 +30,9 @@ const HELD_BYTES_MAX = 256 * 1024 * 1024;
 /** The approximate size of a log record without a write's data. */
 const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
+
+/** The tree that serves each store. */
+export const trees = new WeakMap<VolumeStore, Tree>();
 
 type Kind = Operation["kind"];
 
@@ -92,6 +96,7 @@ export class Tree {
     for (const left of store.left) this.#resumeUnsettled(left);
     this.#usage = options.usage?.of(this);
     this.#listen(store);
+    trees.set(store, this);
     store.unrecorded = () => this.#unrecorded();
     store.heldFiles = () =>
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
@@ -132,7 +137,12 @@ export class Tree {
     this.#usage?.admit(operation);
     const logged = this.store.append(operation);
     this.#usage?.logged(operation);
-    this.#loggedBytes += RECORD_BYTES + (operation.kind === "write" ? operation.bytes.byteLength : 0);
+    this.#loggedBytes += RECORD_BYTES +
+      ("bytes" in operation
+        ? operation.bytes.byteLength
+        : operation.kind === "chunks"
+        ? bytesOf(operation.table)
+        : 0);
     return logged;
   }
 
@@ -242,10 +252,7 @@ export class Tree {
     const place = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#placeOf(ino, 0);
     if (place?.inode.contents === undefined) return;
     const { inode } = place;
-    for (const { start, end, lost, ...logged } of spans) {
-      if (start === undefined) inode.contents!.cut(logged, end);
-      else inode.contents!.write(logged, start, end, lost);
-    }
+    for (const span of spans) inode.contents!.add(span);
     Object.assign(inode, { version, muid: by, ...(time ? { mtime: time, ctime: time } : {}) });
     this.wrote(place);
   }

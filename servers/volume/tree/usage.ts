@@ -4,6 +4,7 @@ import { Slice } from "../../../lib/async/turns.ts";
 import { type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
 import type { Tree } from "./tree.ts";
+import { bytesOf as tableBytes } from "../../../state/ingest/mod.ts";
 
 /** The lengths of regular files, and the number of files of any type. A file with several names counts once. */
 export interface Amount {
@@ -66,6 +67,10 @@ export class Usage {
   admit(operation: Operation): void {
     if (this.#charged === undefined || this.limiter === undefined) return;
     if (operation.kind === "create") return this.limiter.admit(operation.uid, ONE_FILE, ONE_FILE);
+    if (operation.kind === "file") {
+      const amount = { bytes: operation.bytes.byteLength, files: 1 };
+      return this.limiter.admit(operation.uid, amount, amount);
+    }
     const change = this.#changeBy(operation);
     if (change === undefined) return;
     const { inode, uid, bytes } = change;
@@ -102,6 +107,9 @@ export class Usage {
   logged(operation: Operation): void {
     if (this.#charged === undefined) return;
     if (operation.kind === "create") return this.#charge(operation.ino, operation.uid, 0);
+    if (operation.kind === "file") {
+      return this.#charge(operation.ino, operation.uid, operation.bytes.byteLength);
+    }
     const change = this.#changeBy(operation);
     if (change) this.#charge(change.inode.ino, change.uid, change.bytes);
   }
@@ -152,9 +160,14 @@ export class Usage {
 
   /** A file's owner and size after an operation. */
   #changeBy(operation: Operation): { inode: Inode; uid: Principal; bytes: number } | undefined {
-    if (operation.kind !== "write" && operation.kind !== "attributes") return undefined;
+    if (operation.kind !== "write" && operation.kind !== "attributes" && operation.kind !== "chunks") {
+      return undefined;
+    }
     const inode = this.#tree.places.inode(operation.ino);
     if (inode === undefined || inode.isForgotten || inode.ino === ROOT_INO) return undefined;
+    if (operation.kind === "chunks") {
+      return { inode, uid: inode.uid, bytes: operation.offset + tableBytes(operation.table) };
+    }
     return operation.kind === "write"
       ? { inode, uid: inode.uid, bytes: Math.max(inode.size, operation.offset + operation.bytes.byteLength) }
       : { inode, uid: operation.uid, bytes: operation.size ?? bytesOf(inode) };

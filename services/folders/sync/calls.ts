@@ -58,7 +58,7 @@ export class Calls {
         | undefined;
       if (target === undefined) throw new NineError("EBADF", "The folder is not being synced");
       const value = await target[message.method](...message.args);
-      this.#post({ id, value }, buffersOf([value]));
+      this.#post({ id, value }, buffersOf([value].flat()));
     } catch (thrown) {
       this.#post({ id, errno: errnoOf(thrown), message: reasonOf(thrown) }, []);
     }

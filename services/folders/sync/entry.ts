@@ -12,20 +12,8 @@ export function hashOf(bytes: Uint8Array | string): string {
   return hash("sha256", bytes, "base64url").slice(0, HASH_LENGTH);
 }
 
-/** The hashes of a file are those of its blocks, joined. */
-export function hashAt(hashes: string, block: number): string {
-  return hashes.slice(block * HASH_LENGTH, (block + 1) * HASH_LENGTH);
-}
-
 export function blockCount(size: number): number {
   return Math.max(1, Math.ceil(size / BLOCK_BYTES));
-}
-
-let zeros: string | undefined;
-
-/** Whether a block can be left as a hole. */
-export function isHashOfZeros(hash: string): boolean {
-  return hash === (zeros ??= hashOf(new Uint8Array(BLOCK_BYTES)));
 }
 
 export function kindOf(mode: number): Entry["kind"] {

@@ -35,6 +35,8 @@ export interface FolderStatus {
   /** The regular files and symlinks that are in sync, and their size. */
   readonly files: number;
   readonly bytes: number;
+  /** How much of the large files that are being copied is done. */
+  readonly copyingBytes?: number;
   /** Files whose deletion waits, by the side that still has them. */
   readonly deletions: { readonly folder: number; readonly tree: number };
   /** Names that are skipped, or whose changes the direction or `admit` keeps back. The lists show the first 100. */

@@ -6,7 +6,7 @@ export function contentsIn(changes: Iterable<Incoming["changes"]>): Stored[] {
   const found = new Map<string, Stored>();
   const add = ({ size, descriptor }: Pick<Content, "size" | "descriptor">, isMerged: boolean) => {
     if (size === 0 && descriptor.length === 0) return;
-    const name = `${size} ${descriptor}`;
+    const name = `${size} ${descriptor.toHex()}`;
     const isNeeded = isMerged && size <= MERGE_BYTES_MAX || found.get(name)?.isNeeded === true;
     found.set(name, { size, descriptor, isNeeded });
   };

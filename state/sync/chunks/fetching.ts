@@ -3,26 +3,47 @@ import { ChunkWalk } from "./chunk_walk.ts";
 import { type Chunks, type Want, WANT_MAX } from "../protocol/messages.ts";
 import type { Piece, SyncStore } from "../protocol/sync_store.ts";
 
+/** With `SyncStore.nowMs`: the time after which the rest of the large contents is left to later sessions. */
+const PATIENCE_MS = 3000;
+const ASKED_MIN = 16;
+
 /** Fetches the missing chunks of some contents from the peer. */
 export class Fetching {
-  readonly #store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk">;
+  readonly #store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk" | "nowMs">;
   readonly #walk: ChunkWalk;
   /** The requested chunks, each with the roots that need it. */
   readonly #asked = new Map<string, Set<number>>();
   #isThrough = false;
+  /** Whether some roots were given up only for lack of time. */
+  hasPutOff = false;
+  readonly #beganMs: number | undefined;
+  readonly #mayWait: readonly number[];
+  #arrived = 0;
 
   constructor(
-    store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk">,
+    store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk" | "nowMs">,
     roots: readonly (Piece | undefined)[],
+    mayWait: (root: Piece) => boolean = () => false,
   ) {
+    this.#mayWait = roots.flatMap((root, i) => root && mayWait(root) ? [i] : []);
+    if (this.#mayWait.length > 0) this.#beganMs = store.nowMs?.();
     this.#store = store;
     this.#walk = new ChunkWalk(store, roots);
   }
 
   /** The next request; undefined if nothing is missing or enough chunks are in flight. */
   ask(): Want | undefined {
-    if (this.#asked.size > WANT_MAX / 2) return undefined;
-    const needed = this.#walk.next(WANT_MAX - this.#asked.size);
+    const ms = this.#beganMs === undefined ? undefined : this.#store.nowMs!() - this.#beganMs;
+    if (ms !== undefined && ms > PATIENCE_MS && this.#arrived > 0 && !this.hasPutOff) {
+      this.hasPutOff = true;
+      for (const root of this.#mayWait) this.#walk.giveUp(root);
+    }
+    // A request cannot be taken back, so on a slow link only a second's worth is under way.
+    const most = ms === undefined
+      ? WANT_MAX
+      : Math.min(WANT_MAX, ASKED_MIN + Math.floor(this.#arrived * 1000 / (ms + 1)));
+    if (this.#asked.size > most / 2) return undefined;
+    const needed = this.#walk.next(most - this.#asked.size);
     const ids: Uint8Array[] = [];
     for (const { id, root } of needed) {
       const roots = this.#asked.get(id.toHex());
@@ -55,6 +76,7 @@ export class Fetching {
         throw new Malformed(`Chunk ${id.toHex()} arrived damaged, with ${bytes.length} bytes`);
       }
       this.#asked.delete(id.toHex());
+      if (bytes) this.#arrived++;
       if (!bytes) { for (const root of roots) this.#walk.giveUp(root); }
     }
   }

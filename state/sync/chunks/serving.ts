@@ -6,6 +6,8 @@ import type { SyncStore } from "../protocol/sync_store.ts";
 export class Serving {
   readonly #store: Pick<SyncStore, "chunk">;
   #owed: Uint8Array[] = [];
+  /** The first owed chunk, if it was read and did not fit the last message. */
+  #ahead: Uint8Array | undefined;
 
   constructor(store: Pick<SyncStore, "chunk">) {
     this.#store = store;
@@ -30,8 +32,9 @@ export class Serving {
     let filled = 0;
     while (this.#owed.length > chunks.length && chunks.length < WANT_MAX) {
       const id = this.#owed[chunks.length];
-      const bytes = this.#store.chunk(id);
-      if (chunks.length > 0 && filled + (bytes?.length ?? 0) > FILL_BYTES) break;
+      const bytes = this.#ahead ?? this.#store.chunk(id);
+      this.#ahead = chunks.length > 0 && filled + (bytes?.length ?? 0) > FILL_BYTES ? bytes : undefined;
+      if (this.#ahead) break;
       filled += bytes?.length ?? 0;
       chunks.push({ id, bytes });
     }

@@ -8,6 +8,7 @@ import {
   unpackStatement,
 } from "./statement.ts";
 import { NUMBER_MAX, packVector, unpackVector, type Vector } from "./vector.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
 
 /** The messages of the sync protocol. Each is one byte array that begins with its kind. */
 export type Message =
@@ -175,12 +176,13 @@ export function packMessage(message: Exclude<Message, Stranger>): Uint8Array {
       for (const id of message.ids) packer.raw(id);
       return packer.take();
     case "chunks":
-      packer.number(message.chunks.length);
-      for (const { id, bytes } of message.chunks) {
-        packer.raw(id).number(bytes ? bytes.length + 1 : 0);
-        if (bytes) packer.raw(bytes);
-      }
-      return packer.take();
+      // Joined once, since a Packer would copy the bytes as it grows, and again at the end.
+      return concatenate([
+        packer.number(message.chunks.length).take(),
+        ...message.chunks.flatMap((
+          { id, bytes },
+        ) => [id, new Packer().number(bytes ? bytes.length + 1 : 0).take(), ...bytes ? [bytes] : []]),
+      ]);
     case "probe":
       packer.author(message.author).number(message.samples.length);
       for (const { number, hash } of message.samples) packer.number(number).raw(hash);
@@ -250,7 +252,7 @@ function unpackRest(kind: typeof KINDS[number], unpacker: Unpacker, length: numb
         chunks: times(unpacker, WANT_MAX, () => {
           const id = unpacker.raw(ID_BYTES);
           const size = unpacker.number(CHUNK_BYTES_MAX + 1);
-          return { id, bytes: size === 0 ? undefined : unpacker.raw(size - 1) };
+          return { id, bytes: size === 0 ? undefined : unpacker.view(size - 1) };
         }),
       };
     case "probe":

@@ -50,6 +50,11 @@ export interface Page {
  * a pause in clients' changes. An exception ends the session and has no other effect.
  */
 export interface SyncStore {
+  /**
+   * With a clock, large contents hold up other changes for a few seconds at most. Their records are applied, the missing
+   * chunks become absent, and `Summary.putOff` asks for another session.
+   */
+  readonly nowMs?: () => number;
   readonly self: Self;
 
   /**

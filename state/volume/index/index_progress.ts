@@ -20,6 +20,8 @@ const ALONE_MEMORY_BYTES_MIN = 2 * 1000 ** 3;
  * for a reply.
  */
 const RESUME_PART = 0.95;
+/** A whole file takes the memory of so many other operations. */
+const FILE_WEIGHT = 4;
 const BEHIND_BYTES_MAX = 1024 ** 3;
 
 export interface IndexProgressOptions {
@@ -42,6 +44,8 @@ export interface IndexProgressOptions {
  * it.
  */
 export class IndexProgress {
+  /** The number of the last operation with a whole file. */
+  lastFile = 0;
   readonly #options: IndexProgressOptions;
   #whenApplied: (() => void)[] = [];
   #memoryBytes: number | undefined;
@@ -69,8 +73,10 @@ export class IndexProgress {
     // Files can be removed while the Worker waits for room.
     if (this.#unstarted?.errno !== Errno.ENOSPC) this.checkAlive();
     const { applied } = this.#options.index();
+    const weight = this.lastFile > applied ? FILE_WEIGHT : 1;
     const behindMax = this.#options.behindMax ??
-      (log.last - applied > BEHIND_MAX && this.#mayRunAhead() ? BEHIND_ALONE_MAX : BEHIND_MAX);
+      ((log.last - applied) * weight > BEHIND_MAX && this.#mayRunAhead() ? BEHIND_ALONE_MAX : BEHIND_MAX) /
+        weight;
     const isBehind = log.last - applied > behindMax;
     const isLong = log.bytes > BEHIND_BYTES_MAX && applied < log.last;
     if (!isBehind && !isLong) return undefined;

@@ -44,7 +44,7 @@ export class FreeSpace {
 
   /** Throws ENOSPC for an operation that the disk has no room for. `bytes` go to the log, `spooled` to a spool. */
   admit(operation: Operation, bytes: number, spooled: number): void {
-    const owed = spooled > 0 ? bytes : bytes + OPERATION_BYTES;
+    const owed = spooled > 0 ? bytes : bytes + OPERATION_BYTES * (operation.kind === "file" ? 3 : 1);
     const cost = bytes + spooled + owed;
     this.#take(needOf(operation), cost);
     this.owed += owed;
@@ -127,6 +127,8 @@ function needOf(operation: Operation): Need {
   switch (operation.kind) {
     case "write":
     case "create":
+    case "file":
+    case "chunks":
     case "link":
       return "free";
     case "xattr":

@@ -28,8 +28,11 @@ export class LogWriter {
     const { type, payload } = encode(operation);
     try {
       if (operation.kind === "write") return this.#write(operation, type, payload);
-      this.#space.admit(operation, payload.byteLength, 0);
-      const { number, segment, offset } = this.#appendSmall(type, payload);
+      const bytes = operation.kind === "file" ? operation.bytes : undefined;
+      this.#space.admit(operation, payload.byteLength + (bytes?.byteLength ?? 0), 0);
+      const { number, segment, offset } = bytes
+        ? this.#log.append(type, payload, bytes)
+        : this.#appendSmall(type, payload);
       this.#endStreams(operation);
       return { number, segment, position: offset + payload.byteLength };
     } catch (thrown) {

@@ -107,6 +107,10 @@ export class StateWorker implements Limited {
   say(message: ToWorker): void {
     const { kind } = message;
     if (kind === "renewed") return this.#thread?.post(message);
+    if (kind === "exchange" && this.isRunning) {
+      const { buffer, byteLength } = message.frame.payload;
+      return this.#thread!.post(message, byteLength === buffer.byteLength ? [buffer as ArrayBuffer] : []);
+    }
     if (kind === "close") this.#child.unlist();
     if (kind === "logged" || kind === "together" || kind === "held") {
       const isNeeded = (old: ToWorker) =>

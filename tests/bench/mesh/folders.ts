@@ -23,6 +23,8 @@ export interface FolderOptions {
   readonly fileBytes: number;
   readonly megabytes: number;
   readonly syncthingSyncs: boolean;
+  /** After each round and this pause, the resident memory is printed. */
+  readonly restMs: number;
 }
 
 export interface FolderRow {
@@ -31,13 +33,14 @@ export interface FolderRow {
   readonly ratioMax?: number;
   /** By the name of the subject. */
   readonly ms: Map<string, number[]>;
+  /** Of both hosts until they are idle, and the higher peak of the two. */
+  readonly costs: Map<string, { cpuMs: number; megabytes: number }[]>;
 }
 
 const MIB = 2 ** 20;
 const CHANGES_A_ROUND = 5;
 const COMMAND_MS_MAX = 600_000;
 const AHEAD = 1;
-const LEVEL = 1.1;
 
 /** Each round has new hosts and new contents, so that nothing is known from an earlier one. */
 export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]> {
@@ -59,17 +62,30 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
           await new Deno.Command("sync", { args: ["-f", top] }).output();
           await Promise.all(subjects.flatMap(({ pids }) => pids).map(untilIdle));
           const cpuMs = () => cpuMsOf(subject.pids.map((pid) => ({ pid, command: "" })));
+          // Resets the peak of resident memory: proc_pid_clear_refs(5).
+          for (const pid of subject.pids) Deno.writeTextFileSync(`/proc/${pid}/clear_refs`, "5");
           const [cpuMsBefore, began] = [await cpuMs(), performance.now()];
           await act();
           const ms = performance.now() - began;
-          rows.getOrInsert(what, { what, ratioMax, ms: new Map() }).ms.getOrInsert(subject.name, []).push(ms);
+          await Promise.all(subject.pids.map(untilIdle));
+          const cost = { cpuMs: await cpuMs() - cpuMsBefore, megabytes: megabytesOf(subject, "VmHWM") };
+          const row = rows.getOrInsert(what, { what, ratioMax, ms: new Map(), costs: new Map() });
+          row.ms.getOrInsert(subject.name, []).push(ms);
+          row.costs.getOrInsert(subject.name, []).push(cost);
           console.error(
-            `${what}, ${subject.name}: ${Math.round(ms)} ms, processor ${await cpuMs() - cpuMsBefore} ms`,
+            `${what}, ${subject.name}: ${
+              Math.round(ms)
+            } ms, processor ${cost.cpuMs} ms, ${cost.megabytes} MB`,
           );
         };
         await part({ subject, name, source, target, options, time });
         await checkEqual(source, target);
       }
+    }
+    if (options.restMs === 0) continue;
+    await pause(options.restMs);
+    for (const subject of subjects) {
+      console.error(`at rest, ${subject.name}: ${megabytesOf(subject, "VmRSS")} MB`);
     }
   }
   return [...rows.values()];
@@ -88,7 +104,7 @@ interface Turn {
 const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
   async "folder-change"(turn) {
     await fill(turn, 1, 1);
-    await turn.subject.share(turn.name, turn.source, 1);
+
     await firstCopy(turn, 1, 1);
     for (let i = 0; i < CHANGES_A_ROUND; i++) {
       await turn.time("folders: a change is visible", AHEAD, async () => {
@@ -106,21 +122,32 @@ const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
     const { subject, name, source, time, options: { files, fileBytes } } = turn;
     const some = `${files.toLocaleString("en")} files`;
     await fill(turn, files, fileBytes);
-    await time(`folders: the first scan of ${some}`, undefined, () => subject.share(name, source, files));
-    await time(`folders: the first copy of ${some}`, AHEAD, () => firstCopy(turn, files, fileBytes));
+    await time(
+      `folders: ${some}, from the order to the end`,
+      1 / 1.5,
+      () => firstCopy(turn, files, fileBytes),
+    );
     await time(`folders: a rescan of ${some}`, AHEAD, () => subject.rescan(name, source));
   },
 
+  async "folder-photos"(turn) {
+    await fill(turn, 128, 4 * MIB);
+    await turn.time(
+      "folders: 128 files of 4 MiB, from the order to the end",
+      1 / 0.8,
+      () => firstCopy(turn, 128, 4 * MIB),
+    );
+  },
+
   async "folder-large"(turn) {
-    const { subject, name, source, target, time, options: { megabytes } } = turn;
+    const { source, target, time, options: { megabytes } } = turn;
     const bytes = megabytes * MIB;
     await fill(turn, 1, bytes);
     await time(
-      `folders: the first scan of ${megabytes} MiB`,
-      undefined,
-      () => subject.share(name, source, 1),
+      `folders: ${megabytes} MiB, from the order to the end`,
+      1 / 0.8,
+      () => firstCopy(turn, 1, bytes),
     );
-    await time(`folders: the first copy of ${megabytes} MiB`, LEVEL, () => firstCopy(turn, 1, bytes));
     const offset = Math.floor((bytes - MIB) / 3);
     const changed = new Uint8Array(MIB);
     for (let at = 0; at < MIB; at += 65_536) crypto.getRandomValues(changed.subarray(at, at + 65_536));
@@ -141,16 +168,15 @@ function lux9Folders(lab: Lab): FolderSubject {
   return {
     name: "Lux9",
     pids: [from.node.pid, to.node.pid],
-    async share(name, folder) {
-      await command(from, "share", folder, "--sync");
-      await command(from, "folder", "scan", folder);
+    share: (_, folder) => command(from, "share", folder, "--sync"),
+    async subscribe(name, folder) {
       await waitUntil(
         "the volume is known",
         async () => (await to.status()).volumes.some((one) => one.name === name),
-        100,
+        50,
       );
+      await command(to, "subscribe", name, "--sync", folder);
     },
-    subscribe: (name, folder) => command(to, "subscribe", name, "--sync", folder),
     rescan: (_, folder) => command(from, "folder", "scan", folder),
   };
 }
@@ -165,8 +191,24 @@ async function fill({ name, source }: Turn, count: number, bytes: number): Promi
   await makeFiles(name, source.slice(0, -name.length - 1), count, bytes);
 }
 
-async function firstCopy({ subject, name, target }: Turn, count: number, bytes: number): Promise<void> {
-  await Promise.all([subject.subscribe(name, target), untilArrived(target, count, bytes)]);
+function megabytesOf({ pids }: FolderSubject, field: "VmHWM" | "VmRSS"): number {
+  const kibibytes = pids.map((pid) =>
+    parseInt(Deno.readTextFileSync(`/proc/${pid}/status`).split(`${field}:`)[1])
+  );
+  return Math.round(Math.max(...kibibytes) * 1024 / 1e6);
+}
+
+/** Both hosts get their order at once, so the copy may overlap the scan. */
+async function firstCopy(
+  { subject, name, source, target }: Turn,
+  count: number,
+  bytes: number,
+): Promise<void> {
+  await Promise.all([
+    subject.share(name, source, count),
+    subject.subscribe(name, target),
+    untilArrived(target, count, bytes),
+  ]);
 }
 
 /** syncthing removes the old file before it renames the new one. */

@@ -1,9 +1,9 @@
 /**
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
- *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-large|reads|nodes] [--rounds N]
+ *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|reads|nodes] [--rounds N]
  *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
- *                          [--syncthing-fsync]
+ *                          [--syncthing-fsync] [--rest SECONDS]
  *
  * All run at the same time and take turns in each round. A whole run writes its table into docs/design/benchmarks.md. It ends with 1
  * where a goal is missed, and with 2 where no hosts can be made.
@@ -32,6 +32,7 @@ const { values } = parseArgs({
     "syncthing-fsync": { type: "boolean", default: false },
     megabytes: { type: "string", default: "1024" },
     nodes: { type: "string", default: "5,20,50" },
+    rest: { type: "string", default: "0" },
     bulk: { type: "string", default: "16" },
   },
 });
@@ -128,14 +129,21 @@ const folderRows = await foldersInStep({
   ...{ only: values.only, rounds, fileBytes: SMALL_FILE_BYTES, megabytes: Number(values.megabytes) },
   files: Number(values["folder-files"]),
   syncthingSyncs: values["syncthing-fsync"],
+  restMs: Number(values.rest) * 1000,
 });
-for (const { what, ratioMax, ms } of folderRows) {
+for (const { what, ratioMax, ms, costs } of folderRows) {
   const [own, other] = [ms.get("Lux9")!, ms.get("syncthing") ?? []];
   const met = ratioMax === undefined || other.length === 0 || median(own) < ratioMax * median(other);
   isMet &&= met;
-  const target = ratioMax === 1 ? "ahead of syncthing" : `within ${ratioMax} times`;
+  const target = ratioMax === 1 ? "ahead of syncthing" : `${(1 / ratioMax!).toFixed(1)} of its speed`;
   const verdict = ratioMax === undefined ? ["", ""] : [target, met ? "yes" : "**no**"];
-  rows.push([what, textOf(own), textOf(other), "", ...verdict]);
+  const costOf = (name: string, all = costs.get(name)) =>
+    all
+      ? `; ${inUnits(median(all.map(({ cpuMs }) => cpuMs)))} processor, ${
+        median(all.map(({ megabytes }) => megabytes))
+      } MB`
+      : "";
+  rows.push([what, textOf(own) + costOf("Lux9"), textOf(other) + costOf("syncthing"), "", ...verdict]);
 }
 const alone: string[] = [];
 if ("reads".startsWith(values.only)) {

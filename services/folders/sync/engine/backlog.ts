@@ -13,6 +13,8 @@ export type Item =
     readonly sinceMs: number;
     readonly reason?: string;
     readonly isHarmless?: boolean;
+    /** It waits for a long job. */
+    readonly isUnfinished?: boolean;
     readonly isFailure?: boolean;
   }
   /** Looked at again when it changes. */
@@ -48,6 +50,13 @@ const SHOWN_MAX = 100;
 export class UnfitName extends NineError {
   constructor(why: string) {
     super("EINVAL", `This file system cannot hold the name: ${why}`);
+  }
+}
+
+/** A long job for the path has not ended yet. */
+export class Unfinished extends NineError {
+  constructor() {
+    super("EAGAIN", "It is being copied");
   }
 }
 
@@ -101,6 +110,20 @@ export class Backlog {
     });
   }
 
+  /** Unlike `postpone`, this never becomes a failure. An earlier failure stays listed. */
+  unfinished(path: string): void {
+    const before = this.#reviewed.get(path);
+    const nowMs = performance.now();
+    const kept = before?.kind === "retry" ? before : { tries: 0, sinceMs: nowMs };
+    // Thousands of large files may wait for their turn.
+    const dueMs = nowMs + 1000 + 10 * this.#items.size;
+    this.#items.set(path, { ...kept, kind: "retry", dueMs, isUnfinished: true });
+  }
+
+  isRetried(path: string): boolean {
+    return this.#items.get(path)?.kind === "retry";
+  }
+
   /** For how long the path has been put off. */
   waitedMs(path: string): number {
     return performance.now() - this.#retried(path).sinceMs;
@@ -141,10 +164,8 @@ export class Backlog {
     return found;
   }
 
-  retries(): { readonly path: string; readonly reason?: string }[] {
-    return [...this.#items].flatMap(([path, item]) =>
-      item.kind === "retry" ? [{ path, reason: item.reason }] : []
-    );
+  retries(): { readonly path: string; readonly reason?: string; readonly isUnfinished?: boolean }[] {
+    return [...this.#items].flatMap(([path, item]) => item.kind === "retry" ? [{ path, ...item }] : []);
   }
 
   pathsOf(kind: Item["kind"]): string[] {
@@ -171,7 +192,7 @@ export class Backlog {
       // Beside a failure, a change that was put off may be waiting for the failed one.
       if (
         item.kind === "deletion" ||
-        item.kind === "retry" && (item.isHarmless && failures === 0 || !item.reason)
+        item.kind === "retry" && (item.isHarmless && failures === 0 || !item.reason || item.isUnfinished)
       ) {
         sinceMs = Math.min(sinceMs, item.sinceMs);
       }

@@ -117,7 +117,13 @@ export class BaseIndex implements Disposable {
     const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree)]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
-    this.#write("INSERT OR REPLACE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...split(path), ...values);
+    const [totals, row] = [this.#totals, [...split(path), ...values]];
+    if (this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) === 0) {
+      this.#write("REPLACE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row);
+    } else if (totals) {
+      // A first scan is asked for its progress again and again.
+      this.#totals = kind === "directory" ? totals : { files: totals.files + 1, bytes: totals.bytes + size };
+    }
   }
 
   /** The stamps of all names in a directory. */
@@ -191,10 +197,12 @@ export class BaseIndex implements Disposable {
     if (this.hasChanges) this.#db.exec("COMMIT");
   }
 
-  #write(sql: string, ...values: (string | number)[]): void {
+  /** Returns the number of changed rows. */
+  #write(sql: string, ...values: (string | number)[]): number {
     if (!this.hasChanges) this.#db.exec("BEGIN");
-    this.#totals = undefined;
-    this.#prepared(sql).run(...values);
+    const changes = Number(this.#prepared(sql).run(...values).changes);
+    if (changes > 0) this.#totals = undefined;
+    return changes;
   }
 
   #row(sql: string, ...values: string[]): readonly unknown[] | undefined {

@@ -50,7 +50,9 @@ export async function findDatabase(pass: Pass, path: string): Promise<DatabaseNa
 export async function headOf({ options: { disk, tree } }: Pass, name: Name, side: Side): Promise<Uint8Array> {
   const entry = name[side];
   if (!entry?.size) return new Uint8Array();
-  return side === "folder" ? disk.head(name.path, HEAD_BYTES) : await tree.readBlock(name.path, entry, 0);
+  return side === "folder"
+    ? disk.head(name.path, HEAD_BYTES)
+    : (await tree.readBlock(name.path, entry, 0))[0];
 }
 
 /** Reads both sides. The folder's files fit together if its database keeps its stamp until the last of them is read. */

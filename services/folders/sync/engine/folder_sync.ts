@@ -11,10 +11,12 @@ import { Backlog, type Deletion } from "./backlog.ts";
 import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "./deletion_guard.ts";
 import { Look, Marks } from "./marks.ts";
-import { Pass } from "./pass.ts";
+import { Pass, type PassOptions } from "./pass.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
+import { LongJobs } from "./long_jobs.ts";
+import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit"> {
   readonly hasAdmit: boolean;
@@ -53,6 +55,8 @@ export class FolderSync implements Watcher {
   readonly #replacer: Replacer;
   readonly #sides: Sides;
   readonly #backlog = new Backlog();
+  readonly #jobs = new LongJobs((path) => this.#mark(path, Look.TREE, 0));
+  #keys: PassOptions["keys"] & { readonly identity: string } | undefined;
   readonly #guards = { folder: new DeletionGuard(), tree: new DeletionGuard() };
   readonly #held = { folder: 0, tree: 0 };
   readonly #stopping = new AbortController();
@@ -174,6 +178,7 @@ export class FolderSync implements Watcher {
       state,
       reason,
       ...totals,
+      copyingBytes: this.#jobs.bytes || undefined,
       deletions: { ...this.#held },
       problems,
       unsynced,
@@ -222,7 +227,8 @@ export class FolderSync implements Watcher {
   }
 
   #isSettled(): boolean {
-    return this.#running === undefined && this.#marks.isEmpty && this.#orders.length === 0 &&
+    return this.#running === undefined && !this.#jobs.isBusy && this.#marks.isEmpty &&
+      this.#orders.length === 0 &&
       this.#deletionsDueMs === Infinity && this.#backlog.dueMs(true) === Infinity;
   }
 
@@ -230,6 +236,7 @@ export class FolderSync implements Watcher {
     this.#stopping.abort();
     clearTimeout(this.#timer);
     await this.#running;
+    await this.#jobs.keepOnly(() => false);
     this.#watches.remove(this);
     this.#replacer.close();
     this.#closeIndex();
@@ -265,7 +272,7 @@ export class FolderSync implements Watcher {
 
   async #run(): Promise<void> {
     const startMs = performance.now();
-    for (const waiter of this.#waiters) waiter.rounds++;
+    for (const waiter of this.#waiters) if (waiter.rounds === 0 || !this.#jobs.isBusy) waiter.rounds++;
     [this.#noticedMs.running, this.#noticedMs.next] = [this.#noticedMs.next, Infinity];
     try {
       await this.#round().catch((thrown) => {
@@ -281,6 +288,7 @@ export class FolderSync implements Watcher {
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
     }
+    await this.#jobs.keepOnly((path) => this.#backlog.isRetried(path));
     this.#running = undefined;
     this.#noticedMs.running = Infinity;
     if (this.#marks.isEmpty) this.#noticedMs.next = Infinity;
@@ -307,6 +315,12 @@ export class FolderSync implements Watcher {
     const opened = await this.#sides.open(index);
     using disk = opened.disk;
     this.#replacer.author = opened.author;
+    if (this.#keys?.identity !== opened.identity) {
+      await this.#jobs.keepOnly(() => false);
+      // A Worker that died has left these.
+      await this.#tree.dropUnfinished();
+      this.#keys = { identity: opened.identity, gear: gearTable(opened.key), idOf: chunkIds(opened.key) };
+    }
     if (opened.needsScan) {
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
@@ -344,6 +358,8 @@ export class FolderSync implements Watcher {
     const pass = new Pass({
       ...{ disk, index, direction, hasAdmit, excluded, deleting },
       ...{ tree: this.#tree, backlog: this.#backlog, replacer: this.#replacer, only: this.#only },
+      jobs: this.#jobs,
+      keys: this.#keys!,
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),
       onStep: () => void this.#steps++,

@@ -60,6 +60,7 @@ export class ObjectsFirst {
         const { path } = name;
         try {
           if (isStuck) backlog.postpone(path, LATER_MS, "It waits for the objects of its repository");
+          else if (missing.some(({ isUnfinished }) => isUnfinished)) backlog.unfinished(path);
           else if (missing.length > 0 || changing.has(objects)) backlog.postpone(path, SOON_MS);
           // A rename has taken the base meanwhile.
           else if (name.base && !index.stamps(path)) mark(path, Look.ALL);

@@ -1,14 +1,20 @@
 import { setImmediate } from "node:timers/promises";
 import { Errno, NineError, withoutStack } from "../../../../os/mod.ts";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
-import type { Disk } from "../disk/disk.ts";
+import { Disk } from "../disk/disk.ts";
 import type { Replacer } from "../disk/replacer.ts";
 import type { Failure, TreeCalls } from "../tree/tree_side.ts";
 import type { TreeChange } from "../tree/tree_writer.ts";
 import type { Direction, Entry, IncomingChange } from "../types.ts";
-import type { Backlog, Deletion } from "./backlog.ts";
+import { type Backlog, type Deletion, Unfinished } from "./backlog.ts";
 import type { BaseIndex } from "./base_index.ts";
+import type { GearTable, IdOf } from "../../../../state/chunks/mod.ts";
 import type { Marks } from "./marks.ts";
+import { LONG_BYTES, type LongJob, type LongJobs } from "./long_jobs.ts";
+import { SpoolWriter } from "../../../../state/ingest/mod.ts";
+import { realDisk } from "../../../../state/disk/mod.ts";
+import { orAborted } from "../../../../lib/async/or_aborted.ts";
+import { BLOCK_BYTES, changedMeanwhile } from "../entry.ts";
 
 export interface PassOptions {
   readonly disk: Disk;
@@ -16,6 +22,9 @@ export interface PassOptions {
   readonly index: BaseIndex;
   readonly backlog: Backlog;
   readonly replacer: Replacer;
+  readonly jobs: LongJobs;
+  /** The volume cuts and names chunks by these. */
+  readonly keys: { readonly gear: GearTable; readonly idOf: IdOf };
   readonly direction: Direction;
   readonly hasAdmit: boolean;
   /** The only name to sync, of a single file. */
@@ -31,8 +40,8 @@ export interface PassOptions {
   laterMarks(): Marks;
   watch(dir: string): void;
   unwatch(dir: string): void;
-  /** Called for each block of work. */
-  onStep(): void;
+  /** Called for each block of work, with the bytes of a large file that it has handled. */
+  onStep(bytes: number): void;
 }
 
 /** A file that waits under a temporary name until its contents are durable. */
@@ -47,6 +56,9 @@ const BATCH_BYTES = 4 << 20;
 /** Each batch of staged files costs a sync of the disk. */
 const STAGED_FILES = 4096;
 const STAGED_BYTES = 64 << 20;
+/** The files of a batch share a spool of about this size. Small files travel in their records: a spool costs two syncs. */
+const SPOOL_BYTES = 32 << 20;
+const SPOOLED_BYTES_MIN = 64 << 10;
 const COMMIT_MS = 2000;
 const SLICE_MS = 10;
 
@@ -64,6 +76,7 @@ export class Pass {
     failed?(error: NineError): void;
   }[] = [];
   #sendBytes = 0;
+  #spool: SpoolWriter | undefined;
   /** The main isolate applies one batch while the next is read. */
   #sending: Promise<void> | undefined;
   #staged: Staged[] = [];
@@ -88,6 +101,41 @@ export class Pass {
   async sendNow(change: TreeChange): Promise<Entry | undefined> {
     await this.drainSends();
     return checked((await this.options.tree.apply([change]))[0]);
+  }
+
+  /** The spool of the queued changes, if a file of this size belongs there. Queue its change before any other call. */
+  async sharedSpool(size: number): Promise<SpoolWriter | undefined> {
+    if (size < SPOOLED_BYTES_MIN || !this.#spool && this.#sendBytes + size <= BLOCK_BYTES) return undefined;
+    return this.#spool ??= await this.openSpool(SPOOL_BYTES + LONG_BYTES);
+  }
+
+  /** Undefined if the volume takes no spool of this size. */
+  async openSpool(bytes: number): Promise<SpoolWriter | undefined> {
+    const { tree } = this.options;
+    const lent = await tree.lendSpool(bytes);
+    if (lent === undefined) return undefined;
+    try {
+      return new SpoolWriter(lent.spool, realDisk(lent.folder).open(lent.path));
+    } catch (thrown) {
+      await tree.releaseSpool(lent.spool);
+      throw thrown;
+    }
+  }
+
+  /** The result of a job that outlasts this pass. `run` gets a pass of its own, and must not use the index. */
+  long<T>(job: LongJob<T>, run: (own: Pass) => Promise<T>): Promise<T> {
+    const { options } = this;
+    return options.jobs.result(job, async (signal, onBytes) => {
+      using disk = new Disk(options.disk.root);
+      if (disk.identity !== options.disk.identity) throw changedMeanwhile(job.path);
+      const onStep = (bytes: number) => (options.onStep(bytes), onBytes(bytes));
+      return await run(new Pass({ ...options, disk, signal, onStep }));
+    });
+  }
+
+  /** A block of the tree may take long, since it may be on its way from another node. */
+  readBlock(...args: Parameters<TreeCalls["readBlock"]>): ReturnType<TreeCalls["readBlock"]> {
+    return orAborted(this.options.tree.readBlock(...args), this.options.signal);
   }
 
   stage(staged: Staged, bytes: number): void {
@@ -123,13 +171,14 @@ export class Pass {
   /** Notes the failure of one path. Any other error, such as one of the index, ends the pass. */
   failed(path: string, thrown: unknown): void {
     if (!(thrown instanceof NineError)) throw thrown;
-    this.options.backlog.failed(path, thrown);
+    if (thrown instanceof Unfinished) this.options.backlog.unfinished(path);
+    else this.options.backlog.failed(path, thrown);
   }
 
   /** Call between blocks of work. Other folders and inotify have their turn here. */
-  breathe(): Promise<void> | undefined {
+  breathe(bytes = 0): Promise<void> | undefined {
     this.options.signal.throwIfAborted();
-    this.options.onStep();
+    this.options.onStep(bytes);
     if (performance.now() < this.#breathedMs + SLICE_MS) return undefined;
     killPoint();
     return setImmediate().then(() => void (this.#breathedMs = performance.now()));
@@ -138,7 +187,10 @@ export class Pass {
   /** Call between names. Finishes the batches that are full. */
   async pace(): Promise<void> {
     await this.breathe();
-    if (this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES) await this.#startSends();
+    if (
+      this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES ||
+      (this.#spool?.bytes ?? 0) >= SPOOL_BYTES
+    ) await this.#startSends();
     if (this.#staged.length >= STAGED_FILES || this.#stagedBytes >= STAGED_BYTES) await this.drainStaged();
     if (performance.now() > this.#commitDueMs) await this.commit();
   }
@@ -147,16 +199,20 @@ export class Pass {
     await this.#sending;
     const sends = this.#sends;
     [this.#sends, this.#sendBytes, this.#sending] = [[], 0, undefined];
-    if (sends.length === 0) return;
-    this.#sending = this.options.tree.apply(sends.map(({ change }) => change)).then((results) => {
-      for (const [i, { change, done, failed }] of sends.entries()) {
-        const result = results[i];
-        if (!isFailure(result)) done(result);
-        else {(failed ?? ((error) => this.failed(change.path, error)))(
-            withoutStack(result.errno, result.message),
-          );}
-      }
-    });
+    using spool = this.#spool;
+    this.#spool = undefined;
+    if (sends.length === 0 && !spool) return;
+    this.#sending = this.options.tree.apply(sends.map(({ change }) => change), spool?.spool).then(
+      (results) => {
+        for (const [i, { change, done, failed }] of sends.entries()) {
+          const result = results[i];
+          if (!isFailure(result)) done(result);
+          else {(failed ?? ((error) => this.failed(change.path, error)))(
+              withoutStack(result.errno, result.message),
+            );}
+        }
+      },
+    );
     // The next wait for it throws the error.
     this.#sending.catch(() => {});
   }
@@ -187,9 +243,9 @@ export class Pass {
   /** Finishes all batches, and makes both sides durable before the index. */
   async commit(): Promise<void> {
     const { disk, tree, index } = this.options;
-    await this.#nameContents();
     const startMs = performance.now();
     await this.drainSends();
+    await this.#nameContents();
     await this.drainStaged();
     if (index.hasChanges) {
       const synced = tree.sync().then((position) => index.setMeta("position", position));
@@ -217,6 +273,8 @@ export class Pass {
   /** After a failure: waits for what is under way, and removes the temporary files. */
   async abandon(): Promise<void> {
     await this.#sending?.catch(() => {});
+    using spool = this.#spool;
+    if (spool) await this.options.tree.releaseSpool(spool.spool).catch(() => {});
     for (const { staged } of this.#staged.splice(0)) this.options.replacer.discard(this.options.disk, staged);
   }
 }

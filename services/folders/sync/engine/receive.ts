@@ -1,9 +1,9 @@
 import { AT, c } from "../../../../os/libc/mod.ts";
 import { EMPTY } from "../../../../servers/host/libc/mod.ts";
 import { Errno, errnoOf } from "../../../../os/mod.ts";
-import { attempt } from "../disk/disk.ts";
+import { attempt, Disk } from "../disk/disk.ts";
 import { type LocalFile, racyMs } from "../disk/local_file.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, isHashOfZeros, split } from "../entry.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
@@ -11,16 +11,21 @@ import { Look } from "./marks.ts";
 import type { Pass, Staged } from "./pass.ts";
 import { UnfitName } from "./backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
+import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
+import { LONG_BYTES } from "./long_jobs.ts";
 
 /** A file under its temporary name. */
 interface Written {
+  readonly staged: string;
   readonly entry: Entry;
   readonly xattrs: Xattrs;
   readonly hashes: string;
   readonly content?: string;
 }
 
-const WRITEBACK_BLOCKS = 16;
+const WRITEBACK_BLOCKS = 4;
+/** The page faults of a new buffer cost more than the copy into it. */
+const spareBuffers: Uint8Array[] = [];
 const decoder = new TextDecoder();
 
 /** Copies the tree's file or symlink into the folder, in place of `local` if there is one, which has the base's contents. */
@@ -45,16 +50,30 @@ export async function stageFile(
   const { path, base } = name;
   const { disk, index, replacer, backlog } = pass.options;
   const { attributes, record } = attributesFor(remote, "tree", local, base);
-  const staged = replacer.stage(path);
-  let written: Written;
-  try {
-    written = (remote.entry.nlink > 1 ? await linkOtherName(pass, path, staged, remote) : undefined) ??
-      await write(pass, name, staged, remote, local, attributes);
-  } catch (thrown) {
-    replacer.discard(disk, staged);
-    throw thrown;
-  }
-  const { entry, xattrs, hashes, content } = written;
+  const staging = async <T>({ options: { disk } }: Pass, fill: (staged: string) => Promise<T>) => {
+    const staged = replacer.stage(path);
+    let filled: T | undefined;
+    try {
+      return filled = await fill(staged);
+    } finally {
+      if (!filled) replacer.discard(disk, staged);
+    }
+  };
+  const copy = (own: Pass) => staging(own, (staged) => write(own, name, staged, remote, local, attributes));
+  const copyBeside = () =>
+    pass.long({
+      ...{ kind: "receive", path, inputs: `${remote.entry.stamp} ${local?.entry.stamp} ${base?.hashes}` },
+      discard({ staged }: Written) {
+        using own = new Disk(disk.root);
+        replacer.discard(own, staged);
+      },
+    }, copy);
+  const linked = remote.entry.nlink > 1
+    ? await staging(pass, (staged) => linkOtherName(pass, path, staged, remote))
+    : undefined;
+  // The other names of a file are linked to its first copy, so that has to be finished.
+  const isLong = name.isAlone && remote.entry.size > LONG_BYTES && remote.entry.nlink === 1;
+  const { staged, entry, xattrs, hashes, content } = linked ?? await (isLong ? copyBeside() : copy(pass));
   function place(): void {
     named(pass, path, entry.id, () => replacer.place(disk, staged, entry, path, local?.entry));
     pass.touched.add(split(path)[0]);
@@ -118,10 +137,11 @@ async function write(
     disk.setAttributes(staged, remote.entry, attributes);
     const entry = disk.stat(staged);
     if (entry === undefined) throw changedMeanwhile(name.path);
-    return { entry, xattrs: [], hashes: remote.hashes! };
+    return { staged, entry, xattrs: [], hashes: remote.hashes! };
   }
   if (bytes) pass.reserve(size);
   using old = local && disk.open(name.path);
+  if (old && old.entry.id !== local!.entry.id) throw changedMeanwhile(name.path);
   using file = disk.create(staged);
   if (old) c.fchownat(file.fd, EMPTY, old.owner.uid, old.owner.gid, AT.EMPTY_PATH);
   else disk.inheritOwner(staged);
@@ -129,7 +149,7 @@ async function write(
   const copied = bytes ? { hashes: remote.hashes! } : await writeBlocks(pass, name, remote.entry, file, old);
   const hasXattrs = attributes.xattrs.length > 0;
   file.setAttributes({ ...attributes, xattrs: hasXattrs ? attributes.xattrs : undefined });
-  return { ...copied, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
+  return { ...copied, staged, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
 }
 
 /** Takes unchanged blocks from the old file, and the others from the tree. */
@@ -146,18 +166,18 @@ async function writeBlocks(
   // With reflinks only the changed blocks need room, so the old file's are checked as they are copied.
   pass.reserve(size - same.reduce((sum, one) => sum + one, 0) * BLOCK_BYTES);
   file.truncate(size);
+  const before = blocksOf(base?.hashes);
   let hashes = "";
-  let ahead: { block: number; bytes: Promise<Uint8Array> } | undefined;
-  let spare: Uint8Array | undefined;
+  let ahead: { block: number; bytes: ReturnType<Pass["readBlock"]> } | undefined;
+
   const fetch = (block: number) => {
-    const bytes = pass.options.tree.readBlock(path, entry, block, spare);
-    spare = undefined;
+    const bytes = pass.readBlock(path, entry, block, spareBuffers.pop());
     bytes.catch(() => {});
     return { block, bytes };
   };
   for (let block = 0; block < count; block++) {
     const start = block * BLOCK_BYTES;
-    let hash = same[block] ? hashAt(base!.hashes, block) : undefined;
+    let hash = same[block] ? before[block] : undefined;
     if (hash !== undefined && !isHashOfZeros(hash)) {
       if (block % WRITEBACK_BLOCKS === 0 && pass.options.disk.room() < 0) {
         pass.reserve(BLOCK_BYTES * WRITEBACK_BLOCKS);
@@ -167,16 +187,16 @@ async function writeBlocks(
     if (hash === undefined) {
       const wanted = ahead?.block === block ? ahead : fetch(block);
       ahead = block + 1 < count && !same[block + 1] ? fetch(block + 1) : undefined;
-      const bytes = await wanted.bytes;
-      hash = hashOf(bytes);
+      const [bytes, pieces] = await wanted.bytes;
+      hash = hashPieces(pieces, block, bytes, pass.options.keys.idOf);
       if (!isHashOfZeros(hash)) file.writeBlock(block, bytes);
-      spare = bytes;
+      if (bytes.length === BLOCK_BYTES && spareBuffers.length < 2) spareBuffers.push(bytes);
     }
     hashes += hash;
     if ((block + 1) % WRITEBACK_BLOCKS === 0) {
       file.startWriteback(start - (WRITEBACK_BLOCKS - 1) * BLOCK_BYTES, WRITEBACK_BLOCKS * BLOCK_BYTES);
     }
-    await pass.breathe();
+    await pass.breathe(BLOCK_BYTES);
   }
   return { hashes, content };
 }
@@ -203,6 +223,6 @@ async function linkOtherName(
     if (!isAsBefore(file.entry)) throw changedMeanwhile(path);
     // The link has changed the other name's stamp.
     pass.options.mark(other, Look.TREE);
-    return { entry: file.entry, xattrs: file.xattrs(), hashes: base.hashes, content: base.content };
+    return { staged, entry: file.entry, xattrs: file.xattrs(), hashes: base.hashes, content: base.content };
   }
 }

@@ -1,9 +1,10 @@
 import { attempt, type Disk } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
-import { BLOCK_BYTES, childOf, hashAt, hashOf, parseTime } from "../entry.ts";
+import { BLOCK_BYTES, childOf, parseTime } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Base, BaseIndex } from "./base_index.ts";
 import { recorded } from "./seen.ts";
+import { isFirstBlock } from "../block_hashes.ts";
 
 /** A `copy` was restored from a backup, or moved from another disk. Files that it lacks were not deleted. */
 export type Verdict = "same" | "copy" | "other";
@@ -97,10 +98,8 @@ function hasContents(disk: Disk, path: string, found: Entry, base: Base): boolea
   if (
     found.size !== base.size || found.size > BLOCK_BYTES && Math.abs(secondsAfter(found, base)) > TICK_SEC
   ) return false;
-  const hash = attempt(() =>
-    hashOf(found.kind === "symlink" ? disk.readlink(path) : disk.head(path, BLOCK_BYTES))
-  );
-  return hash === hashAt(base.hashes, 0);
+  const head = attempt(() => found.kind === "symlink" ? disk.readlink(path) : disk.head(path, BLOCK_BYTES));
+  return head !== undefined && isFirstBlock(base.hashes, head);
 }
 
 function secondsAfter(found: Entry, base: Base): number {

@@ -1,5 +1,5 @@
 import { openForWriting } from "../disk/local_file.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, split } from "../entry.ts";
+import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
 import type { Side } from "../types.ts";
 import { syncAttributes } from "./attributes.ts";
 import { deleted, isUnchanged } from "./deletion.ts";
@@ -9,6 +9,7 @@ import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
 import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import { sendFile } from "./send.ts";
+import { blocksOf } from "../block_hashes.ts";
 
 /** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
 export interface Descent {
@@ -42,7 +43,11 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
   }
   if (!folder && !tree) return void index.forget(path);
   if (folder?.kind === tree?.kind) {
-    return await inBoth(pass, base?.kind === folder!.kind ? name : { ...name, base: undefined });
+    return await inBoth(pass, {
+      ...name,
+      base: base?.kind === folder!.kind ? base : undefined,
+      isAlone: true,
+    });
   }
   for (const side of ["folder", "tree"] as const) {
     if (!base || name[side]?.kind !== base.kind) continue;
@@ -53,7 +58,7 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
   if (folder && tree) return void await conflict(pass, name);
   const side = folder ? "folder" : "tree";
   if (!base && await followRename(pass, name, side)) return;
-  return await (folder ? create(pass, name) : fetch(pass, name));
+  return await (folder ? create : fetch)(pass, { ...name, isAlone: true });
 }
 
 async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
@@ -93,9 +98,9 @@ async function inBothFiles(pass: Pass, name: Name): Promise<void> {
 export function addsNothing(remote: Seen, local: Seen, base: string): boolean {
   const { hashes } = remote;
   if (hashes === base) return true;
-  if (hashes === undefined || hashes.length < Math.min(base.length, local.hashes!.length)) return false;
-  return Array.from({ length: blockCount(remote.entry.size) }, (_, block) => hashAt(hashes, block))
-    .every((hash, block) => hash === hashAt(base, block) || hash === hashAt(local.hashes!, block));
+  const [inTree, inBase, inFolder] = [hashes, base, local.hashes].map(blocksOf);
+  if (hashes === undefined || inTree.length < Math.min(inBase.length, inFolder.length)) return false;
+  return inTree.every((hash, block) => hash === inBase[block] || hash === inFolder[block]);
 }
 
 /** A write by one name of a file has no event for the others. */

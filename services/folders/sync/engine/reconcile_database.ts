@@ -261,7 +261,9 @@ async function send(pass: Pass, files: Files): Promise<boolean> {
     for (const [i, { done }] of steps.entries()) done(entries[i]);
     return true;
   } finally {
-    await tree.dropParts();
+    for (const { change } of steps) {
+      if (change.op === "put" && "part" in change.source) await tree.dropPart(change.source.part);
+    }
   }
 }
 

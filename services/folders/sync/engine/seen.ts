@@ -1,9 +1,12 @@
 import { type LocalFile, openForWriting, racyMs } from "../disk/local_file.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, parseTime, split } from "../entry.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf, parseTime, split } from "../entry.ts";
 import type { Entry, Loaded, Xattrs } from "../types.ts";
 import type { Base, Recorded } from "./base_index.ts";
 import { checked, type Pass } from "./pass.ts";
 import type { Failure } from "../tree/tree_side.ts";
+import { blocksOf, hashLike } from "../block_hashes.ts";
+import { blocksOfFile } from "./ingest.ts";
+import { LONG_BYTES } from "./long_jobs.ts";
 
 /** One name, as both sides and the index have it. */
 export interface Name {
@@ -13,6 +16,8 @@ export interface Name {
   readonly base: Base | undefined;
   /** The tree's file, if it was read ahead. */
   readonly ahead?: Loaded | Failure;
+  /** No other name is decided with it, so it may be left to a long job. */
+  readonly isAlone?: boolean;
 }
 
 /** One side's file, as far as it has been read. */
@@ -34,7 +39,6 @@ export const REST_MS = 2000;
 const PATIENCE_MS = 30_000;
 
 const encoder = new TextEncoder();
-let scratch: Uint8Array<ArrayBuffer> | undefined;
 
 /**
  * Reads the folder's file. A large one is hashed only `withHashes`. Undefined, and postponed, while a program is writing
@@ -42,7 +46,7 @@ let scratch: Uint8Array<ArrayBuffer> | undefined;
  */
 export async function seeLocal(
   pass: Pass,
-  { path, folder, base }: Name,
+  { path, folder, base, isAlone }: Name,
   withHashes = true,
 ): Promise<Seen | undefined> {
   const { disk, backlog } = pass.options;
@@ -64,7 +68,15 @@ export async function seeLocal(
   // Writes through a mapping change the time only now and then.
   const seen = { entry: file.entry, xattrs: file.xattrs(), isOpen, isRacy: isOpen || racy > 0 };
   if (size > BLOCK_BYTES && !withHashes) return seen;
-  return { ...seen, ...await readLocal(pass, file, base) };
+  if (size <= LONG_BYTES || !isAlone) return { ...seen, ...await readLocal(pass, file, base) };
+  const inputs = `${file.entry.stamp} ${seen.isRacy} ${base?.hashes}`;
+  return {
+    ...seen,
+    ...await pass.long(
+      { kind: "hash folder", path, inputs },
+      (own) => hashBlocks(own, path, seen.entry, base?.hashes),
+    ),
+  };
 }
 
 /** Postpones `path` if a program has written this open file lately. */
@@ -86,25 +98,29 @@ export async function readLocal(
 ): Promise<Pick<Seen, "bytes" | "hashes" | "changed">> {
   const { size, stamp } = file.entry;
   const bytes = size > BLOCK_BYTES ? undefined : file.readBlock(0, size);
-  const read = bytes ? { bytes, hashes: hashOf(bytes) } : await hashBlocks(pass, file, base?.hashes ?? "");
+  const read = bytes
+    ? { bytes, hashes: hashOf(bytes) }
+    : await hashBlocks(pass, file.path, file.entry, base?.hashes);
   if (file.stat().stamp !== stamp) throw changedMeanwhile(file.path);
   return read;
 }
 
-async function hashBlocks(
+/** Hashes a large file with the cuts of `like`. */
+export async function hashBlocks(
   pass: Pass,
-  file: LocalFile,
-  before: string,
+  path: string,
+  entry: Entry,
+  like: string | undefined,
 ): Promise<Pick<Seen, "hashes" | "changed">> {
-  let hashes = "";
+  const before = blocksOf(like);
+  let [hashes, block] = ["", 0];
   let changed: Map<number, Uint8Array> | undefined = new Map();
-  for (let block = 0; block < blockCount(file.entry.size); block++) {
-    const bytes = file.readBlock(block, file.entry.size, scratch ??= new Uint8Array(BLOCK_BYTES));
-    const hash = hashOf(bytes);
+  for await (const bytes of blocksOfFile(pass, path, entry)) {
+    const hash = hashLike(before[block], block, bytes, pass.options.keys.idOf);
     hashes += hash;
-    if (hash !== hashAt(before, block)) changed?.set(block, bytes.slice());
+    if (hash !== before[block]) changed?.set(block, bytes.slice());
     if (changed && changed.size > PATCH_BLOCKS_MAX) changed = undefined;
-    await pass.breathe();
+    block++;
   }
   return { hashes, changed };
 }
@@ -139,15 +155,24 @@ export async function seeTree(pass: Pass, { path, tree, base, ahead }: Name): Pr
 }
 
 /** The hashes of the tree's file. Reads the blocks that the volume does not know to be those of the base. */
-export async function treeHashes(pass: Pass, { path, base }: Name, seen: Seen): Promise<string> {
+export async function treeHashes(pass: Pass, name: Name, seen: Seen): Promise<string> {
   if (seen.hashes !== undefined) return seen.hashes;
-  const { same } = await sameBlocks(pass, base, seen.entry);
+  const [{ path, base, isAlone }, { entry }] = [name, seen];
+  if (isAlone && entry.size > LONG_BYTES) {
+    const inputs = `${entry.stamp} ${base?.hashes}`;
+    return await pass.long(
+      { kind: "hash tree", path, inputs },
+      (own) => treeHashes(own, { ...name, isAlone: false }, seen),
+    );
+  }
+  const { same } = await sameBlocks(pass, base, entry);
+  const before = blocksOf(base?.hashes);
   let hashes = "";
-  for (let block = 0; block < blockCount(seen.entry.size); block++) {
+  for (let block = 0; block < blockCount(entry.size); block++) {
     hashes += same[block]
-      ? hashAt(base!.hashes, block)
-      : hashOf(await pass.options.tree.readBlock(path, seen.entry, block));
-    await pass.breathe();
+      ? before[block]
+      : hashLike(before[block], block, (await pass.readBlock(path, entry, block))[0], pass.options.keys.idOf);
+    await pass.breathe(BLOCK_BYTES);
   }
   return hashes;
 }

@@ -1,11 +1,14 @@
-import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf, isHashOfZeros, split } from "../entry.ts";
+import { BLOCK_BYTES, split } from "../entry.ts";
 import type { Source, TreeChange } from "../tree/tree_writer.ts";
 import type { Entry } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
-import { type Name, recorded, type Seen } from "./seen.ts";
+import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";
+import { hasCuts } from "../block_hashes.ts";
+import { addToSpool, fillPart } from "./ingest.ts";
+import { LONG_BYTES } from "./long_jobs.ts";
 
 const decoder = new TextDecoder();
 
@@ -19,17 +22,19 @@ export interface Outgoing {
 export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen | undefined): Promise<void> {
   if (!pass.maySend(name.path)) return;
   const { change, done } = await prepareSend(pass, name, local, remote);
-  if (local.bytes && change.op === "put" && !("link" in change.source)) return pass.send(change, done);
+  if (change.op === "put" && !("link" in change.source) && !("part" in change.source)) {
+    return pass.send(change, done);
+  }
   done(await pass.sendNow(change));
 }
 
 export async function prepareSend(
   pass: Pass,
-  { path, base }: Name,
+  { path, base, isAlone }: Name,
   local: Seen,
   remote: Seen | undefined,
 ): Promise<Outgoing> {
-  const { index } = pass.options;
+  const { index, tree } = pass.options;
   const { attributes, record } = attributesFor(local, "folder", remote, base);
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
@@ -39,60 +44,37 @@ export async function prepareSend(
     const now = record(recorded(entry!, attributes.xattrs));
     index.set(path, { kind: kind as Base["kind"], size, hashes: hashes!, folder, tree: now });
     if (now.stamp === "") pass.options.mark(path, Look.TREE);
+    if (size > BLOCK_BYTES && entry!.stamp !== "") pass.largeSent.set(path, entry!);
   };
+  const put = (source: Source): Outgoing => ({ change: { ...common, op: "put", source }, done });
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
-  if (link) return { change: { ...common, op: "put", source: link }, done };
-  if (local.bytes) {
-    const source = kind === "symlink" ? { target: decoder.decode(local.bytes) } : { bytes: local.bytes };
-    return { change: { ...common, op: "put", source }, done };
-  }
-  let change: TreeChange;
+  if (link) return put(link);
+  if (kind === "symlink") return put({ target: decoder.decode(local.bytes) });
   // In place, the patch would also change the file's other names.
   if (local.changed && remote?.entry.nlink === 1 && remote.hashes === base?.hashes) {
-    change = { ...common, op: "patch", blocks: local.changed, size };
-  } else {
-    hashes = await streamPart(pass, path, local.entry);
-    change = { ...common, op: "put", source: { isPart: true, size } };
+    return { change: { ...common, op: "patch", blocks: local.changed, size }, done };
   }
-  return {
-    change,
-    done(entry) {
-      done(entry);
-      if (entry!.stamp !== "") pass.largeSent.set(path, entry!);
-    },
-  };
-}
-
-/** Fills a temporary file in the tree, and returns the hashes. Blocks of zeros become holes. */
-async function streamPart(pass: Pass, path: string, entry: Entry): Promise<string> {
-  const { disk, tree } = pass.options;
+  const spool = isAlone && size <= LONG_BYTES ? await pass.sharedSpool(size) : undefined;
+  if (spool) {
+    const added = await addToSpool(pass, spool, path, local.entry, local.bytes);
+    if (!local.bytes) hashes = added.hashes;
+    return put({ chunks: added.chunks });
+  }
+  if (local.bytes) return put({ bytes: local.bytes });
+  // The part's directory may be among the queued changes.
   await pass.drainSends();
-  using file = disk.open(path);
-  await tree.beginPart(path);
-  let hashes = "";
-  let writing: Promise<Uint8Array<ArrayBuffer>> | undefined;
-  let spare: Uint8Array<ArrayBuffer> | undefined;
-  try {
-    for (let block = 0; block < blockCount(entry.size); block++) {
-      const bytes = file.readBlock(block, entry.size, spare);
-      if (file.stat().stamp !== entry.stamp) throw changedMeanwhile(path);
-      const hash = hashOf(bytes);
-      hashes += hash;
-      spare = await writing;
-      writing = bytes.length === BLOCK_BYTES && isHashOfZeros(hash)
-        ? undefined
-        : tree.writePart(block, bytes);
-      writing?.catch(() => {});
-      await pass.breathe();
-    }
-    await writing;
-    await tree.endPart(path);
-    return hashes;
-  } catch (thrown) {
-    await writing?.catch(() => {});
-    await tree.dropParts();
-    throw thrown;
-  }
+  const fill = (own: Pass) => fillPart(own, path, local.entry);
+  const inputs = `${local.entry.stamp} ${local.isRacy}`;
+  const filled = await (isAlone && size > LONG_BYTES && local.entry.nlink === 1
+    ? pass.long({
+      kind: "send",
+      path,
+      inputs,
+      discard: ({ part }: { part: string; hashes: string }) => tree.dropPart(part),
+    }, fill)
+    : fill(pass));
+  hashes = filled.hashes;
+  return put({ part: filled.part, size });
 }
 
 /** A hard link of the folder's file that the tree has already, with these contents. */
@@ -101,7 +83,12 @@ async function otherName(pass: Pass, path: string, { entry, hashes }: Seen): Pro
   await pass.drainSends();
   for (const other of index.pathsOf("folder", entry.id)) {
     const base = other === path ? undefined : index.get(other);
-    if (!base || base.hashes !== hashes || disk.find(other)?.id !== entry.id) continue;
+    if (base?.size !== entry.size || disk.find(other)?.id !== entry.id) continue;
+    const mayBeEqual = base.folder.mtime === entry.mtime && (hasCuts(hashes) || hasCuts(base.hashes));
+    if (
+      base.hashes !== hashes &&
+      !(mayBeEqual && (await hashBlocks(pass, path, entry, base.hashes)).hashes === base.hashes)
+    ) continue;
     const [dir, name] = split(other);
     const [found] = await tree.stat(dir, [name]).catch(() => []);
     if (found?.id === base.tree.id && found.version === base.tree.version) {

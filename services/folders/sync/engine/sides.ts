@@ -40,10 +40,10 @@ export class Sides {
   }
 
   /** `needsScan`: a side may have changed without events. */
-  async open(index: BaseIndex): Promise<{ disk: Disk; author: TreeRoot["author"]; needsScan: boolean }> {
+  async open(index: BaseIndex): Promise<TreeRoot & { disk: Disk; needsScan: boolean }> {
     const { tree, path, isSingle } = this.#options;
     const isNew = index.meta("folder") === undefined;
-    const { identity, author } = await tree.open(isNew).catch((thrown) => {
+    const { identity, author, key } = await tree.open(isNew).catch((thrown) => {
       if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
       throw new Missing(
         `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back`,
@@ -71,7 +71,7 @@ export class Sides {
     if (earlier && isRetired(earlier)) removeIndexFile(earlier);
     [this.#watch, this.acceptsOther] = [watch, false];
     stack.move();
-    return { disk, author, needsScan };
+    return { disk, identity, author, key, needsScan };
   }
 
   async #checkPosition(index: BaseIndex): Promise<void> {

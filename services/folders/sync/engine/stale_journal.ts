@@ -24,7 +24,7 @@ export async function isLeftBehind(
   }
   if (journal.suffix === "-wal") return !await isCheckpoint(pass, database, journal);
   // A transaction changes the header only at its commit, which ends the journal.
-  const header = (await pass.options.tree.readBlock(path, database.tree!, 0)).subarray(
+  const header = (await pass.options.tree.readBlock(path, database.tree!, 0))[0].subarray(
     0,
     DATABASE_HEADER_BYTES,
   );
@@ -38,7 +38,7 @@ async function isCheckpoint(pass: Pass, { path, tree }: DatabaseFile, log: Datab
   using old = pass.options.disk.open(path);
   let number = 1;
   for (let block = 0; block < blockCount(tree!.size); block++) {
-    const bytes = await pass.options.tree.readBlock(path, tree!, block);
+    const bytes = (await pass.options.tree.readBlock(path, tree!, block))[0];
     const before = block < blockCount(old.entry.size)
       ? old.readBlock(block, old.entry.size)
       : new Uint8Array();
@@ -60,7 +60,7 @@ async function readLog(
   const frames = new Set<string>();
   let [pageBytes, rest] = [0, Buffer.alloc(0)];
   for (let block = 0; block < blockCount(tree!.size); block++) {
-    rest = Buffer.concat([rest, await pass.options.tree.readBlock(path, tree!, block)]);
+    rest = Buffer.concat([rest, (await pass.options.tree.readBlock(path, tree!, block))[0]]);
     if (block === 0 && rest.length >= WAL_HEADER_BYTES) {
       [pageBytes, rest] = [rest.readUInt32BE(WAL_PAGE_SIZE_AT), rest.subarray(WAL_HEADER_BYTES)];
     }

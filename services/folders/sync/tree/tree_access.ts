@@ -1,4 +1,6 @@
 import type { Call, FileServer } from "../../../../9p/mod.ts";
+import type { Chunks, LentSpools } from "../../../../state/ingest/mod.ts";
+import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 
 /** The node's tree, as one folder needs it. */
@@ -18,6 +20,19 @@ export interface VolumeAccess {
   /** This copy, as conflict names have it. */
   readonly author: Author;
   readonly isClosed: boolean;
+  /** Cuts and chunk ids derive from it. */
+  readonly key: Uint8Array;
+  readonly spools: LentSpools;
+  /** False while the volume has format 7, or its disk has little more room than this. */
+  takesSpool(bytes: number): boolean;
+  /** Passes by the namespace, so call it right after a write that was allowed. */
+  appendChunks(node: object, chunks: Chunks & { offset: number; isMore: boolean }): Promise<void>;
+  /** The chunks and holes of a block, as far as they lie in it. None if the volume cannot tell. */
+  piecesOf(node: object, block: number): Piece[];
+  /** Waits a while for a block that an exchange is bringing. */
+  arrival(node: object, block: number): Promise<void>;
+  /** Tells the volume that a folder follows it, until the result is disposed of. */
+  follow(): Disposable;
   /** A random name for the time since the volume was opened, and the number of the last operation before it. */
   readonly opening: { readonly id: string; readonly after: number };
   readonly lastOperation: number;

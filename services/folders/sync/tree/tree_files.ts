@@ -46,7 +46,6 @@ export class TreeFiles {
   /** Returns the root's id. */
   async openRoot(mayCreate: boolean): Promise<number> {
     const { server, call, spec: { path, isSingle } } = this;
-    this.close();
     let node = await server.attach("/", call);
     for (const name of (isSingle ? split(path)[0] : path).split("/").filter(Boolean)) {
       const found = await this.find(node, name);
@@ -57,9 +56,13 @@ export class TreeFiles {
       if (!(server.qid(node).type & Qt.DIR)) throw new NineError("ENOTDIR", `${path} is not a directory`);
     }
     using stack = new DisposableStack();
-    const held = stack.use(this.hold(node));
-    this.#root = { ...held, volume: await this.access.volumeOf(node) };
-    stack.move();
+    stack.use(this.hold(node));
+    const volume = await this.access.volumeOf(node);
+    stack.use(volume.follow());
+    // Long jobs use the old root until here.
+    this.close();
+    const kept = stack.move();
+    this.#root = { node, volume, [Symbol.dispose]: () => kept.dispose() };
     return Number(server.qid(node).path);
   }
 

@@ -1,6 +1,8 @@
 import { Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../../../9p/interface/mod.ts";
 import type { Attr } from "../../../../9p/mod.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
+import type { Chunks, LentSpool, LentSpools } from "../../../../state/ingest/mod.ts";
+import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
@@ -22,6 +24,7 @@ export interface TreeRoot {
    */
   readonly identity: string;
   readonly author: Author;
+  readonly key: Uint8Array;
 }
 
 /** The methods that the engine calls, from its Worker. */
@@ -36,6 +39,7 @@ export class TreeSide {
   readonly #spec: FolderSpec;
   readonly #files: TreeFiles;
   readonly #writer: TreeWriter;
+  readonly #spools = new Map<number, LentSpools>();
 
   constructor(spec: FolderSpec, access: TreeAccess) {
     this.#spec = spec;
@@ -59,10 +63,12 @@ export class TreeSide {
 
   /** Finds the directory anew. Throws ENOENT if it is missing, unless it `mayCreate` it. */
   async open(mayCreate: boolean): Promise<TreeRoot> {
-    await this.#writer.dropParts();
-    const id = await this.#files.openRoot(mayCreate);
+    const id = await this.#files.openRoot(mayCreate).catch((thrown) => {
+      this.#files.close();
+      throw thrown;
+    });
     const { volume } = this.#files;
-    return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author };
+    return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author, key: volume.key };
   }
 
   /** Removes the temporary files of an interrupted run on its way. */
@@ -136,11 +142,15 @@ export class TreeSide {
   }
 
   /** Throws ESTALE unless the file still has the contents of `entry`. It reads `into` an earlier block of that length. */
-  readBlock(path: string, entry: Entry, block: number, into?: Uint8Array): Promise<Uint8Array> {
-    return this.#files.at(path, (node, attr) => {
+  readBlock(path: string, entry: Entry, block: number, into?: Uint8Array): Promise<[Uint8Array, Piece[]]> {
+    const { volume } = this.#files;
+    return this.#files.at(path, async (node, attr) => {
       const { id, version } = entryOf(attr);
       if (id !== entry.id || version !== entry.version) throw changedMeanwhile(path);
-      return this.#files.read(path, node, attr, block * BLOCK_BYTES, into);
+      await volume.arrival(node, block);
+      // Before the read, which ends with a check of the version.
+      const pieces = volume.piecesOf(node, block);
+      return [await this.#files.read(path, node, attr, block * BLOCK_BYTES, into), pieces];
     });
   }
 
@@ -167,8 +177,9 @@ export class TreeSide {
     });
   }
 
-  /** Makes the changes in order. Each result is the entry that is at the path afterwards. */
-  async apply(changes: readonly TreeChange[]): Promise<(Entry | undefined | Failure)[]> {
+  /** Makes the changes in order. Each result is the entry that is at the path afterwards. Releases `spool`. */
+  async apply(changes: readonly TreeChange[], spool?: number): Promise<(Entry | undefined | Failure)[]> {
+    if (spool !== undefined) return await this.#withSpool(spool, () => this.apply(changes));
     // History has no trace of a file that is made and removed within one record.
     const dropsFile = ({ op, expected }: TreeChange) =>
       expected !== undefined && (op === "put" || op === "remove");
@@ -188,6 +199,7 @@ export class TreeSide {
           results.push(await this.#writer.apply(last.held.node, change));
         } catch (thrown) {
           results.push(failureOf(thrown));
+          if (change.op === "put" && "part" in change.source) await this.dropPart(change.source.part);
         }
         await slice.breathe();
       }
@@ -219,24 +231,53 @@ export class TreeSide {
     return results;
   }
 
-  /** Begins a hidden file beside `path`, which a `put` with `isPart` moves there. */
-  beginPart(path: string): Promise<void> {
+  /** An empty spool, if the volume takes one of this size. */
+  async lendSpool(bytes: number): Promise<LentSpool | undefined> {
+    await this.#files.volume.ready();
+    const { takesSpool, spools } = this.#files.volume;
+    if (!takesSpool(bytes)) return undefined;
+    const lent = spools.lend();
+    this.#spools.set(lent.spool, spools);
+    return lent;
+  }
+
+  releaseSpool(spool: number): Promise<void> {
+    this.#spools.get(spool)?.release(spool);
+    this.#spools.delete(spool);
+    return Promise.resolve();
+  }
+
+  async #withSpool<T>(spool: number, use: () => Promise<T>): Promise<T> {
+    try {
+      await this.#spools.get(spool)?.seal(spool);
+      return await use();
+    } finally {
+      await this.releaseSpool(spool);
+    }
+  }
+
+  /** Begins a hidden file beside `path`, which a `put` moves there. Returns its name. */
+  beginPart(path: string): Promise<string> {
     return this.#writer.beginPart(path);
   }
 
-  /** Hands the buffer back, since the page faults of a new one cost more than the copy. */
-  async writePart(block: number, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
-    await this.#writer.writePart(block * BLOCK_BYTES, bytes);
-    return bytes;
+  writePart(part: string, offset: number, bytes: Uint8Array): Promise<void> {
+    return this.#writer.writePart(part, offset, bytes);
   }
 
-  /** Keeps the filled file for the `put` of `path`. */
-  endPart(path: string): Promise<void> {
-    return Promise.resolve(this.#writer.endPart(path));
+  /** Releases the spool of the chunks. */
+  appendToPart(part: string, chunks: Chunks, isMore: boolean): Promise<void> {
+    return this.#withSpool(chunks.spool, () => this.#writer.appendToPart(part, chunks, isMore));
   }
 
-  dropParts(): Promise<void> {
-    return this.#writer.dropParts();
+  dropPart(part: string): Promise<void> {
+    return this.#writer.dropPart(part);
+  }
+
+  /** Drops all parts and spools. */
+  async dropUnfinished(): Promise<void> {
+    await this.#writer.dropParts();
+    for (const spool of this.#spools.keys()) await this.releaseSpool(spool);
   }
 
   /** Resolves when everything that the tree shows would survive a power loss, with that position in the volume's log. */
@@ -272,7 +313,7 @@ export class TreeSide {
   }
 
   async close(): Promise<void> {
-    await this.#writer.dropParts();
+    await this.dropUnfinished();
     this.#files.close();
   }
 }

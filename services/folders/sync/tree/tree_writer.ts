@@ -4,13 +4,15 @@ import type { Later } from "../../../../9p/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, parseTime, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { entryOf, type Found, type Held, type TreeFiles } from "./tree_files.ts";
+import { bytesOf, type Chunks } from "../../../../state/ingest/mod.ts";
 
 /** Where the contents of a `put` come from. */
 export type Source =
   /** `earlier` becomes a version before them. */
   | { readonly bytes: Uint8Array; readonly earlier?: Uint8Array }
   | { readonly target: string }
-  | { readonly isPart: true; readonly size: number }
+  | { readonly chunks: Chunks }
+  | { readonly part: string; readonly size: number }
   /** Another name of the same file. */
   | { readonly link: string; readonly stamp: string };
 
@@ -32,8 +34,14 @@ export type TreeChange =
 
 type Change<Op> = TreeChange & { readonly op: Op };
 
+const NO_BYTES = new Uint8Array();
+
 interface Part extends Held {
   handle: unknown;
+  /** The length of the chunks that were appended. */
+  size: number;
+  /** The volume took its bytes and times with its creation. */
+  isWhole?: boolean;
 }
 
 /** Changes the tree on behalf of a folder. A file is replaced by a rename, so readers and crashes see all of it or nothing. */
@@ -42,9 +50,10 @@ export class TreeWriter {
   isActing = false;
   readonly #name: string;
   readonly #files: TreeFiles;
-  #part: Part | undefined;
-  /** Filled parts that wait for their `put`, by its path. */
-  readonly #filled = new Map<string, Part>();
+  /** The number of running puts, each of which may have a temporary file. */
+  #puts = 0;
+  /** The parts that are being filled, or wait for their `put`, by name. */
+  readonly #parts = new Map<string, Part | undefined>();
 
   constructor(name: string, files: TreeFiles) {
     this.#name = name;
@@ -82,47 +91,68 @@ export class TreeWriter {
       case "patch":
         return await this.#patch(dir, name, change);
       case "put":
-        return await this.#put(dir, name, change).finally(() => this.#dropPart());
+        this.#puts++;
+        return await this.#put(dir, name, change).finally(() => this.#puts--);
     }
     return await this.#result(dir, name, node, server.qid(node).version);
   }
 
   async #put(dir: object, name: string, change: Change<"put">): Promise<Entry | undefined> {
     const { server, call } = this.#files;
-    const { source, attributes, expected, path } = change;
-    // One write fills a new small file. A crash can leave it empty, and an empty file never wins against the folder's.
-    const isDirect = expected === undefined && "bytes" in source;
-    if ("bytes" in source) {
-      await this.#create(dir, isDirect ? name : this.#partName(), attributes);
-      if (source.earlier) await this.#writeVersion(source.earlier);
-      await this.writePart(0, source.bytes);
-    } else if ("target" in source) {
+    const { source, attributes, expected } = change;
+    // One operation fills a new file. A crash can leave it empty, and an empty file never wins against the folder's.
+    const isDirect = expected === undefined && ("bytes" in source || "chunks" in source);
+    using part = await this.#begin(dir, isDirect ? name : this.#partName(), change);
+    let version: number;
+    try {
+      if ("chunks" in source) await this.#append(part, source.chunks, false);
+      else if ("part" in source) {
+        await this.#act(() => server.setattr!(part.node, { size: source.size }, part.handle, call));
+      } else if (part.isWhole) await this.#announceWrite(part);
+      else if ("bytes" in source) {
+        if (source.earlier) await this.#writeVersion(part, source.earlier);
+        await this.#write(part.node, part.handle, 0, source.bytes);
+      }
+      version = server.qid(part.node).version;
+      const mode = "part" in source ? attributes.mode : undefined;
+      const mtime = part.isWhole ? undefined : attributes.mtime;
+      if (!("link" in source)) await this.#set(part.node, { mode, mtime, xattrs: attributes.xattrs }, true);
+      await this.#closePart(part);
+      const rename = (noReplace: boolean) => server.rename!(part.node, dir, name, noReplace, call);
+      if (expected !== undefined) await this.#ifUnchanged(dir, name, change, () => rename(false));
+      else if (!isDirect) await this.#act(() => rename(true));
+    } catch (thrown) {
+      await this.#remove(part);
+      throw thrown;
+    }
+    return await this.#result(dir, name, part.node, version);
+  }
+
+  /** Makes the file of a `put` under this name, or takes its part. */
+  async #begin(dir: object, name: string, { source, attributes, path }: Change<"put">): Promise<Part> {
+    const { server, call } = this.#files;
+    if ("part" in source) {
+      const part = this.#part(source.part);
+      this.#parts.delete(source.part);
+      return part;
+    }
+    if ("target" in source) {
       const what = { ...this.#creation(S.IFLNK, {}), target: source.target };
-      this.#adopt(await this.#act(() => server.make!(dir, this.#partName(), what, call)));
-    } else if ("link" in source) {
-      const partName = this.#partName();
+      return this.#hold(await this.#act(() => server.make!(dir, name, what, call)));
+    }
+    if ("link" in source) {
       await this.#files.at(source.link, (node, attr) => {
         if (entryOf(attr).stamp !== source.stamp) throw changedMeanwhile(path);
-        return this.#act(() => server.link!(node, dir, partName, call));
+        return this.#act(() => server.link!(node, dir, name, call));
       });
-      this.#adopt(await server.walk(dir, partName, call));
-    } else {
-      this.#part = this.#filled.get(path);
-      this.#filled.delete(path);
-      const { node, handle } = this.#currentPart();
-      await this.#act(() => server.setattr!(node, { size: source.size }, handle, call));
+      return this.#hold(await server.walk(dir, name, call));
     }
-    const part = this.#currentPart();
-    const { version } = server.qid(part.node);
-    const mode = "isPart" in source ? attributes.mode : undefined;
-    if (!("link" in source)) await this.#set(part.node, { ...attributes, mode }, true);
-    await this.#closePart(part);
-    const rename = (noReplace: boolean) => server.rename!(part.node, dir, name, noReplace, call);
-    if (expected !== undefined) await this.#ifUnchanged(dir, name, change, () => rename(false));
-    else if (!isDirect) await this.#act(() => rename(true));
-    using _part = part;
-    this.#part = undefined;
-    return await this.#result(dir, name, part.node, version);
+    return await this.#create(
+      dir,
+      name,
+      attributes,
+      "bytes" in source && !source.earlier ? source.bytes : undefined,
+    );
   }
 
   /** Writes a few blocks in place, which spares the volume from reading the rest again. */
@@ -198,37 +228,54 @@ export class TreeWriter {
     await this.#act(() => server.setattr!(node, change, undefined, call));
   }
 
-  async beginPart(path: string): Promise<void> {
-    await this.#dropPart();
+  async beginPart(path: string): Promise<string> {
     using dir = await this.#files.directory(split(path)[0]);
-    await this.#create(dir.node, this.#partName(), { mode: 0o600 });
-  }
-
-  async writePart(offset: number, bytes: Uint8Array): Promise<void> {
-    const { node, handle } = this.#currentPart();
-    await this.#write(node, handle, offset, bytes);
-  }
-
-  endPart(path: string): void {
-    this.#filled.set(path, this.#currentPart());
-    this.#part = undefined;
-  }
-
-  async dropParts(): Promise<void> {
-    await this.#dropPart();
-    for (const [path, part] of this.#filled) {
-      this.#filled.delete(path);
-      this.#part = part;
-      await this.#dropPart();
+    const name = this.#partName();
+    // A pass may list the directory meanwhile.
+    this.#parts.set(name, undefined);
+    try {
+      this.#parts.set(name, await this.#create(dir.node, name, { mode: 0o600 }));
+      return name;
+    } catch (thrown) {
+      this.#parts.delete(name);
+      throw thrown;
     }
   }
 
-  /** Removes an unfinished file. If that fails, a later listing does it. */
-  async #dropPart(): Promise<void> {
+  async writePart(name: string, offset: number, bytes: Uint8Array): Promise<void> {
+    const { node, handle } = this.#part(name);
+    await this.#write(node, handle, offset, bytes);
+  }
+
+  appendToPart(name: string, chunks: Chunks, isMore: boolean): Promise<void> {
+    return this.#append(this.#part(name), chunks, isMore);
+  }
+
+  async #append(part: Part, chunks: Chunks, isMore: boolean): Promise<void> {
+    await this.#announceWrite(part);
+    await this.#files.volume.appendChunks(part.node, { ...chunks, offset: part.size, isMore });
+    part.size += bytesOf(chunks.table);
+  }
+
+  /** For bytes that reach the volume another way: an empty write passes policies and borrows, and has an event. */
+  #announceWrite({ node, handle }: Part): Later<number> {
     const { server, call } = this.#files;
-    using part = this.#part;
-    this.#part = undefined;
-    if (part === undefined) return;
+    return this.#act(() => server.write!(node, handle, 0, NO_BYTES, call));
+  }
+
+  async dropParts(): Promise<void> {
+    for (const name of this.#parts.keys()) await this.dropPart(name);
+  }
+
+  async dropPart(name: string): Promise<void> {
+    using part = this.#parts.get(name);
+    this.#parts.delete(name);
+    if (part) await this.#remove(part);
+  }
+
+  /** Removes an unfinished file. If that fails, a later listing does it. */
+  async #remove(part: Part): Promise<void> {
+    const { server, call } = this.#files;
     // Without a name, its contents get no version.
     for (
       const step of [() => this.#act(() => server.remove!(part.node, call)), () => this.#closePart(part)]
@@ -239,7 +286,7 @@ export class TreeWriter {
 
   /** Whether this folder on this node made the temporary file, and does not use it now. */
   isLeftPart(name: string): boolean {
-    return name.startsWith(".lux9-part-") && this.#part === undefined && this.#filled.size === 0 &&
+    return name.startsWith(".lux9-part-") && !this.#parts.has(name) && this.#puts === 0 &&
       name.startsWith(this.#partPrefix());
   }
 
@@ -251,29 +298,34 @@ export class TreeWriter {
     return this.#partPrefix() + crypto.randomUUID().slice(0, 8);
   }
 
-  async #create(dir: object, name: string, attributes: Attributes): Promise<void> {
+  async #create(dir: object, name: string, attributes: Attributes, bytes?: Uint8Array): Promise<Part> {
     const { server, call } = this.#files;
-    const what = this.#creation(S.IFREG, attributes);
+    let isWhole = false;
+    const mtime = attributes.mtime === undefined ? undefined : parseTime(attributes.mtime);
+    const what = {
+      ...this.#creation(S.IFREG, attributes),
+      whole: bytes && { bytes, mtime, stored: () => void (isWhole = true) },
+    };
     const { node, handle } = await this.#act(() => server.create!(dir, name, what, O.WRONLY, call));
-    this.#adopt(node, handle);
+    return Object.assign(this.#hold(node, handle), { isWhole });
   }
 
   /** Gives the part a version with these bytes, and empties it again. */
-  async #writeVersion(bytes: Uint8Array): Promise<void> {
+  async #writeVersion(part: Part, bytes: Uint8Array): Promise<void> {
     const { server, call } = this.#files;
-    const part = this.#currentPart();
-    await this.writePart(0, bytes);
+    await this.#write(part.node, part.handle, 0, bytes);
     await this.#closePart(part);
     part.handle = await this.#act(() => server.open!(part.node, O.WRONLY | O.TRUNC, call));
   }
 
-  #adopt(node: object, handle?: unknown): void {
-    this.#part = { ...this.#files.hold(node), handle };
+  #hold(node: object, handle?: unknown): Part {
+    return Object.assign(this.#files.hold(node), { handle, size: 0 });
   }
 
-  #currentPart(): Part {
-    if (this.#part === undefined) throw new NineError("ESTALE", "The copy into the tree was interrupted");
-    return this.#part;
+  #part(name: string): Part {
+    const part = this.#parts.get(name);
+    if (part === undefined) throw new NineError("ESTALE", "The copy into the tree was interrupted");
+    return part;
   }
 
   async #closePart(part: Part): Promise<void> {

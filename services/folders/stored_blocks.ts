@@ -1,0 +1,88 @@
+/** A volume's chunks, seen in the blocks by which folders compare and copy. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { NineError } from "../../os/mod.ts";
+import { Slice } from "../../lib/async/turns.ts";
+import { type Content, decodeDescriptor, type Descriptor } from "../../state/chunks/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { Piece } from "./sync/block_hashes.ts";
+import { BLOCK_BYTES } from "./sync/entry.ts";
+import { LONG_BYTES } from "./sync/engine/long_jobs.ts";
+
+/** A crafted list of chunks can have 2^53 entries. */
+const CHUNKS_MAX = 4_000_000;
+const PIECES_MAX = 128;
+/** After this long, the read asks the other nodes itself. */
+const ARRIVAL_MS = 10_000;
+const LOOK_MS = 50;
+
+export function piecesOf(store: VolumeStore, content: Uint8Array | null, block: number): Piece[] {
+  function* within({ id, depth, size }: Descriptor, start: number, end: number): Generator<Piece> {
+    if (id === undefined || depth === 0) {
+      const length = Math.min(end, size) - Math.max(start, 0);
+      return yield { length, id: length === size ? id?.slice() : undefined };
+    }
+    const { list } = store.contents.list(id, size);
+    for (let i = list.at(Math.max(start, 0)); i < list.count && list.start(i) < end; i++) {
+      const from = list.start(i);
+      yield* within(
+        { id: list.id(i), depth: depth - 1, size: list.ends[i] - from },
+        start - from,
+        end - from,
+      );
+    }
+  }
+  if (content === null) return [];
+  try {
+    return [
+      ...within(decodeDescriptor(content), block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES).take(PIECES_MAX),
+    ];
+  } catch {
+    // The read fetches an absent list, or reports a damaged one.
+    return [];
+  }
+}
+
+/** A whole copy gets the chunks of a large file after its name. A read would fetch them a second time. */
+export async function arrival(
+  store: VolumeStore,
+  contentOf: () => Uint8Array | null,
+  block: number,
+): Promise<void> {
+  for (let ms = 0; ms < ARRIVAL_MS; ms += LOOK_MS) {
+    const content = contentOf();
+    if (content === null || !store.hasAbsent || store.index.meta("contents") === "on-demand") return;
+    const { size } = decodeDescriptor(content);
+    if (size <= LONG_BYTES) return;
+    if (!store.isHurried) {
+      // Otherwise each retry would copy all that has arrived.
+      if (store.isExchanging || !store.lacks(content, size - 1, size)) return;
+      throw new NineError("EIO", "Its contents have not all arrived, and no other node is connected");
+    }
+    if (!store.lacks(content, block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES)) return;
+    await sleep(LOOK_MS);
+  }
+}
+
+/** A block is the same if both contents have the same chunks at the same offsets there. No chunk is read. */
+export async function sameBlocks(before: Content, after: Content, blockBytes: number): Promise<Uint8Array> {
+  const [oldSize, size] = [before.descriptor.size, after.descriptor.size];
+  if (size / blockBytes > CHUNKS_MAX) return new Uint8Array();
+  const same = new Uint8Array(Math.ceil(size / blockBytes)).fill(1);
+  const differ = (start: number, end: number) =>
+    same.fill(0, Math.floor(start / blockBytes), Math.ceil(end / blockBytes));
+  const slice = new Slice();
+  const olds = before.entries().take(CHUNKS_MAX);
+  let [old, oldStart, start] = [olds.next().value, 0, 0];
+  for (const { length, id } of after.entries().take(CHUNKS_MAX)) {
+    for (; old !== undefined && oldStart < start; old = olds.next().value) oldStart += old.length;
+    if (oldStart !== start || old?.length !== length || old.id?.toHex() !== id?.toHex()) {
+      differ(start, start + length);
+    }
+    start += length;
+    await slice.breathe();
+  }
+  if (start < size) differ(start, size);
+  // The last block of the shorter one has another length, and so another hash.
+  if (oldSize !== size) differ(Math.min(oldSize, size), size + blockBytes);
+  return same;
+}

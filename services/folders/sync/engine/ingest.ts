@@ -1,0 +1,150 @@
+/** Reads a folder's file into the volume. Each byte is read, cut, hashed and written once. */
+import { Cutter } from "../../../../state/chunks/mod.ts";
+import type { Chunks, SpoolWriter } from "../../../../state/ingest/mod.ts";
+import { Errno, withoutStack } from "../../../../os/mod.ts";
+import { BlockHashes, isHashOfZeros } from "../block_hashes.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf } from "../entry.ts";
+import type { Entry } from "../types.ts";
+import type { Pass } from "./pass.ts";
+
+/**
+ * Each spool of a large file becomes a version of its hidden part, which other nodes fetch meanwhile. They walk all chunks
+ * of each version, so the spools grow with the file.
+ */
+const SPOOL_BYTES_MIN = 32 << 20;
+const SPOOL_BYTES_MAX = 256 << 20;
+
+const spareBuffers: Uint8Array<ArrayBuffer>[] = [];
+
+/** Adds a file to a spool that others share. `bytes` are its contents, if they have been read. */
+export async function addToSpool(
+  pass: Pass,
+  writer: SpoolWriter,
+  path: string,
+  entry: Entry,
+  bytes: Uint8Array | undefined,
+): Promise<{ chunks: Chunks; hashes: string }> {
+  const { cutter, hashes } = cutterFor(pass, entry, () => writer);
+  try {
+    for await (const block of bytes ? [bytes] : blocksOfFile(pass, path, entry)) cutter.write(block);
+    cutter.finish();
+  } catch (thrown) {
+    writer.discard();
+    throw thrown;
+  }
+  return { chunks: writer.take(), hashes: hashes.joined };
+}
+
+/** Fills a temporary file in the tree, and returns its name. */
+export async function fillPart(
+  pass: Pass,
+  path: string,
+  entry: Entry,
+): Promise<{ part: string; hashes: string }> {
+  const { tree } = pass.options;
+  const part = await tree.beginPart(path);
+  try {
+    const writer = await pass.openSpool(entry.size);
+    const blocks = blocksOfFile(pass, path, entry);
+    return {
+      part,
+      hashes: await (writer ? bySpools(pass, part, blocks, entry, writer) : byWrites(pass, part, blocks)),
+    };
+  } catch (thrown) {
+    await tree.dropPart(part);
+    throw thrown;
+  }
+}
+
+async function bySpools(
+  pass: Pass,
+  part: string,
+  blocks: AsyncIterable<Uint8Array>,
+  entry: Entry,
+  writer: SpoolWriter,
+): Promise<string> {
+  const { tree } = pass.options;
+  const { cutter, hashes } = cutterFor(pass, entry, () => writer);
+  let appending: Promise<void> | undefined;
+  const append = async (isMore: boolean) => {
+    await appending;
+    writer[Symbol.dispose]();
+    // The disk syncs this spool while the next one is filled.
+    appending = tree.appendToPart(part, writer.take(), isMore);
+    appending.catch(() => {});
+  };
+  try {
+    let [spooled, bytesMax] = [0, SPOOL_BYTES_MIN];
+    for await (const block of blocks) {
+      if (writer.bytes >= bytesMax) {
+        spooled += writer.bytes;
+        bytesMax = Math.min(Math.max(SPOOL_BYTES_MIN, spooled / 4), SPOOL_BYTES_MAX);
+        await append(true);
+        const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled));
+        if (next === undefined) throw withoutStack(Errno.ENOSPC, "The volume's disk is full");
+        writer = next;
+      }
+      cutter.write(block);
+    }
+    cutter.finish();
+    await append(false);
+    await appending;
+    return hashes.joined;
+  } finally {
+    await appending?.catch(() => {});
+    writer[Symbol.dispose]();
+    await tree.releaseSpool(writer.spool);
+  }
+}
+
+/** For format 7, and for a disk that is nearly full. Blocks of zeros become holes. */
+async function byWrites(
+  { options: { tree } }: Pass,
+  part: string,
+  blocks: AsyncIterable<Uint8Array>,
+): Promise<string> {
+  let [hashes, offset] = ["", 0];
+  for await (const block of blocks) {
+    const hash = hashOf(block);
+    if (!isHashOfZeros(hash)) await tree.writePart(part, offset, block.slice());
+    hashes += hash;
+    offset += block.length;
+  }
+  return hashes;
+}
+
+function cutterFor(
+  { options: { keys: { gear, idOf } } }: Pass,
+  { size }: Entry,
+  writer: () => SpoolWriter,
+): { cutter: Cutter; hashes: BlockHashes } {
+  const hashes = new BlockHashes(size, idOf);
+  const cutter = new Cutter(gear, {
+    data(bytes) {
+      const id = idOf(bytes);
+      writer().chunk(id, bytes);
+      hashes.chunk(bytes, id);
+    },
+    hole(length) {
+      writer().hole(length);
+      hashes.hole(length);
+    },
+  });
+  return { cutter, hashes };
+}
+
+/** Each block is valid until the next. Throws ESTALE once the file is no longer as `entry` has it. */
+export async function* blocksOfFile(pass: Pass, path: string, entry: Entry): AsyncGenerator<Uint8Array> {
+  using file = pass.options.disk.open(path);
+  const buffer = spareBuffers.pop() ?? new Uint8Array(BLOCK_BYTES);
+  try {
+    for (let block = 0; block < blockCount(entry.size); block++) {
+      const bytes = file.readBlock(block, entry.size, buffer);
+      if (file.stat().stamp !== entry.stamp) throw changedMeanwhile(path);
+      yield bytes;
+      await pass.breathe(bytes.length);
+    }
+  } finally {
+    spareBuffers[0] = buffer;
+  }
+}
