@@ -2,6 +2,7 @@ import { collectGarbage } from "../lib/collect_garbage.ts";
 import { c } from "../os/libc/mod.ts";
 
 /** mallopt(3) */
+const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 /** Large requests and replies get pages of their own from this size on, bytes. */
 const OWN_PAGES_BYTES = 1024 * 1024;
@@ -12,6 +13,8 @@ const OWN_PAGES_BYTES = 1024 * 1024;
  */
 export function returnLargeBuffers(): void {
   c.mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
+  // That also fixes this bound, at 128 KiB: each frame of a transfer would get fresh pages.
+  c.mallopt(M_TRIM_THRESHOLD, 2 * OWN_PAGES_BYTES);
 }
 
 /** A Worker's memory is freed only some time after it has exited. */

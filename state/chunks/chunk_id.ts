@@ -1,9 +1,11 @@
-import { createHash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
 export const ID_BYTES = 32;
 /** The block size of SHA-256. */
 const BLOCK = 64;
+/** Up to this size, a copy costs less than three calls of the hash. */
+const SMALL_BYTES = 4096;
 
 /** Computes a chunk's id from its bytes. Each call returns a new array. */
 export type IdOf = (bytes: Uint8Array) => Uint8Array;
@@ -17,8 +19,17 @@ export type IdOf = (bytes: Uint8Array) => Uint8Array;
 export function chunkIds(key: Uint8Array): IdOf {
   const before = new Uint8Array(BLOCK);
   before.set(key.subarray(0, BLOCK));
+  const small = new Uint8Array(BLOCK + SMALL_BYTES + key.length);
+  small.set(before);
   // digest() returns a Buffer, whose slice() is a view. Callers that keep an id expect slice() to copy.
-  return (bytes) => new Uint8Array(createHash("sha256").update(before).update(bytes).update(key).digest());
+  return (bytes) => {
+    if (bytes.length > SMALL_BYTES) {
+      return new Uint8Array(createHash("sha256").update(before).update(bytes).update(key).digest());
+    }
+    small.set(bytes, BLOCK);
+    small.set(key, BLOCK + bytes.length);
+    return Uint8Array.fromHex(hash("sha256", small.subarray(0, BLOCK + bytes.length + key.length), "hex"));
+  };
 }
 
 /**

@@ -112,11 +112,13 @@ export class ContentWriter {
    * Reads a chunk for a peer. Undefined if it is missing or damaged. It is verified on every read, because a
    * peer that receives wrong bytes treats this replica as dishonest.
    */
-  chunk(id: Uint8Array): Uint8Array | undefined {
+  chunk(id: Uint8Array, room?: Uint8Array): Uint8Array | undefined {
     const place = this.store.index.find(id);
     if (place === undefined || place.length > CHUNK_MAX) return undefined;
     try {
-      const bytes = new Uint8Array(place.length);
+      const bytes = room && room.length >= place.length
+        ? room.subarray(0, place.length)
+        : new Uint8Array(place.length);
       this.store.packs.read(place.pack, place.offset, bytes);
       return place.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
     } catch {

@@ -57,6 +57,7 @@ export interface ExchangeSessionsOptions {
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** Sending a clone yields to the event loop after this long. */
 const PAUSE_MS = 10;
+const FREED_BYTES_MIN = 64 * 1024;
 /** Conflicts in one frame. Few, since paths may be long. */
 const TOLD_AT_ONCE = 100;
 /** The interval between progress reports. */
@@ -106,6 +107,10 @@ export class ExchangeSessions {
       // End a dry run here, since it may have no further message to send.
       this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
+      // A session keeps no part of a message. Left to the garbage collector, a transfer would cause many full collections.
+      if (exchange.session && payload.byteLength > FREED_BYTES_MIN) {
+        (payload.buffer as ArrayBuffer).transfer(0);
+      }
     }).catch(this.#failing(exchange));
   }
 

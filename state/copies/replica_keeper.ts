@@ -97,6 +97,7 @@ export class ReplicaKeeper {
     settleAll();
     let refused: readonly Refused[] = [];
     within(() => {
+      using _rows = documents().tree.remembering();
       for (const chunk of news.chunks) contents.putChunk(chunk);
       const received = documents().receive(news.records, index.seq, nowSec());
       refused = received.refused;

@@ -191,8 +191,8 @@ export class ReplicaStore implements SyncStore, Disposable {
     return (bytes ? new List(bytes, size) : contents.reader.list(id, size).list).parts(depth);
   }
 
-  chunk(id: Uint8Array): Uint8Array | undefined {
-    return this.#options.contents.chunk(id);
+  chunk(id: Uint8Array, room?: Uint8Array): Uint8Array | undefined {
+    return this.#options.contents.chunk(id, room);
   }
 
   putChunk(id: Uint8Array, bytes: Uint8Array): boolean {

@@ -198,10 +198,12 @@ class Pass {
   #createOrUpdate(wanted: Wanted): void {
     const { index } = this.#options;
     let ino = this.#inoOf(wanted.id);
+    const isNew = ino === undefined;
     if (ino === undefined) {
       this.#freeId(wanted.id);
       ino = this.#make(wanted);
     } else this.#update(index.node(ino)!, wanted);
+    if (isNew && wanted.row.xattrs.size === 0) return;
     const xattrs = new Map(wanted.row.xattrs);
     xattrs.delete(FLAGS_XATTR);
     const before = index.xattrs(ino);

@@ -36,7 +36,7 @@ export class IndexWriter {
   #lastIno: number;
   #lastEid: number;
   readonly #held = new Map<number, Held>();
-  /** The node ids that this transaction added, removed or reassigned, with their inode numbers. */
+  /** The node ids that this transaction looked up, added, removed or reassigned, with their inode numbers. */
   readonly #inos = new Map<string, number | undefined>();
   /** The composite ids among them, which contain a `~`. */
   readonly #joined = new Set<string>();
@@ -44,6 +44,7 @@ export class IndexWriter {
   readonly #names = new Map<number, Pick<Named, "parent" | "name">>();
   /** The name that was found last. A removal looks it up for the documents, and again for the index. */
   #lastFound: EdgeFound & { readonly parent: number } | undefined;
+  #isOpen = false;
   readonly #db: DatabaseSync;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -58,6 +59,7 @@ export class IndexWriter {
   begin(): void {
     this.#sql.begin.all();
     this.seq++;
+    this.#isOpen = true;
   }
 
   /** Writes all changed rows and commits. `applied` is the last operation that the index now contains. */
@@ -79,6 +81,7 @@ export class IndexWriter {
   }
 
   #forget(): void {
+    this.#isOpen = false;
     this.#held.clear();
     this.#inos.clear();
     this.#joined.clear();
@@ -115,7 +118,10 @@ export class IndexWriter {
   /** The local inode number for a node id, if any. */
   inoOf(id: string): number | undefined {
     if (this.#inos.has(id)) return this.#inos.get(id);
-    return (this.#sql.inoOf.get(id) as { ino: number } | undefined)?.ino;
+    const ino = (this.#sql.inoOf.get(id) as { ino: number } | undefined)?.ino;
+    // A merge asks five times for each file.
+    if (this.#isOpen && !id.includes("~")) this.#inos.set(id, ino);
+    return ino;
   }
 
   /** The composite ids that consist of this id, a `~` and a suffix. */

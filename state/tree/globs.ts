@@ -27,7 +27,9 @@ function fitting(glob: string): (path: string) => boolean {
   const ending = glob.split(/[*?/]/).at(-1)!;
   if (!glob.includes("/")) {
     const matches = nameMatcher(glob);
-    return (path) => path.endsWith(ending) && matches(path.slice(path.lastIndexOf("/") + 1));
+    const letters = /^\*(\w+)/.exec(glob)?.[1] ?? "";
+    return (path) =>
+      path.endsWith(ending) && path.includes(letters) && matches(path.slice(path.lastIndexOf("/") + 1));
   }
   const names = glob.split("/");
   const literals = names.filter((name) => !/[*?]/.test(name));

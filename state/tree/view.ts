@@ -73,7 +73,12 @@ export class View {
   ): Updated {
     const update = new Update(stored, this.#document, this.#merge);
     update.run(changed, [...refresh]);
-    const rows = update.rows.changes();
+    const { nodes, edges, ...gone } = update.rows.changes();
+    const rows = {
+      ...gone,
+      nodes: nodes.concat(update.plain.nodes),
+      edges: edges.concat(update.plain.edges),
+    };
     this.#index.write(rows);
     return { rows, problems: update.problems, newest: update.newest };
   }
@@ -82,6 +87,8 @@ export class View {
 /** The working state of one update. `run` goes through the steps above. */
 class Update {
   readonly rows: RowBuffer;
+  /** The rows of new files that no merge rule concerns. They are not in `rows`. */
+  readonly plain: { nodes: NodeRow[]; edges: EdgeRow[] } = { nodes: [], edges: [] };
   readonly problems: Problem[] = [];
   newest = 0;
   readonly #document: (id: DocId) => TreeDocument | undefined;
@@ -108,6 +115,7 @@ class Update {
       const document = this.#document(id);
       if (document) this.#read(document, keys, nodes);
     }
+    const fresh = [...nodes].filter((node) => this.#isNewFile(node) && nodes.delete(node));
     const positions = this.#breakCycles(nodes);
     for (const node of positions.keys()) nodes.add(node);
     for (const node of nodes) this.#updateNode(node, positions.get(node));
@@ -116,10 +124,68 @@ class Update {
         if (alive && !version) this.#contest(parent, name);
       }
     }
+    this.#decide();
+    if (fresh.length === 0) return;
+    this.#addFiles(fresh);
+    this.#decide();
+  }
+
+  #decide(): void {
     this.#revive();
     this.#decideNames();
     this.#nameLosers();
     this.#countNames();
+  }
+
+  /** Whether the index lacks the node, and its entries tell of one name and at most one version. */
+  #isNewFile(node: NodeId): boolean {
+    if (this.rows.node(node) !== undefined) return false;
+    const { attributes, places, versions, lost } = this.#factsOf(node);
+    const [edge, rival] = this.#candidates(node);
+    return attributes?.kind === "file" && places.size === 1 && versions.length < 2 && lost.length === 0 &&
+      edge !== undefined && rival === undefined && !edge.removed && !edge.directory;
+  }
+
+  /**
+   * Most nodes of a large update are new files under free names in ordinary directories, and their rows follow from their own
+   * entries. If one is not, all take the four steps: it could revive or merge the directories of the others.
+   */
+  #addFiles(nodes: readonly NodeId[]): void {
+    const byParent = Map.groupBy(nodes, (node) => this.#candidates(node)[0].parent);
+    const arePlain =
+      nodes.every((node) => this.rows.node(node) === undefined && this.rows.edges(node).length === 0) &&
+      byParent.entries().every(([parent, files]) => {
+        const names = new Set(files.map((node) => this.#candidates(node)[0].name));
+        const [row, place] = [this.rows.node(parent), this.#placeRow(parent)];
+        return row?.attributes?.kind === "directory" && row.alias === undefined && place?.alive !== false &&
+          this.rows.aliases(parent).length === 0 && this.rows.conflicts(parent).length === 0 &&
+          names.size === files.length && names.values().every((name) =>
+            this.rows.named(parent, name).length === 0
+          );
+      });
+    if (!arePlain) return nodes.forEach((node) => this.#updateNode(node, undefined));
+    for (const [parent, files] of byParent) this.#count(parent, files.length);
+    for (const node of nodes) {
+      const facts = this.#factsOf(node);
+      const state = nodeStateOf(facts);
+      const edge = rowOf(node, state.places[0]);
+      this.plain.edges.push({ ...edge, shown: { parent: edge.parent, name: edge.name } });
+      this.plain.nodes.push(this.#nodeRow(facts, state, shownAttributes(facts, state, undefined), 1));
+    }
+  }
+
+  #nodeRow(facts: Facts, state: NodeState, attributes: NodeRow["attributes"], nlink: number): NodeRow {
+    return {
+      ...this.#row(facts.node),
+      records: packEntryLocations(this.#recordsOf(facts.node)),
+      home: facts.home,
+      attributes,
+      content: state.content,
+      isMerged: state.sides.length > 0,
+      kept: keptBy(facts, state),
+      xattrs: facts.xattrs,
+      nlink,
+    };
   }
 
   /** Adds the nodes of changed keys to `nodes`, and notes where their entries are. */
@@ -245,16 +311,7 @@ class Update {
     // A node that is no longer a directory cannot be an alias.
     if (!state.places.some(({ edge }) => edge.directory)) this.#alias(node, undefined);
     const attributes = shownAttributes(facts, state, attributesTouch(row, facts));
-    const next = {
-      ...this.#row(node),
-      records: packEntryLocations(this.#recordsOf(node)),
-      home: facts.home,
-      attributes,
-      content: state.content,
-      isMerged: state.sides.length > 0,
-      kept: keptBy(facts, state),
-      xattrs: facts.xattrs,
-    };
+    const next = this.#nodeRow(facts, state, attributes, row.nlink);
     this.rows.setNode(next);
     // The file may have become, or ceased to be, a duplicate of another with its name.
     if (row.attributes && attributes?.kind !== "directory" && !areIdentical(row, next)) {

@@ -17,6 +17,7 @@ import {
 } from "../../../9p/mod.ts";
 import type { TarEntry, TarReader } from "../../tar/mod.ts";
 import { unless } from "../../../os/mod.ts";
+import { type Bulk, openBulk } from "../../../faces/bulk/mod.ts";
 
 export interface ImportOptions {
   readonly principals: Principals;
@@ -30,7 +31,7 @@ export interface ImportOptions {
 
 /** Files up to this size are buffered, so that several can be created at a time. */
 const SMALL_BYTES_MAX = 64 * 1024;
-const AT_ONCE = 16;
+const AT_ONCE = 128;
 const NAME_BYTES_MAX = 255;
 const DEPTH_MAX = 1000;
 const TARGET_BYTES_MAX = 4095;
@@ -49,7 +50,8 @@ export async function importTree(
   reader: TarReader,
   options: ImportOptions,
 ): Promise<{ files: number; bytes: number; failed: number }> {
-  const importing = new Importing(root, options);
+  await using bulk = await openBulk(root);
+  const importing = new Importing(root, bulk, options);
   return await importing.run(reader);
 }
 
@@ -62,8 +64,10 @@ class Importing {
   /** Small files that are being made, by their paths. */
   readonly #underWay = new Map<string, Promise<void>>();
   readonly #folders = new Map<string, Change>();
+  /** The owner and group that new files get in the directory of the last small file. */
+  #inherited: { readonly dir: string; readonly attr: Promise<Change> } | undefined;
 
-  constructor(root: RemoteFile, options: ImportOptions) {
+  constructor(root: RemoteFile, readonly bulk: Bulk | undefined, options: ImportOptions) {
     this.#root = root;
     this.#options = options;
   }
@@ -114,11 +118,34 @@ class Importing {
     if (entry.sparse || entry.size > SMALL_BYTES_MAX) return await this.#large(names, entry, reader);
     const bytes = new Uint8Array(entry.size);
     for (let done = 0; done < bytes.length;) done += await readOf(reader, bytes.subarray(done)) ?? 0;
-    const making = this.#file(names, entry, (file) => writeAll(file, 0, bytes, this.#options.signal))
+    const making = this.#small(names, entry, bytes)
       .catch((thrown) => this.#fail(entry.path, thrown))
       .finally(() => this.#underWay.delete(path));
     this.#underWay.set(path, making);
-    if (this.#underWay.size >= AT_ONCE) await Promise.race(this.#underWay.values());
+    if (this.#underWay.size >= AT_ONCE) await this.#underWay.values().drop(AT_ONCE / 2).next().value;
+  }
+
+  /** The stream makes a file by one request and one record. Whatever it refuses takes the ordinary way. */
+  async #small(names: readonly string[], entry: TarEntry, bytes: Uint8Array): Promise<void> {
+    const { signal } = this.#options;
+    const { mode, mtime, atime } = entry;
+    const isPlain = mode <= 0o777 && [...entry.xattrs].length === 0;
+    const isMade = isPlain &&
+      await this.bulk?.create(names.join("/"), { mode: S.IFREG | mode, mtime, atime, bytes }).then(
+        () => true,
+        () => false,
+      );
+    if (!isMade) return await this.#file(names, entry, (file) => writeAll(file, 0, bytes, signal));
+    const at = async <T>(act: (file: RemoteFile) => Promise<T>) => {
+      await using file = await this.#root.walk(names);
+      return await act(file);
+    };
+    const dir = names.slice(0, -1).join("/");
+    if (this.#inherited?.dir !== dir) this.#inherited = { dir, attr: at((file) => file.getattr()) };
+    const [made, { uid, gid }] = [await this.#inherited.attr, this.#change(entry)];
+    if (made.uid !== uid || made.gid !== gid) await at((file) => file.setattr({ uid, gid }));
+    this.#files++;
+    this.#bytes += entry.size;
   }
 
   async #large(names: readonly string[], entry: TarEntry, reader: TarReader): Promise<void> {

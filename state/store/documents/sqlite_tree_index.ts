@@ -18,21 +18,36 @@ import {
 } from "./tree_rows.ts";
 import { statementsOf } from "../statements.ts";
 
+const REMEMBERED_MAX = 32_768;
+
 /** The rows of the merged tree in the database. They are written in the caller's open transaction. */
 export class SqliteTreeIndex implements TreeIndex {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
+
+  /** The rows of the nodes that were read or written last, while `remembering`. */
+  #recent: { nodes: Map<NodeId, NodeRow>; edges: Map<NodeId, readonly EdgeRow[]> } | undefined;
 
   constructor(db: DatabaseSync) {
     this.#sql = statementsOf(db, SQL);
   }
 
+  /** Keeps rows in memory until the result is disposed of. A merge reads each row that it has written several times. */
+  remembering(): Disposable {
+    this.#recent = { nodes: new Map(), edges: new Map() };
+    return { [Symbol.dispose]: () => this.#recent = undefined };
+  }
+
   node(id: NodeId): NodeRow | undefined {
+    const known = this.#recent?.nodes.get(id);
+    if (known !== undefined) return known;
     const row = this.#sql.node.get(id) as { alias: string | null; data: Uint8Array } | undefined;
     return row && unpackTreeNode(id, (row.alias ?? undefined) as NodeId | undefined, row.data);
   }
 
   edges(node: NodeId): readonly EdgeRow[] {
-    return this.#edges(this.#sql.edges, node);
+    const rows = this.#recent?.edges.get(node) ?? this.#edges(this.#sql.edges, node);
+    if (this.#recent && this.#recent.edges.size < REMEMBERED_MAX) this.#recent.edges.set(node, rows);
+    return rows;
   }
 
   named(parent: NodeId, name: string): readonly EdgeRow[] {
@@ -111,6 +126,16 @@ export class SqliteTreeIndex implements TreeIndex {
   }
 
   write({ nodes, forgotten, edges, removed }: RowChanges): void {
+    const recent = this.#recent;
+    if (recent) {
+      for (const id of forgotten) recent.nodes.delete(id);
+      for (const row of nodes) recent.nodes.set(row.id, row);
+      for (const { node } of removed) recent.edges.delete(node);
+      for (const row of edges) {
+        if (recent.edges.get(row.node)?.length === 0) recent.edges.set(row.node, [row]);
+        else recent.edges.delete(row.node);
+      }
+    }
     for (const id of forgotten) this.#sql.removeNode.run(id);
     for (const { node, slot, version } of removed) this.#sql.removeEdge.run(node, slot, version ?? "");
     for (const row of nodes) {

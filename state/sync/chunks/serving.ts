@@ -9,6 +9,9 @@ export class Serving {
   /** The first owed chunk, if it was read and did not fit the last message. */
   #ahead: Uint8Array | undefined;
 
+  /** From the first full message on, chunks are read into this buffer: new ones would keep the garbage collector busy. */
+  #room: Uint8Array | undefined;
+
   constructor(store: Pick<SyncStore, "chunk">) {
     this.#store = store;
   }
@@ -27,18 +30,22 @@ export class Serving {
     this.#owed.push(...ids);
   }
 
+  /** The bytes are valid until the next call. */
   next(): Chunks | undefined {
     const chunks: Chunks["chunks"][number][] = [];
     let filled = 0;
     while (this.#owed.length > chunks.length && chunks.length < WANT_MAX) {
       const id = this.#owed[chunks.length];
-      const bytes = this.#ahead ?? this.#store.chunk(id);
-      this.#ahead = chunks.length > 0 && filled + (bytes?.length ?? 0) > FILL_BYTES ? bytes : undefined;
+      const bytes = this.#ahead ?? this.#store.chunk(id, this.#room?.subarray(filled));
+      this.#ahead = chunks.length > 0 && filled + (bytes?.length ?? 0) > FILL_BYTES
+        ? bytes!.slice()
+        : undefined;
       if (this.#ahead) break;
       filled += bytes?.length ?? 0;
       chunks.push({ id, bytes });
     }
     this.#owed = this.#owed.slice(chunks.length);
+    if (this.#ahead) this.#room ??= new Uint8Array(FILL_BYTES);
     return chunks.length > 0 ? { kind: "chunks", chunks } : undefined;
   }
 }

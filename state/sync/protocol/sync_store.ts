@@ -108,8 +108,8 @@ export interface SyncStore {
    */
   piecesOf(list: Piece): readonly Piece[];
 
-  /** A chunk's bytes; undefined if it is missing or damaged. */
-  chunk(id: Uint8Array): Uint8Array | undefined;
+  /** A chunk's bytes; undefined if it is missing or damaged. They may be read into `room`. */
+  chunk(id: Uint8Array, room?: Uint8Array): Uint8Array | undefined;
 
   /**
    * Stores a chunk, which the next `take` makes durable. Returns false and stores nothing if the bytes do not
