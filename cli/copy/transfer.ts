@@ -12,6 +12,7 @@ import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
 import { previewCopy } from "./preview.ts";
 import { Pace } from "../terminal/pace.ts";
+import { TreeSize } from "./tree_size.ts";
 
 const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>
   import(import.meta.resolve("./stream_tree.ts"));
@@ -77,6 +78,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     );
   }
   if (options.dryRun) return await previewCopy(source, target, { ...options, recursive });
+  using size = isDirectory ? new TreeSize(() => source) : undefined;
   await shown(async (common) => {
     const how = {
       ...common,
@@ -103,7 +105,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
     throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
   }, {
-    bytesAll: isDirectory ? undefined : attr?.size,
+    bytesAll: () => size ? size.bytes : attr?.size,
     local: "bulk" in target.side ? target.path : undefined,
   });
 }
@@ -146,7 +148,7 @@ export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
   { stopped = "Stopped: everything copied so far is kept", bytesAll, local }: {
     stopped?: string;
-    bytesAll?: number;
+    bytesAll?: () => number | undefined;
     /** The target, if it is a path of this machine. */
     local?: string;
   } = {},
@@ -156,7 +158,7 @@ export async function shown(
     await copy({
       signal,
       onProgress: ({ files, bytes }, path) =>
-        progress.tell(`${files} files, ${pace.text(bytes, bytesAll)}, ${visible(path)}`),
+        progress.tell(`${files} files, ${pace.text(bytes, bytesAll?.())}, ${visible(path)}`),
       onError(path, thrown) {
         warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`);
         adviseIfFull(thrown, local);

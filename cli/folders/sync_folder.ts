@@ -1,4 +1,4 @@
-import type { Tree } from "../../9p/mod.ts";
+import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { folderGap } from "../../lib/stages/mod.ts";
@@ -9,6 +9,8 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 import { Pace } from "../terminal/pace.ts";
+import { TreeSize } from "../copy/tree_size.ts";
+import { machineSide } from "../copy/machine_side.ts";
 
 const LOOK_MS = 500;
 const SETTLE_MS = 2000;
@@ -52,12 +54,20 @@ export async function orderAndReport(
   const rowOf = async () => (await foldersOf(tree)).find((row) => row.folder === folder);
   await interruptible(() => "The node goes on syncing: see lux9 folder ls", async (signal) => {
     const over = new AbortController();
+    const first = await rowOf();
+    using local = new TreeSize(() => ({ side: machineSide(), path: folder }), ".lux9ignore");
+    using remote = first && new TreeSize(() => ({ side: remoteSide(tree), path: first.path }), ".lux9ignore");
     const ordered = orderFolder(tree, [verb, folder]).finally(() => over.abort());
     const pace = new Pace();
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
         const row = await rowOf();
-        if (row) progress.tell(`${plural(row.files, "file")}, ${pace.text(row.bytes)}`);
+        if (row === undefined) continue;
+        const text = pace.text(
+          row.bytes + (row.copyingBytes ?? 0),
+          Math.max(local.bytes ?? 0, remote?.bytes ?? 0),
+        );
+        progress.tell(`${plural(row.files, "file")}, ${text}`);
       }
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());

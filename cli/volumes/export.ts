@@ -10,6 +10,9 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { exportTree } from "./archive/volume_export.ts";
 import { interruptible } from "../interrupt.ts";
+import { TreeSize } from "../copy/tree_size.ts";
+import { Pace } from "../terminal/pace.ts";
+import { remoteSide } from "../../9p/mod.ts";
 
 interface Options extends Where {
   snapshot?: string;
@@ -41,11 +44,13 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
   let failed = 0;
   await interruptible(() => "Stopped: the archive is incomplete", async (signal) => {
     await using root = await tree.walk(`/snap/${name}/${moment}`);
+    const pace = new Pace();
+    using size = new TreeSize(() => ({ side: remoteSide(tree), path: `/snap/${name}/${moment}` }));
     const { files, bytes } = await exportTree(root, new TarWriter(writeOutput), {
       principals: machinePrincipals(),
       signal,
       onProgress: (files, bytes, path) =>
-        progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
+        progress.tell(`${files} files, ${pace.text(bytes, size.bytes)}, ${visible(path)}`),
       onLeftOut(path, reason) {
         failed++;
         warn(`${visible(path)}: ${reason}`);

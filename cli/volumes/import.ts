@@ -1,3 +1,5 @@
+import { fstatSync } from "node:fs";
+import { Pace } from "../terminal/pace.ts";
 import type { Command } from "../command_line/command.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
@@ -51,7 +53,17 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   }
   const names = encoding === undefined ? undefined : decoderOf(encoding);
   await using tree = await reach(where);
-  const reader = new TarReader(await decompressed(Deno.stdin), names);
+  // Progress counts the archive's bytes, since only their total is known.
+  const [pace, bytesAll] = [new Pace(), fstatSync(0).size];
+  let bytesRead = 0;
+  const input = {
+    async read(into: Uint8Array) {
+      const count = await Deno.stdin.read(into);
+      bytesRead += count ?? 0;
+      return count;
+    },
+  };
+  const reader = new TarReader(await decompressed(input), names);
   await reader.peek();
   let found = (await volumesOf(tree)).find((one) => one.name === name);
   if (found === undefined) {
@@ -81,8 +93,8 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
       principals: machinePrincipals(),
       signal,
       archive: await inputIdentity(),
-      onProgress: (files, bytes, path) =>
-        progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
+      onProgress: (files, _bytes, path) =>
+        progress.tell(`${files} files, ${pace.text(bytesRead, bytesAll)}, ${visible(path)}`),
       onError(path, thrown) {
         warn(`${visible(path.slice(0, 300))}: ${reasonOf(thrown)}`);
       },

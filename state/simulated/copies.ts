@@ -151,7 +151,7 @@ export class Copy {
     const time = this.clock.tick();
     const operation = { kind, by: "me", time, ...words } as unknown as Operation;
     const { type, payload } = encode(operation);
-    return this.parts.log.append(type, payload, operation.kind === "write" ? operation.bytes : undefined);
+    return this.parts.log.append(type, payload, "bytes" in operation ? operation.bytes : undefined);
   }
 
   /** Applies the logged operations. */
@@ -200,11 +200,11 @@ export class Copy {
   }
 
   mkdir(path: string): number {
-    return this.#create(path, S.IFDIR | 0o755);
+    return this.create(path, S.IFDIR | 0o755);
   }
 
   symlink(path: string, target: string): number {
-    return this.#create(path, S.IFLNK | 0o777, target);
+    return this.create(path, S.IFLNK | 0o777, target);
   }
 
   /** Creates or overwrites a file. */
@@ -220,15 +220,27 @@ export class Copy {
 
   /** Creates a file, even if the index still shows one with that name. */
   writeNew(path: string, text: string): number {
-    const ino = this.#create(path, S.IFREG | 0o644);
+    const ino = this.create(path, S.IFREG | 0o644);
     this.do("write", { ino, offset: 0, bytes: utf8.encode(text) });
     this.do("settle", { ino });
     return ino;
   }
 
-  /** Creates a file with preserved times, as `cp -p` does. */
+  /** Creates a file with preserved times, as `cp -p` does. For an even time, as a folder does: by one operation. */
   copy(path: string, text: string, sec: number): void {
-    const ino = this.#create(path, S.IFREG | 0o644);
+    if (sec % 2 === 0 && text !== "") {
+      return this.do("file", {
+        ...{
+          ino: this.#nextIno += 2,
+          eid: this.#nextEid += 2,
+          ...this.place(path),
+          bytes: utf8.encode(text),
+        },
+        ...{ mode: S.IFREG | 0o600, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+        ...{ atime: { sec, nsec: 1 }, mtime: { sec, nsec: 1 } },
+      });
+    }
+    const ino = this.create(path, S.IFREG | 0o644);
     this.do("write", { ino, offset: 0, bytes: utf8.encode(text) });
     const time = { sec, nsec: 1 };
     const words = { ino, mode: S.IFREG | 0o600, uid: "me", gid: "us", flags: 0 };
@@ -314,7 +326,7 @@ export class Copy {
     return this.index.past.snapshot(name)!.seq;
   }
 
-  #create(path: string, mode: number, target = ""): number {
+  create(path: string, mode: number, target = ""): number {
     const ino = this.#nextIno += 2;
     const words = { ino, ...this.place(path), eid: this.#nextEid += 2, mode, target };
     this.do("create", { ...words, uid: "me", gid: "us", flags: 0, rdev: 0 });

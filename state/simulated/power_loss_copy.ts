@@ -86,6 +86,10 @@ export class PowerLossCopy extends Copy {
     return this.#log.last;
   }
 
+  get operations(): Log {
+    return this.#log;
+  }
+
   get synced(): number {
     return this.#log.synced;
   }

@@ -101,7 +101,11 @@ export class FolderUser {
         const added = encoder.encode(`${mark}\n`);
         save(path, Uint8Array.from([...old, ...added]), () => void file.writeSync(added));
       },
-      patchLarge() {
+      patchLarge: () => {
+        // Long enough for a job beside the passes. It has one writer, since its conflict files would fill the disks.
+        if (this.name === "alpha" && line < 2) {
+          return save("long", new Uint8Array(17 << 20).fill(1 + line).with(0, text.length));
+        }
         const bytes = new Uint8Array(2_500_000).fill(1);
         bytes.set(text, line * 270_000);
         save("large", bytes);

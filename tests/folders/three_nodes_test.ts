@@ -19,7 +19,7 @@ Deno.test({
     await using cleanUp = new AsyncDisposableStack();
     const machines: Machine[] = [];
     for (const name of ["alpha", "beta", "gamma"]) {
-      machines.push(cleanUp.use(await Machine.start(lab, name, "", 192)));
+      machines.push(cleanUp.use(await Machine.start(lab, name, "", 256)));
     }
     const nodes = machines.map(({ node }) => node);
     await nodes[0].run("mesh", "init", "lab", "--name", "alpha");

@@ -45,7 +45,13 @@ export class Machine implements AsyncDisposable {
     this.#watch();
   }
 
-  static async start(lab: Lab, name: string, yaml: string, diskMib: number): Promise<Machine> {
+  static async start(
+    lab: Lab,
+    name: string,
+    yaml: string,
+    diskMib: number,
+    launcher?: string,
+  ): Promise<Machine> {
     const [home, mountPoint] = [name, `${name}-mount`].map((last) => `${lab.network.folder}/${last}`);
     await lab.network.add(name);
     for (const folder of [home, mountPoint, `${home}-folder`, `${home}-projects`]) await Deno.mkdir(folder);
@@ -57,7 +63,7 @@ export class Machine implements AsyncDisposable {
     }
     // Not by the lab's option, which would write the file again at each start, also on a full disk.
     await Deno.writeTextFile(`${home}/lux9.yaml`, yaml);
-    return new Machine(await lab.add(name), mountPoint, guarded);
+    return new Machine(await lab.add(name, { launcher }), mountPoint, guarded);
   }
 
   async mount(): Promise<void> {

@@ -15,11 +15,12 @@ import { Projects } from "./projects.ts";
 import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
 import { Vault } from "./vault.ts";
+import { unpackRelease } from "../released/program.ts";
 
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
 /** History is bounded, or an hour of it would fill the disks. */
 const YAML = "retention: {bytesMax: 30000000}\n";
-const DISK_MIB = 192;
+const DISK_MIB = 256;
 /** Nobody resolves the conflicts of the plain folder, so it grows, and its volume too. */
 const DISK_MIB_PER_MINUTE = 8;
 /** A round is so many bursts of work and faults, each followed by a probe of `equal`. */
@@ -38,6 +39,8 @@ export interface NemesisOptions {
   readonly bursts?: number;
   /** A folder that gets the log and the homes after a failure. */
   readonly keep?: string;
+  /** The commit of a release that the last node runs. */
+  readonly release?: string;
 }
 
 export async function nemesisMissing(): Promise<string | undefined> {
@@ -55,7 +58,10 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   const diskMib = Math.ceil(DISK_MIB + DISK_MIB_PER_MINUTE * options.minutes);
   const machines: Machine[] = [];
   for (const name of Object.keys(COPIES)) {
-    machines.push(cleanUp.use(await Machine.start(lab, name, YAML, diskMib)));
+    const launcher = name === "gamma" && options.release
+      ? await unpackRelease(options.release, lab.network.folder)
+      : undefined;
+    machines.push(cleanUp.use(await Machine.start(lab, name, YAML, diskMib, launcher)));
   }
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
@@ -111,7 +117,9 @@ class Nemesis {
     this.#users = machines.map((machine) =>
       new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
     );
-    this.projects = new Projects(machines, vault, new Random(random.below(2 ** 31)), {
+    // Releases did not keep the promises for git and SQLite in folders.
+    const current = machines.filter(({ node }) => node.options.launcher === undefined);
+    this.projects = new Projects(current, vault, new Random(random.below(2 ** 31)), {
       tell: (line) => this.#tell(line),
       count: (name) => this.#count(name),
     });

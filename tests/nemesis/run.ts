@@ -1,10 +1,15 @@
-/** `deno task nemesis [--minutes 60] [--seed N] [--keep FOLDER]`: see README.md. */
+/** `deno task nemesis [--minutes 60] [--seed N] [--keep FOLDER] [--release COMMIT]`: see README.md. */
 import { parseArgs } from "node:util";
 import { anySeed } from "../fuzz/random.ts";
 import { nemesisMissing, runNemesis } from "./nemesis.ts";
 
 const { values } = parseArgs({
-  options: { minutes: { type: "string", default: "60" }, seed: { type: "string" }, keep: { type: "string" } },
+  options: {
+    minutes: { type: "string", default: "60" },
+    seed: { type: "string" },
+    keep: { type: "string" },
+    release: { type: "string" },
+  },
 });
 const [minutes, seed] = [Number(values.minutes), Number(values.seed ?? anySeed())];
 const trouble = minutes >= 0 && Number.isInteger(seed)
@@ -16,7 +21,7 @@ if (trouble !== undefined) {
 }
 console.log(`Seed ${seed}, ${minutes} minutes`);
 try {
-  const counts = await runNemesis({ seed, minutes, keep: values.keep });
+  const counts = await runNemesis({ seed, minutes, keep: values.keep, release: values.release });
   console.log(`Passed: ${Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(", ")}`);
 } catch (thrown) {
   console.error(thrown instanceof Error ? thrown.message : thrown);

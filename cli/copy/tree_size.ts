@@ -1,0 +1,42 @@
+import { S } from "../../9p/client_only.ts";
+import type { Place } from "../../9p/mod.ts";
+import { Slice } from "../../lib/async/turns.ts";
+
+/** A shorter copy shows no time left, and is not slowed by a second walk. */
+const AFTER_MS = 1000;
+
+/** Adds up the files below a path while they are copied, for the time left. Only a terminal shows that. */
+export class TreeSize implements Disposable {
+  /** Undefined until all are counted. */
+  bytes: number | undefined;
+  #isOver = false;
+  readonly #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** With a file named `rules`, some files may not be copied, and the size stays unknown. */
+  constructor(placeOf: () => Place, readonly rules?: string) {
+    if (!Deno.stderr.isTerminal()) return;
+    // The copy itself reports a file that cannot be read.
+    const count = async () => this.bytes = await this.#sizeOf(placeOf()) || undefined;
+    this.#timer = setTimeout(() => count().catch(() => {}), AFTER_MS);
+  }
+
+  async #sizeOf({ side, path: dir }: Place): Promise<number> {
+    const slice = new Slice();
+    let bytes = 0;
+    for await (const { name, isDirectory } of side.entries(dir)) {
+      this.#isOver ||= name === this.rules;
+      if (this.#isOver) return NaN;
+      const path = `${dir}/${name}`;
+      const attr = isDirectory ? undefined : await side.stat(path, false);
+      if (isDirectory) bytes += await this.#sizeOf({ side, path });
+      else if (attr && (attr.mode & S.IFMT) === S.IFREG) bytes += attr.size;
+      await slice.breathe();
+    }
+    return bytes;
+  }
+
+  [Symbol.dispose](): void {
+    this.#isOver = true;
+    clearTimeout(this.#timer);
+  }
+}
