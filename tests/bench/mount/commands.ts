@@ -5,6 +5,7 @@ import { Rig, sh } from "../../interop/fuse/rig.ts";
 import { untilIdle } from "../idle.ts";
 import { median, table } from "../report.ts";
 import { LAUNCHER } from "../subjects.ts";
+import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 
 const FILE_BYTES_MAX = 2048;
 const VOLUME = "Lux9, volume";
@@ -66,12 +67,19 @@ for (let round = 0; round < rounds; round++) {
     for (const [row, script] of scripts.entries()) {
       if (!isMeasured(row)) continue;
       await untilIdle(rig.node.pid);
-      const began = performance.now();
+      const node = [{ pid: rig.node.pid, command: "" }];
+      Deno.writeTextFileSync(`/proc/${rig.node.pid}/clear_refs`, "5");
+      const [cpuMs, began] = [await cpuMsOf(node), performance.now()];
       await sh(`cd "$1"; ${script} >/dev/null`, rig.folder, LAUNCHER);
       seconds[row][column].push((performance.now() - began) / 1000);
       if (subject !== VOLUME) continue;
       await untilIdle(rig.node.pid);
       secondsToIdle[row].push((performance.now() - began) / 1000);
+      const peak = parseInt(Deno.readTextFileSync(`/proc/${rig.node.pid}/status`).split("VmHWM:")[1]) * 1024 /
+        1e6;
+      console.error(
+        `${ROWS[row]}, the node: processor ${await cpuMsOf(node) - cpuMs} ms, ${Math.round(peak)} MB`,
+      );
     }
     await sh('cd "$1"; diff -r in out; rm -r out', rig.folder);
   }
