@@ -1,6 +1,5 @@
 import { S } from "../../9p/client_only.ts";
 import type { Place } from "../../9p/mod.ts";
-import { Slice } from "../../lib/async/turns.ts";
 
 /** A shorter copy shows no time left, and is not slowed by a second walk. */
 const AFTER_MS = 1000;
@@ -10,6 +9,7 @@ export class TreeSize implements Disposable {
   /** Undefined until all are counted. */
   bytes: number | undefined;
   #isOver = false;
+  #names = 0;
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** With a file named `rules`, some files may not be copied, and the size stays unknown. */
@@ -21,7 +21,6 @@ export class TreeSize implements Disposable {
   }
 
   async #sizeOf({ side, path: dir }: Place): Promise<number> {
-    const slice = new Slice();
     let bytes = 0;
     for await (const { name, isDirectory } of side.entries(dir)) {
       this.#isOver ||= name === this.rules;
@@ -30,7 +29,8 @@ export class TreeSize implements Disposable {
       const attr = isDirectory ? undefined : await side.stat(path, false);
       if (isDirectory) bytes += await this.#sizeOf({ side, path });
       else if (attr && (attr.mode & S.IFMT) === S.IFREG) bytes += attr.size;
-      await slice.breathe();
+      // This machine's side answers at once, and would give the copy no turn.
+      if (++this.#names % 256 === 0) await new Promise((next) => setTimeout(next));
     }
     return bytes;
   }
