@@ -25,3 +25,4 @@ export { VIEW_CTIME_NSEC } from "./invalidation.ts";
 export { Reader } from "./wire/reader.ts";
 export { Writer } from "./wire/writer.ts";
 export { BULK_XATTR, mayTakeMessages, MESSAGE_BYTES_MAX, READS_XATTR } from "./xattrs.ts";
+export { copiedMode, looksComputed, STORED_PATH_MIN } from "./looks_computed.ts";

@@ -1,4 +1,4 @@
-import { O, Qt, S } from "../../9p/client_only.ts";
+import { copiedMode, O, Qt, S } from "../../9p/client_only.ts";
 import type { Attr, Call, Change, Entry, FileServer, Later } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Attributes, type BulkEntry, CONTENT_BYTES_MAX, type NewEntry } from "./bulk.ts";
@@ -100,7 +100,7 @@ export class HeldFiles {
       const attr = await this.server.getattr(node, undefined, this.call);
       return {
         path,
-        mode: attr.mode,
+        mode: copiedMode(attr),
         size: attr.size,
         atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },
         mtime: { sec: attr.mtimeSec, nsec: attr.mtimeNsec },

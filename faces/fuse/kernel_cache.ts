@@ -1,3 +1,4 @@
+import { looksComputed, STORED_PATH_MIN } from "../../9p/client_only.ts";
 import {
   type Attr,
   type Call,
@@ -18,8 +19,6 @@ const WATCHED_SEC = 3600;
 const UNWATCHED_SEC = 1;
 /** The kernel forgets attributes after each read, and those of a directory after each change. They are kept here for this long. */
 const RECENT_MS = 10;
-/** A node gives stored files a qid.path from here on, and computed ones a lower one, with times in whole seconds. */
-export const STORED_PATH_MIN = 2 ** 52;
 /** Invalidations under way: each takes a thread. */
 const INVALIDATING_MAX = 4;
 
@@ -94,9 +93,8 @@ export class KernelCache {
   lease(inode: Inode, epoch: number): { name: number; attr: number } {
     if (epoch !== this.epoch || isMadeUp(inode.attr)) return { name: 0, attr: 0 };
     const secondsIn = (dir: Inode | undefined) => dir && this.watchedSec(dir) || UNWATCHED_SEC;
-    const { qid, mode } = inode.attr;
     // A tree goes with its recipe, and only the recipe's name is reported then.
-    const isTree = inode.isDirectory && (mode & 0o222) === 0 && qid.path < STORED_PATH_MIN;
+    const isTree = inode.isDirectory && looksComputed(inode.attr);
     const name = isTree ? UNWATCHED_SEC : secondsIn(inode.dentries.at(-1)?.dir);
     // A change may be reported by another name of the file, which was never looked up here.
     const attr = inode.isDirectory

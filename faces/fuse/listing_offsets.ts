@@ -3,7 +3,7 @@
  * a hash of the name and not a position, as on ext4, and a listing is sorted by it.
  */
 import { type Entry, pathOfText, S } from "../../9p/mod.ts";
-import { STORED_PATH_MIN } from "./kernel_cache.ts";
+import { STORED_PATH_MIN } from "../../9p/client_only.ts";
 
 export const RECIPE_SUFFIX = ".fn";
 /** `.` and `..`, outputs, other files and recipes each have a range of offsets, in this order (decision 12). */

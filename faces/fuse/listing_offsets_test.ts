@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { S } from "../../9p/mod.ts";
-import { STORED_PATH_MIN } from "./kernel_cache.ts";
+import { STORED_PATH_MIN } from "../../9p/client_only.ts";
 import { indexAfter, listed, sortByOffset } from "./listing_offsets.ts";
 
 const file = (name: string, path = STORED_PATH_MIN) =>

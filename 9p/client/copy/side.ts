@@ -1,4 +1,5 @@
 import type { Identity } from "../../identity.ts";
+import { copiedMode } from "../../looks_computed.ts";
 import { VIEW_CTIME_NSEC } from "../../invalidation.ts";
 import { S, type U64 } from "../../qid.ts";
 import type { Attr, Change, Principal, Timestamp } from "../../server/file_server.ts";
@@ -23,12 +24,13 @@ export interface CopyAttr {
   readonly version: number;
   /** It takes less room than its size says: parts of it were never written. */
   readonly isSparse: boolean;
-  /** A view that writes back. Its contents stay until the writer closes it, and no rename can replace it. */
+  /** A view that writes back. Its contents stay until the writer closes it. */
   readonly isView?: true;
 }
 
 export function copyAttr(attr: Attr): CopyAttr {
-  const { mode, uid, gid, size, rdev, nlink, qid, blocks } = attr;
+  const mode = copiedMode(attr);
+  const { uid, gid, size, rdev, nlink, qid, blocks } = attr;
   return {
     ...{ mode, uid, gid, size, rdev, nlink },
     atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },

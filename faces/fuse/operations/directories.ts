@@ -3,7 +3,7 @@ import { type FileSystem, Handles, type Operations } from "../file_system.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fopen } from "../kernel/abi.ts";
-import { STORED_PATH_MIN } from "../kernel_cache.ts";
+import { looksComputed, STORED_PATH_MIN } from "../../../9p/client_only.ts";
 import { indexAfter, type Listed, listed, RECIPE_SUFFIX, sortByOffset } from "../listing_offsets.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 
@@ -87,7 +87,8 @@ export function directoryOperations(fs: FileSystem): Operations {
     call: Request,
   ): Promise<Reply | undefined> | undefined {
     if (name === "." || name === "..") return undefined;
-    const isMember = fs.isNode && qid.path < STORED_PATH_MIN && (dir.attr.mode & 0o222) === 0;
+    const isMember = fs.isNode && qid.path < STORED_PATH_MIN &&
+      ((dir.attr.mode & 0o222) === 0 || looksComputed(dir.attr));
     if ((mode & S.IFMT) === S.IFREG && (qid.version === 0 || isMember)) return undefined;
     const known = dir.children?.get(name);
     if (known?.attr.qid.path === qid.path && known.cachedUntilMs > performance.now()) return undefined;
