@@ -15,7 +15,8 @@ export function printNotes(tree: Tree, path: string, attr?: Known): Promise<void
 
 /** Prints what a tree translator noted when it listed this directory, such as renamed members. */
 export function printFolderNotes(tree: Tree, path: string, mode: number): Promise<void> {
-  return printIf(S.IFDIR, tree, path, { mode });
+  // The directories of a view can be written.
+  return printIf(S.IFDIR, tree, path, { mode: /(^|\/)x\//.test(path) ? mode & ~0o222 : mode });
 }
 
 async function printIf(type: number, tree: Tree, path: string, attr?: Known): Promise<void> {

@@ -93,10 +93,10 @@ export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
   };
 }
 
-/** The same below a source that its views can write. A file has the source's writers, and its time in full, for editors. */
+/** The same below a source that its views can write. It has the source's writers, and a file its time in full, for editors. */
 export function viewAttr(qid: Qid, from: Attr, look: Look): Attr {
   const attr = computedAttr(qid, from, look);
-  if (qid.type !== Qt.FILE) return attr;
+  if (qid.type !== Qt.FILE) return { ...attr, mode: attr.mode | from.mode & 0o222 };
   const mtimeNsec = attr.mtimeSec === from.mtimeSec ? from.mtimeNsec : 0;
   return { ...attr, mode: attr.mode | from.mode & 0o222, mtimeNsec, ctimeNsec: VIEW_CTIME_NSEC };
 }

@@ -36,6 +36,7 @@ import {
   viewAttr,
 } from "./computed.ts";
 import { explained } from "./outputs.ts";
+import { type Drafts, withTemporaryFiles } from "./temporary_files.ts";
 
 export interface PathsOptions {
   readonly uid: Principal;
@@ -50,6 +51,8 @@ export interface PathsOptions {
   readonly make: (pipeline: string, target: () => object, path: string) => Resolvable;
   /** Whether that output can be saved. */
   readonly isWritable: (pipeline: string, target: object) => Later<boolean>;
+  /** Without it, views cannot be saved by a rename. */
+  readonly drafts?: () => Promise<Drafts>;
   /** Opens it for writing; EROFS with the reason where it cannot be saved. */
   readonly edit: (place: ViewPlace, flags: number, call: Call) => Promise<Edited>;
   /** The directory with the texts of refused saves. */
@@ -97,6 +100,8 @@ interface Node {
   looked: Look;
   /** The handles that are open for writing, each with its user's name and connection. */
   edits?: Map<Edited, { user: string; session: object | undefined }>;
+  /** Of a temporary file: the view that its fids lead to after the save. */
+  renamedTo?: Node;
   /** The save that a close has begun. */
   closing?: { readonly session: object | undefined; readonly ended: Promise<unknown> };
 }
@@ -105,19 +110,23 @@ type Handle = Opened | Edited | OpenDirectory | undefined;
 
 /** The place in the tree that a node of `paths` stands for; none for its root and for a pipeline's directory. */
 export function pathTarget(node: object): object | undefined {
-  const { parent, target } = node as Node;
+  const { parent, target } = shown(node);
   return parent?.parent && target?.node;
 }
 
 /** The names that lead from a tree's top directory to a node of `paths`; none for other nodes. */
 export function memberNames(node: object): string[] {
-  const { parent, name } = node as Node;
+  const { parent, name } = shown(node);
   return parent?.computed ? [...memberNames(parent), name] : [];
 }
 
 /** The computed file or directory that a node of `paths` is, if it is one. */
 export function pathComputed(node: object): Computed | undefined {
-  return (node as Node).computed;
+  return shown(node).computed;
+}
+
+function shown(node: object): Node {
+  return (node as Node).renamedTo ?? node as Node;
 }
 
 /** How often a compute path may lead through another. */
@@ -230,14 +239,24 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     return { type, version: 0, path: at.qidPath };
   }
 
+  function hasViews({ pipeline, target, computed }: Node): Later<boolean> {
+    return target !== undefined && (computed ? target.isWritable : options.isWritable(pipeline, target.node));
+  }
+
   function getattr(at: Node, opened: Handle, call: Call): Later<Attr> {
     return then(files.getattr(at.target!.node, undefined, call), (from): Later<Attr> => {
       if (!at.computed) {
-        const mode = (from.mode & S.IFMT) | (from.mode & 0o555);
-        return {
-          ...plainAttr(qid(at), mode, from.uid, from.gid, from.mtimeSec),
+        // A kernel lets nobody create a temporary file in a read-only directory.
+        return then(hasViews(at), (isWritable) => ({
+          ...plainAttr(
+            qid(at),
+            from.mode & (S.IFMT | (isWritable ? 0o777 : 0o555)),
+            from.uid,
+            from.gid,
+            from.mtimeSec,
+          ),
           size: at.target && from.mode & S.IFDIR ? 0 : from.size,
-        };
+        }));
       }
       return then(
         opened && !(opened instanceof OpenDirectory) ? opened.look() : at.computed.look(call),
@@ -373,7 +392,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     create(_dir, name) {
       throw new NineError(
         "EROFS",
-        `${name} cannot be created below /x: save a view in place, as cp and tee do, or change its source`,
+        `${name} cannot be created below /x: create its source, or call it ${name}.tmp and rename it to a view`,
       );
     },
     close(at, handle, call) {
@@ -396,7 +415,13 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     },
     listxattr: () => [],
   };
-  return server as FileServer<object, unknown>;
+  const { drafts } = options;
+  if (!drafts) return server as FileServer<object, unknown>;
+  return withTemporaryFiles<Node>(server, {
+    drafts,
+    contentsOf: (dir) => then(hasViews(dir), (has) => has ? dir.computed ? "members" : "views" : undefined),
+    newNode: (dir, name) => node(dir, name, dir.pipeline, undefined, undefined),
+  }) as FileServer<object, unknown>;
 }
 
 function attrOf({ target }: Node): typeof computedAttr {

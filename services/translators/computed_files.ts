@@ -203,6 +203,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       isWritable: (pipeline, target) =>
         outputOf(target) === undefined &&
         then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
+      drafts: async () => (await computing()).views,
       edit: async (place, flags, call) =>
         await (await computing()).views.open({ ...place, path: `/x${place.path}` }, flags, call),
       refused: async () => (await computing()).views.refused,

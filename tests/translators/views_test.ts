@@ -200,6 +200,27 @@ export:
     await rejects(owner.writeFile("/x/gunzip/host/log.gz", ""), { code: "EMLINK" });
   });
 
+  await step(
+    "a temporary file is its writer's alone, and its rename needs the right to write the source",
+    async () => {
+      const ann = await node.as("ann");
+      await owner.mkdir("/data/open");
+      await owner.setattr("/data/open", { mode: 0o777 });
+      await owner.writeFile("/data/open/c.yaml", "a: 1\n", 0o644);
+      const view = "/x/yaml2json/data/open/c.yaml";
+      await ann.writeFile(`${view}.tmp`, '{"a": 2}');
+      await rejects(owner.stat(`${view}.tmp`), { code: "ENOENT" });
+      await rejects(ann.rename(`${view}.tmp`, view), { code: "EACCES" });
+      await owner.setattr("/data/open/c.yaml", { mode: 0o666 });
+      await ann.rename(`${view}.tmp`, view);
+      strictEqual(await read("/data/open/c.yaml"), "a: 2\n");
+      await rejects(ann.stat(`${view}.tmp`), { code: "ENOENT" });
+      for (const path of ["/x/sort/data/c.tmp", "/x/json/data/c.json/template"]) {
+        await rejects(owner.writeFile(path, "1"), { code: "EROFS" });
+      }
+    },
+  );
+
   await step("a save needs the rights to write the source and to compute with it", async () => {
     const [ann, eve, beta] = await Promise.all(["ann", "eve", "node:beta"].map((user) => node.as(user)));
     await owner.setattr("/data", { mode: 0o755 });

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFile, stat } from "node:fs/promises";
 import { interopTest } from "../interop_test_case.ts";
+import { mountFuse, ninepfuseMissing } from "../ninepfuse.ts";
 import { KINDS, Rig, rigMissing, sh } from "./rig.ts";
 
 /**
@@ -59,6 +60,41 @@ interopTest("fuse: views that write back", rigMissing("vim", "gzip", "python3"),
       assert.deepEqual([view.ino, view.mtimeMs], [before.ino, source.mtimeMs]);
     },
   );
+
+  for (const way of ["the own mount", "9pfuse"]) {
+    await t.step({
+      name: `a rename saves, through ${way}`,
+      ignore: way === "9pfuse" && ninepfuseMissing() !== undefined,
+      async fn() {
+        await using other = way === "9pfuse" ? await mountFuse(rig.address) : undefined;
+        const inside = (script: string) => sh(`set -e; cd "$1/x"; ${script}`, (other ?? mount).directory);
+        const source = async () => (await rig.lux9("cat", "/volume/r.yaml")).trim();
+        await run(`echo 'port: 80 # http' >volume/r.yaml`);
+        const view = "yaml2json/volume/r.yaml";
+        assert.match(
+          await inside(`sed -i s/80/81/ ${view}; sed -i s/81/8282/ ${view}; cat ${view}`),
+          /8282\n}/,
+        );
+        await inside(`sed s/8282/83/ ${view} >${view}.1; mv ${view}.1 ${view}`);
+        await inside("sed -i s/83/84/ yaml2json,json/volume/r.yaml/port");
+        await assert.rejects(inside(`sed -i 's/84/8 5/' ${view}`), /cannot rename/);
+        await assert.rejects(inside("echo 1 >yaml2json/volume/typo.yaml"));
+        assert.equal(await source(), "port: 84 # http");
+        await inside(`sed -i s/84/85/ ${view}; echo '{"port": 86}' | dd of=${view} conv=fsync status=none`);
+        assert.equal(await source(), "port: 86 # http");
+      },
+    });
+  }
+
+  await t.step("the copy of an archive's members can be written", async () => {
+    await run(
+      `mkdir -p "$2/site"; echo a >"$2/site/a"; python3 -m zipfile -c volume/site.zip "$2/site"; mkdir "$2/out"`,
+    );
+    for (let i = 0; i < 2; i++) {
+      await rig.lux9("get", "-r", "/x/zip/volume/site.zip", `${rig.folder}/out`);
+      assert.equal(await run('find "$2/out" ! -perm -200'), "");
+    }
+  });
 
   await t.step("a shell appends, and writes values from inside a view", async () => {
     const append = "echo a | gzip >volume/log.gz; echo b >>x/gunzip/volume/log.gz; gzip -dc volume/log.gz";

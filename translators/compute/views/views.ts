@@ -126,6 +126,20 @@ export class Views {
     );
   }
 
+  /** A draft that is to be renamed to a view. */
+  temporary(user: string): Draft {
+    return this.#newDraft(user);
+  }
+
+  /** Frees such a draft. With a name, it is first kept among the refused texts. */
+  async discard(draft: Draft, keptName?: string): Promise<void> {
+    try {
+      if (keptName && draft.size > 0) await this.refused.keep(this.#drafts.get(draft)!, keptName, draft);
+    } finally {
+      this.#drop(draft);
+    }
+  }
+
   /** Returns the hash of the source as it is afterwards. */
   async #save(source: Source, now: OpenSource, edited: Input, lens: Lens, call: Call): Promise<string> {
     const made = await lens.put(now.input, edited);
