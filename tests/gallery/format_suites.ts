@@ -23,10 +23,6 @@ const SUITES: Readonly<Record<string, Suite>> = { yaml2json, toml2json, xlsx, th
 const EXCUSES: readonly (readonly [RegExp, string])[] = [
   [/^invalid\/encoding\/(?:bad-|bom-|utf16)/, "text is read in the encoding that it was saved in"],
   [/^tbbn0g04/, "Pillow misses the transparent grey of a picture with 4 bits"],
-  [
-    /^(?:encoded_entities|issue_174|whitespace_trim)\./,
-    "calamine trims a text that lacks xml:space=preserve",
-  ],
   [/^strict_iso_paths\./, "openpyxl finds no sheet in a workbook of the strict kind"],
   [/^habibi/, "pdftotext -raw leaves Arabic in the order of the page"],
   [/^(?:imagemagick-images|unreadablemetadata)\./, "pdf2text finds text where pdftotext finds none"],

@@ -71,11 +71,17 @@ Deno.test("yaml2json: any value can be replaced, removed or inserted, as another
       else parent.added = value;
       const stdin = utf8.encode(SOURCE + JSON.stringify(wanted));
       const env = [...INVERSE, ["LUX9_INPUTS", `0-${length},${length}-${stdin.length}`] as const];
-      const { exitCode, stdout } = await runOnV8(module, [], stdin, { env });
+      const { exitCode, stdout, stderr } = await runOnV8(module, [], stdin, { env });
       const [yaml, about] = [
         new TextDecoder().decode(stdout),
         `${edit} ${path.join("/")} ${JSON.stringify(value)}`,
       ];
+      const partsAlias = path[0] === "base" ||
+        edit === "remove" && /^(web|same),(image|ports)$/.test(`${path}`);
+      if (partsAlias) {
+        ok(exitCode !== 0 && new TextDecoder().decode(stderr).includes("has an alias"), about);
+        continue;
+      }
       equal(exitCode, 0, about);
       deepEqual(parse(yaml, { merge: true }), wanted, `${about}\n${yaml}`);
       if (path[0] !== "jobs") {

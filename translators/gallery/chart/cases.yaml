@@ -27,3 +27,8 @@
   input: "x,y\n"
   fails: true
   message: no rows
+- name: years are whole, amounts are drawn, and a column that is left out is named
+  with: { width: 500, height: 200 }
+  input: "year,sales,share\n2020,\"$1,000\",5%\n2021,$30,6%\n"
+  outputFile: "testdata/years.svg"
+  message: "left out: [\"share\"]"

@@ -272,8 +272,8 @@
   quiet: true
 - name: text among numbers is noted
   with: { types: true, header: false }
-  input: "1\n(2)\n3\n"
-  output: "[\n[1],\n[\"(2)\"],\n[3]\n]\n"
+  input: "1\nn/a\n3\n"
+  output: "[\n[1],\n[\"n/a\"],\n[3]\n]\n"
   message: Line 2 has a field that stays text
 - name: a header is no title for commas in the rows
   input: "a;b\nx;Doe, Jo\ny;1,5\n"
@@ -282,3 +282,8 @@
     {"a":"x","b":"Doe, Jo"},
     {"a":"y","b":"1,5"}
     ]
+- name: a column has one type
+  with: { types: true }
+  input: "part,name,sum\n12E3,True,\"1,234.50\"\nA7,Li,(2)\nB8,Wu,3\n"
+  output: "[\n{\"part\":\"12E3\",\"name\":\"True\",\"sum\":1234.50},\n{\"part\":\"A7\",\"name\":\"Li\",\"sum\":-2},\n{\"part\":\"B8\",\"name\":\"Wu\",\"sum\":3}\n]\n"
+  message: "Amounts"

@@ -78,3 +78,7 @@
 - name: an edit that empties
   inputBase64: "H4sIAAAAAAACA0vkAgAHoerdAgAAAA=="
   edit: ""
+- name: the blocks of bgzip are not given up
+  inputBase64: "H4sIBAAAAAACAwYAQkMCAB0AS+QCAAeh6t0CAAAA"
+  edit: "b\n"
+  refused: "bgzip"

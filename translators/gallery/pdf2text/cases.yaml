@@ -20,3 +20,7 @@
   input: hello
   fails: true
   message: no PDF
+- name: bold, shadows and OCR come once, and narrow double letters twice
+  inputFile: "testdata/overprint.pdf"
+  output: "Invoice\nTotal 1200\nfill 1100\nnarrow hill\nScanned twice\n\f"
+  message: "beyond its edges"

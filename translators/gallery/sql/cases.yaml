@@ -4,6 +4,7 @@
   output: "city,n,mean\nRome,2,12.5\nOslo,1,9.0\n"
   quiet: true
 - name: codes keep their zeros, and decimal commas are read
+  with: { query: "select zip, price + 0 as price from input" }
   input: "zip;price\r\n01067;1.234,5\r\n10115;0,1\r\n"
   output: "zip,price\n01067,1234.5\n10115,0.1\n"
 - name: later JSON rows bring columns, and nested values can be queried
@@ -12,7 +13,7 @@
   output: |
     [
     {"id":"12345678901234567890123","city":null,"ok":null},
-    {"id":0.1,"city":"Köln","ok":1}
+    {"id":0.1,"city":"Köln","ok":true}
     ]
 - name: no digit is lost
   with: { query: "select 0.1 + 0.2 as a, 1e100 as b, x'00ff' as c, sqrt(4) as d, '' as e" }
@@ -51,3 +52,102 @@
   with: { query: select b + 1 as c from input }
   input: "a, b\n1, 2\n"
   output: "c\n3\n"
+- name: amounts are added as people mean them
+  with: { query: "select sum(a) a, sum(b) b, sum(c) c, sum(d) d from input" }
+  input: "a,b,c,d\n\"1,234.50\",$12.50,\"1.000,5 €\",1 200\n10.00,($2.00),-3 €,50-\n"
+  output: "a,b,c,d\n1244.5,10.5,997.5,1150\n"
+  message: "1,234.50 as 1234.50"
+- name: selected cells keep their text
+  with: { query: "select * from input" }
+  input: "v,part,long,id,ok\n1.10,12E3,1234567890123456.78,89014103211118510720,TRUE\n1.1,45E1,2,5,false\n"
+  output: "v,part,long,id,ok\n1.10,12E3,1234567890123456.78,89014103211118510720,TRUE\n1.1,45E1,2,5,false\n"
+  quiet: true
+- name: they keep it beside a computation, and through a subquery
+  with: { query: "select p, p / 4 as q from (select * from input where p > 9) order by p desc" }
+  input: "p\n9.50\n10\n2.00\n"
+  output: "p,q\n10,2.5\n9.50,2.375\n"
+  quiet: true
+- name: a version is found by its text
+  with: { query: "select n, v from input where v = '1.10'" }
+  input: "n,v\na,1.1\nb,1.10\nc,10.0\nd,9\n"
+  output: "n,v\nb,1.10\n"
+  quiet: true
+- name: a number in two spellings sorts as a number, with a note
+  with: { query: "select v from input where v < 20 order by v desc, n" }
+  input: "n,v\na,1.1\nb,1.10\nc,10.0\nd,9\n"
+  output: "v\n10.0\n9\n1.1\n1.10\n"
+  message: "count as the same number"
+- name: it also stays a number for aggregates
+  with: { query: "select n from input group by n having max(v) > 9" }
+  input: "n,v\na,1.1\nb,1.10\nc,10.0\nd,9\n"
+  output: "n\nc\n"
+  message: "count as the same number"
+- name: functions of texts get the text
+  with: { query: "select sum(substr(p, 2)) s, max('v' || v) v from input" }
+  input: "p,v\n$12.50,1.20\n$1.00,1.10\n"
+  output: "s,v\n13.5,v1.20\n"
+  message: "Amounts"
+- name: a column that is used both ways is noted
+  with: { query: "select v || '' a, v + 1 b from input" }
+  input: "v\n1.50\n"
+  output: "a,b\n1.5,2.5\n"
+  message: "1.50 may lose its form"
+- name: the type of a column holds in comparisons
+  with: { query: "select n from input where zip = 10115 and n = '2' and ok = 'true'" }
+  input: "zip,n,ok\n01067,1,true\n10115,2,true\n"
+  output: "n\n2\n"
+  message: "\"zip\" is text"
+- name: and in joins
+  with: { query: "select count(*) n from input a join input b on a.id = b.ref" }
+  input: "id,ref\n1,2\n2,x\n3,y\n"
+  output: "n\n1\n"
+  message: "\"ref\" is text"
+- name: a sum of texts is noted, also by an alias
+  with: { query: "select sum(x) s from (select w as x from input)" }
+  input: "w\n2 kg\n500 g\n"
+  output: "s\n502.0\n"
+  message: "\"2 kg\""
+- name: two currencies are no numbers
+  with: { query: "select count(*) n from input" }
+  input: "p\n$1\n€2\n"
+  output: "n\n2\n"
+  message: "in $ and in €"
+- name: a text among numbers is named
+  with: { query: "select count(*) n from input" }
+  input: "p\n1\ntbd\n"
+  output: "n\n2\n"
+  message: "\"tbd\" in \"p\""
+- name: strings of JSON have the same rule, and stay strings
+  with: { query: "select n from input where n > 9", to: "json" }
+  input: "[{\"n\":\"10\"},{\"n\":\"8\"}]"
+  output: "[\n{\"n\":\"10\"}\n]\n"
+  quiet: true
+- name: an empty object is a row, and a repeated key is noted
+  with: { query: "select count(*) n from input" }
+  input: "[{},{\"a\":1,\"a\":2}]"
+  output: "n\n2\n"
+  message: "key twice"
+- name: an empty row that is left out is noted
+  with: { query: "select count(*) n from input" }
+  input: "a,b\n1,2\n,\n"
+  output: "n\n1\n"
+  message: "Line 3 has only empty"
+- name: so is an empty line of a single column
+  with: { query: "select count(*) n from input" }
+  input: "a\n1\n\n2\n"
+  output: "n\n2\n"
+  message: "Line 3 is empty"
+- name: so is a first row of data
+  with: { query: "select count(*) n from input" }
+  input: "ada,36\nbob,40\n"
+  output: "n\n1\n"
+  message: "looks like data"
+- name: a row of totals is noted
+  with: { query: select sum(n) s from input }
+  input: "item,n\na,1\nb,2\nTotal,3\n"
+  output: "s\n6\n"
+  message: called "Total"
+- name: a string is read as the cells of its column are
+  with: { query: "select p x from input where ok in ('true') and x > '$9'" }
+  input: "p,ok\n$10.00,TRUE\n$8.00,TRUE\n$20.00,FALSE\n"
+  output: "x\n$10.00\n"

@@ -38,3 +38,8 @@
   input: "{}"
   fails: true
   message: There is no template
+- name: amounts have the rule of the other tables
+  with: { types: true, text: "{{ data | map(attribute='a') | sum }}" }
+  input: "a,b\n\"1,234.50\",x\n10.00,y\n"
+  output: "1244.5"
+  message: "Amounts"

@@ -31,3 +31,19 @@
   input: ""
   fails: true
   message: from 1 to 2048
+- name: a CMYK profile is applied, so cyan is 55, 153, 199
+  with: { size: 4, format: png }
+  inputFile: testdata/cmyk.jpg
+  outputSha256: 3684070e2d5d039c5ff593c116f20edd23bb1c615c49a3b263ded29083b7666a
+- name: so is a grey one, and a linear 100 is 168
+  with: { size: 4, format: png }
+  inputFile: testdata/grey.png
+  outputSha256: 2848ef4cb4eba0bc647da21dbd5746a92b4c6a8e2692fac98c1801e3da9143ec
+- name: a PNG keeps its gamma
+  with: { size: 4, format: png }
+  inputFile: testdata/linear.png
+  outputSha256: 57c89097da116c2ba90d3af871ac786ca73da89b23766e4d990552b8a8b0cb9c
+- name: in another format it is applied, which gives 168, 122, 229
+  with: { size: 4, format: webp }
+  inputFile: testdata/linear.png
+  outputSha256: 44532e2373d2067e043663bb61614988db924c0b1284e4fd60f13a5dab7ee06e

@@ -27,3 +27,24 @@
   input: "```toml\na = 1\n```\n"
   fails: true
   message: Markdown fence
+- name: an edit keeps types, bases, quotes and line ends
+  with: { compact: true }
+  input: "a = 0o644 # A\r\nb = 'x'\r\nc = 2024-01-01\r\nd = 1.5"
+  edit: "{\"a\":384,\"b\":\"y\",\"c\":\"2025-01-01\",\"d\":2}\n"
+  saved: "a = 0o600 # A\r\nb = 'y'\r\nc = 2025-01-01\r\nd = 2.0"
+  readsBack: "{\"a\":384,\"b\":\"y\",\"c\":\"2025-01-01\",\"d\":2.0}\n"
+- name: tables are added, renamed and removed
+  with: { compact: true }
+  input: "[a]\nx = 1 # X\n\n# B\n[b]\ny = 2\n"
+  edit: "{\"top\":1,\"c\":{\"x\":1},\"d\":{\"z\":[1]}}\n"
+  saved: "top = 1\n[c]\nx = 1 # X\n\n[d]\nz = [1]\n"
+- name: null is refused
+  with: { compact: true }
+  input: "a = 1\n"
+  edit: "{\"a\":null}\n"
+  refused: "no null"
+- name: a move to another table would lose its comment
+  with: { compact: true }
+  input: "[a]\nx = 1 # X\n[b]\n"
+  edit: "{\"a\":{},\"b\":{\"x\":1}}\n"
+  refused: "without its comment"

@@ -3,6 +3,7 @@ version: 1.0.0
 description: TOML to JSON
 input: [application/toml]
 output: application/json
+inverse: true
 parameters:
   - name: compact
     type: boolean

@@ -26,3 +26,12 @@
   inputBase64: 0M8R4KGxGuE=
   fails: true
   message: .xls
+- name: odd zip fields, part names, encodings and cell names are read as by openpyxl
+  inputFile: "testdata/odd.xlsx"
+  member: "Stock.csv"
+  output: "pears & figs,12345678901234567890, é \n2,4,\n"
+- name: a shared formula moves along
+  with: { formulas: true }
+  inputFile: "testdata/odd.xlsx"
+  member: "Stock.csv"
+  output: "pears & figs,12345678901234567890, é \n=LOG10(B1)+$B$1+SUM(D:D),=LOG10(C1)+$B$1+SUM(E:E),\n"

@@ -72,7 +72,7 @@
   with: { compact: true }
   input: "a: 1 # one\n# about b\nb: 2\nc: 3 # three\nd: 4 # four\n"
   edit: "{\"d\":4,\"a\":1,\"e\":3,\"f\":{\"g\":[1,{\"h\":\"no\"}]}}\n"
-  saved: "d: 4 # four\na: 1 # one\n# about b\ne: 3 # three\nf:\n  g:\n    - 1\n    - h: \"no\"\n"
+  saved: "d: 4 # four\na: 1 # one\ne: 3 # three\nf:\n  g:\n    - 1\n    - h: \"no\"\n"
 - name: an item keeps its comment when another goes
   with: { compact: true }
   input: "- n: a # A\n  v: 1\n- n: b # B\n  v: 2\n"
@@ -91,8 +91,8 @@
 - name: an alias stays while it equals its anchor
   with: { compact: true }
   input: "a: &x 1\nb: *x\nc: *x\n"
-  edit: "{\"a\":2,\"b\":2,\"c\":1}\n"
-  saved: "a: &x 2\nb: *x\nc: 1\n"
+  edit: "{\"a\":2,\"b\":2,\"c\":3}\n"
+  saved: "a: &x 2\nb: *x\nc: 3\n"
 - name: a merged key is overridden
   with: { compact: true }
   input: "base: &b\n  p: 1\n  q: 2\ndev:\n  <<: *b # all\n  r: 3\n"
@@ -116,3 +116,69 @@
   input: "a: 1\n"
   edit: ""
   refused: "empty"
+- name: a new value is spelled like the old
+  with: { compact: true }
+  input: "- {mode: 0644, mask: 0xFF, a: yes, b: True, day: 2024-01-01}\n- 80:80\n- 80:81\n"
+  edit: "[{\"mode\":1777,\"mask\":10,\"a\":\"no\",\"b\":false,\"day\":\"2025-02-03\"},\"81:80\",\"22:22\",{\"mode\":600}]\n"
+  saved: "- {mode: 01777, mask: 0x0A, a: no, b: False, day: 2025-02-03}\n- 81:80\n- \"22:22\"\n- mode: 0600\n"
+- name: a mode stays octal
+  with: { compact: true }
+  input: "mode: 0644\n"
+  edit: "{\"mode\":384}\n"
+  refused: "not octal"
+- name: a zero that is typed or deleted by hand is an edit
+  with: { compact: true }
+  input: "a: 1.1\nb: 2.50\n"
+  edit: "{\"a\":1.10,\"b\":2.5}\n"
+  saved: "a: 1.10\nb: 2.5\n"
+- name: an alias is not parted from its changed anchor
+  with: { compact: true }
+  input: "a: &x 1\nb: *x\n"
+  edit: "{\"a\":2,\"b\":1}\n"
+  refused: "Line 2 has an alias"
+- name: nor is a merged key
+  with: { compact: true }
+  input: "a: &x {p: 1}\nb: {<<: *x}\n"
+  edit: "{\"a\":{\"p\":2},\"b\":{\"p\":1}}\n"
+  refused: "Line 2 has an alias"
+- name: an edited alias keeps its other keys
+  with: { compact: true }
+  input: "a: &x {p: 1, q: 1}\nb: *x\n"
+  edit: "{\"a\":{\"p\":1,\"q\":1},\"b\":{\"p\":1,\"q\":2}}\n"
+  saved: "a: &x {p: 1, q: 1}\nb:\n  <<: *x\n  q: 2\n"
+- name: a tagged value keeps its type
+  with: { compact: true }
+  input: "a: !Ref b\n"
+  edit: "{\"a\":1}\n"
+  refused: "tag !Ref"
+- name: a copy would lose its tag
+  with: { compact: true }
+  input: "a: {b: !Ref c}\n"
+  edit: "{\"a\":{\"b\":\"c\"},\"d\":{\"b\":\"c\"}}\n"
+  refused: "without its tag"
+- name: a move to another mapping would lose its comment
+  with: { compact: true }
+  input: "a: 1 # A\nb: {c: 2}\n"
+  edit: "{\"b\":{\"c\":2,\"a\":1}}\n"
+  refused: "without its comment"
+- name: an item that is moved and edited keeps its comments
+  with: { compact: true }
+  input: "# A\n- n: a\n  v: 1\n  # w: 2\n\n# B\n- n: b\n"
+  edit: "[{\"n\":\"b\"},{\"n\":\"a\",\"v\":2}]\n"
+  saved: "# B\n- n: b\n\n# A\n- n: a\n  v: 2\n  # w: 2\n"
+- name: an edit with a repeated key
+  with: { compact: true }
+  input: "a: 1\n"
+  edit: "{\"a\":2,\"a\":1}\n"
+  refused: "key twice"
+- name: keys that a tool has sorted stay in their places, and a folded text stays folded
+  with: { compact: true }
+  input: "z: >-\n  x\na: 1\n"
+  edit: '{"a":1,"z":"y"}'
+  saved: "z: >-\n  y\na: 1\n"
+  readsBack: "{\"z\":\"y\",\"a\":1}\n"
+- name: a key that is renamed and put last keeps its tag
+  with: { compact: true }
+  input: "a: !Ref x\nb: 1\n"
+  edit: "{\"b\":1,\"c\":\"x\"}\n"
+  saved: "b: 1\nc: !Ref x\n"

@@ -42,13 +42,17 @@ pub struct Axis {
 impl Axis {
     /// Covers the values, with about `count` ticks at most.
     pub fn new(scale: &Scale, values: impl Iterator<Item = f64>, count: usize) -> Self {
+        // Years get no ticks at halves, and days none at hours.
+        let unit = if matches!(scale, Scale::Time) { DAY } else { 1.0 };
+        let mut are_whole = true;
+        let values = values.inspect(|value| are_whole &= value % unit == 0.0);
         let (low, high) =
             values.fold((f64::MAX, f64::MIN), |(low, high), value| (low.min(value), high.max(value)));
         let count = count.max(2);
         match scale {
-            Scale::Numbers => Self::of_numbers(low, high, count),
-            Scale::Time if low == high => Self::of_times(low - DAY, high + DAY, count),
-            Scale::Time => Self::of_times(low, high, count),
+            Scale::Numbers => Self::of_numbers(low, high, count, are_whole),
+            Scale::Time if low == high => Self::of_times(low - DAY, high + DAY, count, are_whole),
+            Scale::Time => Self::of_times(low, high, count, are_whole),
             Scale::Categories(names) => {
                 let ticks = names.iter().enumerate().step_by(names.len().div_ceil(count));
                 Self {
@@ -59,12 +63,12 @@ impl Axis {
         }
     }
 
-    fn of_numbers(low: f64, high: f64, count: usize) -> Self {
+    fn of_numbers(low: f64, high: f64, count: usize, are_whole: bool) -> Self {
         // Values that are equal, or nearly, still need a range.
         let is_flat = high - low <= (high.abs() * 1e-12).max(1e-150);
         let room = if is_flat { (high.abs() * 0.1).max(1.0) } else { 0.0 };
         let (low, high) = (low - room, high + room);
-        let step = round_step((high - low) / count as f64);
+        let step = round_step((high - low) / count as f64).max(if are_whole { 1.0 } else { 0.0 });
         let (first, last) = ((low / step).floor(), (high / step).ceil());
         let decimals = (-step.log10().floor()).max(0.0) as usize;
         let largest = first.abs().max(last.abs()) * step;
@@ -78,8 +82,8 @@ impl Axis {
         Self { range: first * step..last * step, ticks: ticks.map(|value| (value, label(value))).collect() }
     }
 
-    fn of_times(low: f64, high: f64, count: usize) -> Self {
-        let least = (high - low) / count as f64;
+    fn of_times(low: f64, high: f64, count: usize, are_days: bool) -> Self {
+        let least = ((high - low) / count as f64).max(if are_days { DAY } else { 0.0 });
         let time = |seconds: f64| DateTime::from_timestamp(seconds as i64, 0).unwrap_or_default();
         let (places, format): (Vec<f64>, _) = if let Some(&step) =
             TIME_STEPS.iter().find(|step| **step >= least)

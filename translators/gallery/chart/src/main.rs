@@ -7,10 +7,10 @@ mod plot;
 use std::io::Write;
 use std::process::ExitCode;
 
-use data::{Columns, Source, parameter_names};
+use data::{Columns, Source, Table, parameter_names};
 use filter::{Failure, Parameters};
 
-use plot::{Kind, Plot};
+use plot::{Kind, Plot, Value};
 
 /// More could not be told apart, and would make a picture that browsers are slow to show.
 const ROWS_MAX: usize = 200_000;
@@ -29,18 +29,21 @@ fn main() -> ExitCode {
             }
         };
         let size = (side(parameters, "width", 800)?, side(parameters, "height", 450)?);
-        let mut source = Source::new(parameters, input)?;
+        let files = Source::new(parameters, input)?.tables(ROWS_MAX)?;
+        if files.iter().map(Table::height).sum::<usize>() > ROWS_MAX {
+            return Err(Failure::input(format!(
+                "A chart has at most {ROWS_MAX} rows: group them with sql first"
+            )));
+        }
         let (mut columns, mut rows) = (Columns::default(), Vec::new());
-        loop {
-            source.rows(&mut columns, |_, cells| {
-                rows.push(cells);
-                if rows.len() <= ROWS_MAX {
-                    return Ok(());
+        for file in &files {
+            let places: Vec<usize> = file.names.iter().map(|name| columns.place(name)).collect();
+            for row in 0..file.height() {
+                let mut cells = vec![Value::default(); columns.names.len()];
+                for (at, place) in places.iter().enumerate() {
+                    cells[*place] = Value::new(file.cell(row, at), parameters.flag("types")?);
                 }
-                Err(Failure::input(format!("A chart has at most {ROWS_MAX} rows: group them with sql first")))
-            })?;
-            if !source.next_file()? {
-                break;
+                rows.push(cells);
             }
         }
         let plot = Plot::new(kind, &columns.names, &rows, parameters)?;

@@ -1,6 +1,6 @@
 //! Decides which columns are drawn, and turns their cells into points.
 
-use data::{Columns, Value};
+use data::{Cell, Columns};
 use filter::{Failure, Parameters};
 
 use crate::axis::{Scale, seconds_of};
@@ -32,6 +32,26 @@ pub struct Series {
     pub points: Vec<(f64, Option<f64>)>,
 }
 
+#[derive(Clone, Default)]
+pub struct Value {
+    text: String,
+    /// By the type of its column.
+    number: Option<f64>,
+}
+
+impl Value {
+    pub fn new(cell: Cell, has_types: bool) -> Self {
+        let number = if has_types {
+            cell.literal().and_then(|literal| drawable(&literal))
+        } else {
+            drawable(cell.text)
+        };
+        Self { text: cell.text.into(), number }
+    }
+}
+
+static EMPTY: Value = Value { text: String::new(), number: None };
+
 struct Table<'a> {
     names: &'a [String],
     rows: &'a [Vec<Value>],
@@ -57,9 +77,8 @@ impl Plot {
         let ys = ys.map_or_else(|| table.numeric_columns(&[x, by]), Ok)?;
         let (scale, places) = table.places(x, kind);
         let mut groups = Columns::default();
-        let members: Vec<usize> = (0..rows.len())
-            .map(|row| groups.place(&by.map(|by| text(table.cell(row, by))).unwrap_or_default()))
-            .collect();
+        let members: Vec<usize> =
+            (0..rows.len()).map(|row| groups.place(by.map_or("", |by| &table.cell(row, by).text))).collect();
         let count = groups.names.len() * ys.len();
         if count > SERIES_MAX {
             return Err(Failure::input(format!(
@@ -114,7 +133,7 @@ impl Plot {
 
 impl Table<'_> {
     fn cell(&self, row: usize, column: usize) -> &Value {
-        self.rows[row].get(column).unwrap_or(&Value::Null)
+        self.rows[row].get(column).unwrap_or(&EMPTY)
     }
 
     fn cells(&self, column: usize) -> impl Iterator<Item = &Value> {
@@ -139,7 +158,7 @@ impl Table<'_> {
     fn numeric_columns(&self, taken: &[Option<usize>]) -> Result<Vec<usize>, Failure> {
         let is_numeric = |column: &usize| {
             let filled = || self.cells(*column).filter(|cell| !is_empty(cell));
-            filled().filter_map(number).count() * 2 > filled().count()
+            filled().filter_map(number).count() * 2 >= filled().count().max(1)
         };
         let found: Vec<usize> = (0..self.names.len())
             .filter(|column| !taken.contains(&Some(*column)))
@@ -151,6 +170,12 @@ impl Table<'_> {
                 "No column beside x has plain numbers such as 1234.5; the input has {known:?}. x= and y= choose columns"
             )));
         }
+        let is_left_out = |column: &usize| !taken.contains(&Some(*column)) && !found.contains(column);
+        let others: Vec<&String> =
+            (0..self.names.len()).filter(is_left_out).map(|column| &self.names[column]).take(50).collect();
+        if !others.is_empty() {
+            eprintln!("These columns are not numbers, and were left out: {others:?}; y= chooses columns");
+        }
         Ok(found)
     }
 
@@ -159,8 +184,9 @@ impl Table<'_> {
         if is_empty(cell) {
             return Ok(None);
         }
-        number(cell).map(Some).ok_or_else(|| {
-            let shown: String = text(cell).chars().take(40).collect();
+        // A column that y= names is drawn also where it has leading zeros.
+        number(cell).or_else(|| drawable(&cell.text)).map(Some).ok_or_else(|| {
+            let shown: String = cell.text.chars().take(40).collect();
             Failure::input(format!(
                 "Row {} has {shown:?} in the column {:?}, which is no number that can be drawn; y= chooses other columns, and sql can clean this one",
                 row + 1,
@@ -171,7 +197,10 @@ impl Table<'_> {
 
     /// Where each row is on the x axis. Bars, and any x but numbers and ISO dates, stand in the order of the input.
     fn places(&self, x: Option<usize>, kind: Kind) -> (Scale, Vec<Option<f64>>) {
-        let numbered: Vec<Value> = (1..=self.rows.len()).filter(|_| x.is_none()).map(Value::from).collect();
+        let numbered: Vec<Value> = (1..=self.rows.len())
+            .filter(|_| x.is_none())
+            .map(|row| Value { text: row.to_string(), number: Some(row as f64) })
+            .collect();
         let cells: Vec<&Value> = x.map_or_else(|| numbered.iter().collect(), |x| self.cells(x).collect());
         let all = |place_of: fn(&Value) -> Option<f64>| -> Option<Vec<Option<f64>>> {
             cells
@@ -180,8 +209,9 @@ impl Table<'_> {
                 .collect()
         };
         let continuous = || {
-            let numbers = all(number).map(|places| (Scale::Numbers, places));
-            numbers.or_else(|| all(|cell| seconds_of(cell.as_str()?)).map(|places| (Scale::Time, places)))
+            let numbers = all(|cell| cell.number.or_else(|| drawable(&cell.text)))
+                .map(|places| (Scale::Numbers, places));
+            numbers.or_else(|| all(|cell| seconds_of(&cell.text)).map(|places| (Scale::Time, places)))
         };
         if let Some((scale, places)) = (kind != Kind::Bar).then(continuous).flatten() {
             if let Some(row) = places.iter().position(Option::is_none) {
@@ -190,26 +220,19 @@ impl Table<'_> {
             return (scale, places);
         }
         let mut categories = Columns::default();
-        let places = cells.iter().map(|cell| Some(categories.place(&text(cell)) as f64)).collect();
+        let places = cells.iter().map(|cell| Some(categories.place(&cell.text) as f64)).collect();
         (Scale::Categories(categories.names), places)
     }
 }
 
 fn is_empty(cell: &Value) -> bool {
-    cell.is_null() || cell.as_str().is_some_and(|text| text.trim().is_empty())
+    cell.text.trim().is_empty()
 }
 
-/// A number in quotes counts, as csv2json writes them.
 fn number(cell: &Value) -> Option<f64> {
-    cell.as_f64()
-        .or_else(|| cell.as_str()?.trim().parse().ok())
-        .filter(|value: &f64| value.abs() < MAGNITUDE_MAX)
+    cell.number
 }
 
-fn text(cell: &Value) -> String {
-    match cell {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
+fn drawable(text: &str) -> Option<f64> {
+    text.trim().parse().ok().filter(|value: &f64| value.abs() < MAGNITUDE_MAX)
 }

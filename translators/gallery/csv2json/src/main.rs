@@ -1,26 +1,17 @@
 //! CSV to a JSON array with one row a line: objects named by the header row, or arrays without one.
 
-mod header;
-mod json;
-mod layout;
-mod notes;
-mod options;
-mod reader;
-mod types;
+mod typing;
 
 use std::io::{self, BufRead, Read, Write};
 use std::process::ExitCode;
 
+use data::csv::{self, CsvFile, Header, Notes, Options};
+use data::json;
 use filter::{Encoding, Failure, Output, Reading, Text};
-use header::Header;
-use layout::Layout;
-use notes::Notes;
-use options::Options;
-use reader::{Reader, Row};
-use types::Types;
+use typing::Typing;
 
 fn main() -> ExitCode {
-    filter::run(options::NAMES, |parameters, input, output| {
+    filter::run(csv::NAMES, |parameters, input, output| {
         let mut table = Table { options: Options::parse(parameters)?, output, header: None, has_rows: false };
         let mut text = Text::new(input, Encoding::given(parameters)?, Reading::Unicode);
         loop {
@@ -43,80 +34,42 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
-    /// Each file has its own delimiter, title and header.
     fn add_file(&mut self, text: &mut Text<impl Read>) -> io::Result<()> {
-        let Options { header: has_header, types, tidy, decimal_comma, .. } = self.options;
-        let mut notes = Notes::new(text.label());
-        let sample = text.fill_buf()?;
-        if sample.contains(&0) {
-            notes.say(
-                "The input has NUL bytes; if it is UTF-16 without a byte order mark, write encoding=utf-16le",
-            );
-        }
-        let layout = Layout::sniff(sample, &self.options);
-        layout.notes.iter().for_each(|note| notes.say(note));
-        let types = types.then(|| {
-            let rows = layout.rows(sample).skip(usize::from(has_header));
-            Types::sniff(rows, layout.dialect.delimiter, decimal_comma, &notes)
-        });
-        let mut reader = Reader::new(text, layout.dialect, layout.skip)?;
-        let mut row = Row::default();
-        let mut awaits_header = has_header;
-        while reader.read(&mut row)? {
-            if row.has_stray_quote {
-                notes.line(
-                    row.line,
-                    "has text after a closing quote; quotes=false reads quotes as ordinary characters",
-                );
+        let Self { options, output, header, has_rows } = self;
+        let notes = Notes::new(text.label());
+        let mut file = CsvFile::open(text, options)?;
+        let mut typing = options.types.then(|| Typing::sniff(&mut file, options, &notes)).transpose()?;
+        let mut keys: Vec<String> = Vec::new();
+        file.read(header, |header, row, notes| {
+            if let Some(header) = header.filter(|_| keys.is_empty()) {
+                keys = header.names.iter().map(|name| format!("{}:", data::Value::from(&**name))).collect();
             }
-            if tidy && row.is_blank() {
-                continue;
-            }
-            if std::mem::take(&mut awaits_header)
-                && !self.header.as_ref().is_some_and(|header| header.is_continued_by(&row, &mut notes))
-            {
-                if tidy {
-                    row.narrow(1);
+            output.write_all(if std::mem::replace(has_rows, true) { b",\n" } else { b"[\n" })?;
+            output.write_all(if header.is_some() { b"{" } else { b"[" })?;
+            let needs_escapes = json::needs_escapes(row.bytes());
+            let mut typed = typing.as_mut().map(|typing| (typing, row.texts()));
+            for (column, field) in row.fields().enumerate() {
+                if column > 0 {
+                    output.write_all(b",")?;
                 }
-                self.header = Some(Header::new(&row, &mut notes)?);
-                continue;
-            }
-            if let Some(header) = &self.header {
-                if tidy {
-                    row.narrow(header.keys.len());
+                if let Some(key) = keys.get(column) {
+                    output.write_all(key.as_bytes())?;
                 }
-                if !header.admits(&row, &self.options, &mut notes)? {
-                    continue;
+                match typed
+                    .as_mut()
+                    .and_then(|(typing, texts)| typing.literal(texts.next()?, column, row.line, notes))
+                {
+                    Some(literal) => output.write_all(literal.as_bytes())?,
+                    None if needs_escapes => json::write_string(output, field)?,
+                    None => {
+                        output.write_all(b"\"")?;
+                        output.write_all(field)?;
+                        output.write_all(b"\"")?;
+                    }
                 }
             }
-            self.write_row(&row, types.as_ref(), &mut notes)?;
-        }
+            output.write_all(if header.is_some() { b"}" } else { b"]" })
+        })?;
         Ok(())
-    }
-
-    fn write_row(&mut self, row: &Row, types: Option<&Types>, notes: &mut Notes) -> io::Result<()> {
-        let Self { output, header, .. } = self;
-        output.write_all(if self.has_rows { b",\n" } else { b"[\n" })?;
-        self.has_rows = true;
-        output.write_all(if header.is_some() { b"{" } else { b"[" })?;
-        let needs_escapes = json::needs_escapes(row.bytes());
-        for (column, field) in row.fields().enumerate() {
-            if column > 0 {
-                output.write_all(b",")?;
-            }
-            if let Some(header) = header {
-                output.write_all(&header.keys[column])?;
-            }
-            match types.and_then(|types| types.literal(field, column, row.line, notes)) {
-                Some(literal) => output.write_all(&literal)?,
-                None if needs_escapes => json::write_string(output, field)?,
-                None => {
-                    output.write_all(b"\"")?;
-                    output.write_all(field)?;
-                    output.write_all(b"\"")?;
-                }
-            }
-        }
-        output.write_all(if header.is_some() { b"}" } else { b"]" })
     }
 }

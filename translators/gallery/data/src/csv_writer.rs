@@ -4,8 +4,8 @@ use std::io::{self, Write};
 
 use filter::{Failure, Parameters};
 
+use crate::csv::Options;
 use crate::json::is_number;
-use crate::options::Options;
 
 /// Writes cells, and ends rows with LF.
 pub struct CsvWriter<W> {

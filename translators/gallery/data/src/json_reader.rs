@@ -7,7 +7,9 @@ use serde_json::{Deserializer, Error, Value};
 /// The values of a text: one, or several as in JSON Lines.
 pub fn json_values(text: &str) -> Result<Vec<Value>, Failure> {
     let values = Deserializer::from_str(trimmed(text)).into_iter();
-    values.collect::<Result<_, _>>().map_err(|error| explain(&error, text, text))
+    let values: Vec<Value> = values.collect::<Result<_, _>>().map_err(|error| explain(&error, text, text))?;
+    note_repeated_key(text, &values);
+    Ok(values)
 }
 
 /// Calls `each` with the items of an array at the top, and with any other value there. One row is in memory at a time.
@@ -17,10 +19,43 @@ pub fn json_rows(text: &str, mut each: impl FnMut(Value) -> Result<(), Failure>)
         let top = top.map_err(|error| json_values(text).err().unwrap_or(explain(&error, text, text)))?;
         let rows = serde_json::from_str(top.get()).unwrap_or_else(|_| vec![top]);
         for row in rows {
-            each(serde_json::from_str(row.get()).map_err(|error| explain(&error, row.get(), text))?)?;
+            let value = serde_json::from_str(row.get()).map_err(|error| explain(&error, row.get(), text))?;
+            note_repeated_key(row.get(), std::slice::from_ref(&value));
+            each(value)?;
         }
     }
     Ok(())
+}
+
+/// Whether the text has more keys than the values that were read from it.
+pub fn repeats_key(text: &str, values: &[Value]) -> bool {
+    fn keys(value: &Value) -> usize {
+        match value {
+            Value::Object(fields) => fields.len() + fields.values().map(keys).sum::<usize>(),
+            Value::Array(items) => items.iter().map(keys).sum(),
+            _ => 0,
+        }
+    }
+    let (mut bytes, mut is_in_string, mut colons) = (text.bytes(), false, 0usize);
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => drop(bytes.next()),
+            b'"' => is_in_string = !is_in_string,
+            b':' if !is_in_string => colons += 1,
+            _ => {}
+        }
+    }
+    colons > values.iter().map(keys).sum()
+}
+
+fn note_repeated_key(text: &str, values: &[Value]) {
+    static NOTE: std::sync::Once = std::sync::Once::new();
+    if repeats_key(text, values) {
+        let start = || format!("{text:.80}").split_whitespace().collect::<Vec<_>>().join(" ");
+        NOTE.call_once(|| {
+            eprintln!("An object has a key twice, and only its last value counts, in: {}", start())
+        });
+    }
 }
 
 /// DOS programs end a file with Ctrl-Z.

@@ -1,27 +1,14 @@
 //! What the modules for structured data share: rows from CSV or JSON, and CSV and JSON as output.
 
+mod amount;
 mod columns;
+pub mod csv;
 mod csv_writer;
+pub mod json;
 mod json_reader;
 mod source;
-
-// CSV is read by the code of csv2json, so that all modules find the same delimiter, header and numbers.
-#[path = "../../csv2json/src/header.rs"]
-mod header;
-#[allow(dead_code)]
-#[path = "../../csv2json/src/json.rs"]
-mod json;
-#[path = "../../csv2json/src/layout.rs"]
-mod layout;
-#[path = "../../csv2json/src/notes.rs"]
-mod notes;
-#[path = "../../csv2json/src/options.rs"]
-mod options;
-#[allow(dead_code)]
-#[path = "../../csv2json/src/reader.rs"]
-mod reader;
-#[path = "../../csv2json/src/types.rs"]
-mod types;
+mod table;
+pub mod types;
 
 use std::io::{self, Read, Write};
 
@@ -29,9 +16,10 @@ use filter::{Encoding, Failure, Parameters, Reading, Text, read_all};
 
 pub use columns::Columns;
 pub use csv_writer::CsvWriter;
-pub use json_reader::{json_rows, json_values};
+pub use json_reader::{json_rows, json_values, repeats_key};
 pub use serde_json::{self, Map, Value};
 pub use source::{Source, parameter_names};
+pub use table::{Cell, Form, Table};
 
 /// Calls `each` with the text of every input file. Its errors get the file's number.
 pub fn each_text(

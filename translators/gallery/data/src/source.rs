@@ -1,21 +1,15 @@
 //! The files of the input as rows, whether they are CSV or JSON.
 
-use std::io::{BufRead, Read};
+use std::io::{self, BufRead, Read};
 
 use filter::{Encoding, Failure, Parameters, Reading, Text};
-use serde_json::Value;
 
-use crate::header::Header;
-use crate::layout::Layout;
-use crate::notes::Notes;
-use crate::options::{self, Options};
-use crate::reader::{Reader, Row};
-use crate::types::Types;
-use crate::{Columns, json_rows, labelled, whole_file};
+use crate::csv::{self, CsvFile, Header, Notes, Options};
+use crate::{Columns, Form, Table, json_rows, labelled, whole_file};
 
 /// A module's own parameters, and those of a [`Source`].
 pub fn parameter_names(own: &[&'static str]) -> Vec<&'static str> {
-    [own, &["from"], options::NAMES].concat()
+    [own, &["from"], csv::NAMES].concat()
 }
 
 pub struct Source<R> {
@@ -57,90 +51,57 @@ impl<R: Read> Source<R> {
         parse(whole_file(&mut self.text)?).map_err(|failure| labelled(failure, &self.text.label()))
     }
 
-    /// Calls `each` with the rows of this file. A row has a cell for each column so far; an empty field is null.
-    pub fn rows(
-        &mut self,
-        columns: &mut Columns,
-        mut each: impl FnMut(&Columns, Vec<Value>) -> Result<(), Failure>,
-    ) -> Result<(), Failure> {
-        if !self.is_json()? {
-            return self.csv_rows(columns, each).map_err(|failure| labelled(failure, &self.text.label()));
-        }
-        self.whole(|text| {
-            json_rows(&text, |row| {
-                let cells = columns.cells(row);
-                each(columns, cells)
-            })
-        })
-    }
-
-    fn csv_rows(
-        &mut self,
-        columns: &mut Columns,
-        mut each: impl FnMut(&Columns, Vec<Value>) -> Result<(), Failure>,
-    ) -> Result<(), Failure> {
-        let Self { text, options, header, .. } = self;
-        let mut notes = Notes::new(text.label());
-        let sample = text.fill_buf()?;
-        let layout = Layout::sniff(sample, options);
-        layout.notes.iter().for_each(|note| notes.say(note));
-        let types = options.types.then(|| {
-            let rows = layout.rows(sample).skip(usize::from(options.header));
-            Types::sniff(rows, layout.dialect.delimiter, options.decimal_comma, &notes)
-        });
-        let mut reader = Reader::new(text, layout.dialect, layout.skip)?;
-        let mut row = Row::default();
-        let mut names: Option<Vec<String>> = None;
-        while reader.read(&mut row)? {
-            if row.has_stray_quote {
-                notes.line(
-                    row.line,
-                    "has text after a closing quote; quotes=false reads quotes as ordinary characters",
-                );
+    /// This file. An empty field is null.
+    pub fn table(&mut self, rows_max: usize) -> Result<Table, Failure> {
+        let (mut table, mut notes) = (Table::default(), Notes::new(self.text.label()));
+        let end_row = |table: &mut Table| {
+            table.end_row();
+            if table.height() <= rows_max {
+                return Ok(());
             }
-            if options.tidy && row.is_blank() {
-                continue;
-            }
-            if options.header && names.is_none() {
-                let is_data = header.as_ref().is_some_and(|last| last.is_continued_by(&row, &mut notes));
-                if !is_data {
-                    row.narrow(if options.tidy { 1 } else { usize::MAX });
-                    *header = Some(Header::new(&row, &mut notes)?);
-                }
-                let keys = header.iter().flat_map(|header| &header.keys);
-                for name in names.insert(keys.map(|key| name_of(key)).collect()) {
-                    columns.place(name);
-                }
-                if !is_data {
-                    continue;
-                }
-            }
-            if let Some(header) = header {
-                row.narrow(if options.tidy { header.keys.len() } else { usize::MAX });
-                if !header.admits(&row, options, &mut notes)? {
-                    continue;
-                }
-            }
-            let values = row.fields().enumerate().map(|(column, field)| {
-                let literal =
-                    types.as_ref().and_then(|types| types.literal(field, column, row.line, &mut notes));
-                match literal.and_then(|literal| serde_json::from_slice(&literal).ok()) {
-                    Some(value) => value,
-                    None if field.is_empty() => Value::Null,
-                    None => String::from_utf8_lossy(field).into(),
-                }
+            Err(io::Error::other(format!(
+                "The input may have at most {rows_max} rows: group them with sql first"
+            )))
+        };
+        let mut delimiter = 0;
+        if self.is_json()? {
+            let mut columns = Columns::default();
+            self.whole(|text| {
+                json_rows(&text, |row| {
+                    columns.cells(row).iter().for_each(|value| table.push_json(value));
+                    Ok(end_row(&mut table)?)
+                })
+            })?;
+            table.names = columns.names;
+        } else {
+            let file = CsvFile::open(&mut self.text, &self.options)?;
+            delimiter = file.delimiter();
+            let mut width = 0;
+            let tidied = file.read(&mut self.header, |_, row, _| {
+                width = row.width().max(width);
+                row.texts().for_each(|text| {
+                    table.push(text, if text.is_empty() { Form::Null } else { Form::Field })
+                });
+                end_row(&mut table)
             });
-            let cells = match &names {
-                Some(names) => columns.arrange(names.iter().zip(values)),
-                None => columns.cells(values.collect()),
+            if let Some(line) = tidied.map_err(|error| labelled(error.into(), &self.text.label()))? {
+                notes.line(line, "has only empty fields: such rows were left out; tidy=false keeps them");
+            }
+            table.names = match &self.header {
+                Some(header) => header.names.clone(),
+                None => (1..=width).map(|number| format!("column{number}")).collect(),
             };
-            each(columns, cells)?;
         }
-        Ok(())
+        table.find_types(delimiter, &self.options, &notes);
+        Ok(table)
     }
-}
 
-/// A header keeps its names as `"name":`.
-fn name_of(key: &[u8]) -> String {
-    serde_json::from_slice(&key[..key.len() - 1]).expect("a header's key is a JSON string")
+    /// This file and all that follow.
+    pub fn tables(mut self, rows_max: usize) -> Result<Vec<Table>, Failure> {
+        let mut tables = vec![self.table(rows_max)?];
+        while self.next_file()? {
+            tables.push(self.table(rows_max)?);
+        }
+        Ok(tables)
+    }
 }

@@ -12,11 +12,12 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Statement, ffi};
 
 /// Writes the header and the rows as `sqlite3 -csv -header` does, but that no digit or byte is lost.
-pub fn write_csv(
+pub fn write_csv<W: Write>(
     statement: &mut Statement,
-    output: impl Write,
+    output: W,
     guards: bool,
     explain: impl Fn(rusqlite::Error) -> Failure,
+    write: impl Fn(&mut CsvWriter<W>, usize, ValueRef) -> io::Result<()>,
 ) -> Result<(), Failure> {
     let mut csv = CsvWriter::new(output, guards).like_sqlite();
     let width = statement.column_count();
@@ -27,14 +28,14 @@ pub fn write_csv(
     let mut rows = statement.raw_query();
     while let Some(row) = rows.next().map_err(&explain)? {
         for column in 0..width {
-            write_cell(&mut csv, row.get_ref(column).map_err(&explain)?)?;
+            write(&mut csv, column, row.get_ref(column).map_err(&explain)?)?;
         }
         csv.end_row()?;
     }
     Ok(())
 }
 
-fn write_cell(csv: &mut CsvWriter<impl Write>, cell: ValueRef) -> io::Result<()> {
+pub fn write_cell(csv: &mut CsvWriter<impl Write>, cell: ValueRef) -> io::Result<()> {
     match cell {
         ValueRef::Null => csv.empty(),
         ValueRef::Integer(number) => csv.value(number.to_string().as_bytes()),

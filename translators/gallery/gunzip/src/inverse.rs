@@ -9,18 +9,25 @@ use flate2::{Compression, GzBuilder};
 
 use crate::edit::Edit;
 
-/// What RFC 1952 calls Unix.
-const OS_UNIX: u8 = 3;
-
-/// Writes one member with the name and comment of the source's first. An unchanged view gives the source back.
+/// Writes one member with the header of the source's first. An unchanged view gives the source back.
 pub fn save(edit: &Edit, input: &File, output: &mut Output) -> Result<(), Failure> {
     let source = || BufReader::with_capacity(BUFFER_BYTES, edit.source(input));
     if are_equal(MultiGzDecoder::new(source()), edit.view(input))? {
         io::copy(&mut source(), output)?;
         return Ok(());
     }
-    let mut builder = GzBuilder::new().operating_system(OS_UNIX);
+    let mut builder = GzBuilder::new();
     if let Some(header) = GzDecoder::new(source()).header() {
+        builder = builder.mtime(header.mtime()).operating_system(header.operating_system());
+        match header.extra() {
+            Some([b'B', b'C', ..] | [b'R', b'A', ..]) => {
+                return Err(Failure::input(
+                    "The source has the blocks of bgzip or dictzip, which a save would lose: compress it with that program",
+                ));
+            }
+            Some(extra) => builder = builder.extra(extra),
+            None => {}
+        }
         if let Some(name) = header.filename() {
             builder = builder.filename(name);
         }

@@ -1,16 +1,17 @@
 //! Collects the glyphs of a page, and ignores all other drawing.
 
-use std::collections::HashSet;
-
 use hayro_interpret::font::{Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::{BfString, WritingMode};
 use hayro_interpret::hayro_syntax::object::{self, Dict};
-use hayro_interpret::kurbo::{BezPath, Point, Vec2};
+use hayro_interpret::kurbo::{BezPath, Point, Rect, Vec2};
 use hayro_interpret::{BlendMode, ClipPath, Device, DrawMode, DrawProps, Image, ImageDrawProps, SoftMask};
+
+use crate::overprint::Drawn;
 
 /// Glyphs are measured in thousandths of the font's size.
 const EM: f64 = 1000.0;
 
+#[derive(Clone)]
 pub struct Placed {
     pub text: String,
     pub start: Point,
@@ -19,19 +20,28 @@ pub struct Placed {
     pub direction: Vec2,
     /// The font's size on the page.
     pub size: f64,
+    pub is_visible: bool,
 }
 
 #[derive(Default)]
 pub struct Glyphs {
     pub placed: Vec<Placed>,
-    /// Outlined and mock bold text is drawn twice in one place.
-    seen: HashSet<(u32, i64, i64)>,
+    /// Whether text beyond the edges of the page was left out.
+    pub is_cropped: bool,
+    page: Rect,
+    drawn: Drawn,
     /// For each open marked section: the text that its glyphs stand for, and the first of them.
     sections: Vec<Option<(String, usize)>>,
 }
 
+impl Glyphs {
+    pub fn new(page: Rect) -> Self {
+        Self { page, ..Self::default() }
+    }
+}
+
 impl Device<'_> for Glyphs {
-    fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, _: &DrawMode) {
+    fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, mode: &DrawMode) {
         for glyph in run.glyphs() {
             let transform = props.transform * glyph.transform();
             let start = transform * Point::ZERO;
@@ -44,22 +54,29 @@ impl Device<'_> for Glyphs {
                 WritingMode::Horizontal => (Vec2::new(1.0, 0.0), width.map_or(EM / 2.0, f64::from)),
                 WritingMode::Vertical => (Vec2::new(0.0, -1.0), EM),
             };
-            if !self.seen.insert((glyph.char_code(), (start.x * 10.0) as i64, (start.y * 10.0) as i64)) {
-                continue;
-            }
-            let text = match glyph.as_unicode() {
+            let text: String = match glyph.as_unicode() {
                 Some(BfString::Char(letter)) => letter.into(),
                 Some(BfString::String(text)) => text,
                 None => char::REPLACEMENT_CHARACTER.into(),
             };
             let direction = (transform * forward.to_point() - start).normalize();
-            self.placed.push(Placed {
+            let end = transform * (forward * advance).to_point();
+            if !self.page.inflate(size, size).contains(start) {
+                self.is_cropped |= !text.trim().is_empty();
+                continue;
+            }
+            let known = text.chars().next().filter(|letter| *letter != char::REPLACEMENT_CHARACTER);
+            let placed = Placed {
                 text,
                 start,
-                end: transform * (forward * advance).to_point(),
+                end,
                 direction,
                 size,
-            });
+                is_visible: !matches!(mode, DrawMode::Invisible),
+            };
+            if self.drawn.insert(known.map_or(glyph.char_code(), u32::from), &placed) {
+                self.placed.push(placed);
+            }
         }
     }
 

@@ -11,7 +11,7 @@ const PARAGRAPH_GAP: f64 = 1.9;
 pub fn text_of(glyphs: &[Placed]) -> String {
     let mut text = String::new();
     let mut previous: Option<&Placed> = None;
-    for line in glyphs.chunk_by(|a, b| a.direction.dot(b.direction) > 0.7 && across(a, b) < LINE_GAP) {
+    for line in glyphs.chunk_by(is_same_line) {
         let words = line_text(line);
         if words.is_empty() {
             continue;
@@ -22,6 +22,10 @@ pub fn text_of(glyphs: &[Placed]) -> String {
         text.extend([&words, "\n"]);
     }
     text
+}
+
+pub fn is_same_line(a: &Placed, b: &Placed) -> bool {
+    a.direction.dot(b.direction) > 0.7 && across(a, b) < LINE_GAP
 }
 
 fn across(a: &Placed, b: &Placed) -> f64 {

@@ -2,6 +2,7 @@
 
 mod glyphs;
 mod lines;
+mod overprint;
 
 use std::io::Write;
 use std::ops::RangeInclusive;
@@ -22,18 +23,19 @@ fn main() -> ExitCode {
             return Err(Failure::input(format!("The PDF has {count} pages, and no page {}", wanted.start())));
         }
         let cache = InterpreterCache::new();
-        let (mut first_unknown, mut has_text) = (None, false);
+        let (mut first_unknown, mut first_cropped, mut has_text) = (None, None, false);
         for (number, page) in (1..).zip(pdf.pages().iter()).filter(|(number, _)| wanted.contains(number)) {
             let (width, height) = page.render_dimensions();
             let area = kurbo::Rect::new(0.0, 0.0, width.into(), height.into());
             let transform = page.initial_transform(false).to_kurbo();
-            let mut glyphs = Glyphs::default();
+            let mut glyphs = Glyphs::new(area);
             interpret_page(
                 page,
                 &mut Context::new(transform, area, &cache, pdf.xref(), InterpreterSettings::default()),
                 &mut glyphs,
             );
-            let text = lines::text_of(&glyphs.placed);
+            let text = lines::text_of(&overprint::without_hidden_copies(glyphs.placed));
+            first_cropped = first_cropped.or(glyphs.is_cropped.then_some(number));
             has_text |= !text.is_empty();
             first_unknown = first_unknown.or(text.contains(char::REPLACEMENT_CHARACTER).then_some(number));
             write!(output, "{text}\x0c")?;
@@ -42,6 +44,9 @@ fn main() -> ExitCode {
             eprintln!(
                 "Page {number} has a font that does not say which letters it shows: they became U+FFFD"
             );
+        }
+        if let Some(number) = first_cropped {
+            eprintln!("Page {number} has text beyond its edges, which was left out");
         }
         if !has_text {
             eprintln!("The pages have no text. If they are scans, a program for OCR can add it");

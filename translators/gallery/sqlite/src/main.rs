@@ -5,7 +5,7 @@ use std::mem::ManuallyDrop;
 use std::process::ExitCode;
 
 use database::rusqlite::{Connection, Error, ErrorCode};
-use database::{files, quoted, write_csv};
+use database::{files, quoted, write_cell, write_csv};
 use filter::{Failure, container, fill};
 use tree::{Member, file_name};
 
@@ -31,7 +31,9 @@ fn main() -> ExitCode {
             let connection = open(input)?;
             let mut statement =
                 connection.prepare(&format!("select * from {}", quoted(&wanted.key))).map_err(explain)?;
-            write_csv(&mut statement, output, parameters.flag("guard")?, explain)
+            write_csv(&mut statement, output, parameters.flag("guard")?, explain, |csv, _, cell| {
+                write_cell(csv, cell)
+            })
         },
     )
 }

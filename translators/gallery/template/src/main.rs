@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::process::ExitCode;
 
-use data::{Columns, Source, json_values, parameter_names};
+use data::{Form, Source, json_values, parameter_names};
 use filter::Failure;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::ValueKind;
@@ -82,12 +82,26 @@ fn read_value(source: &mut Source<impl Read>) -> Result<Value, Failure> {
         let mut values = source.whole(|text| json_values(&text))?;
         return Ok(convert(if values.len() == 1 { values.remove(0) } else { values.into() }));
     }
-    let mut rows = Vec::new();
-    source.rows(&mut Columns::default(), |columns, cells| {
-        rows.push(Value::from_pairs(columns.names.iter().zip(cells.into_iter().map(convert))));
-        Ok(())
-    })?;
-    Ok(rows.into())
+    let table = source.table(usize::MAX)?;
+    let mut is_noted = false;
+    let mut value = |row, column| {
+        let cell = table.cell(row, column);
+        let Some(value) = cell.literal().and_then(|literal| literal.parse().ok()).map(convert) else {
+            return if cell.form == Form::Null { ().into() } else { Value::from(cell.text) };
+        };
+        if !is_noted && value.is_number() && value.to_string() != cell.text {
+            is_noted = true;
+            eprintln!(
+                "A cell like {:.40} is a number, which prints as {value}; types=false keeps all as text",
+                cell.text
+            );
+        }
+        value
+    };
+    let rows = (0..table.height()).map(|row| {
+        Value::from_pairs(table.names.iter().enumerate().map(|(at, name)| (name, value(row, at))))
+    });
+    Ok(rows.collect::<Vec<_>>().into())
 }
 
 fn convert(value: data::Value) -> Value {

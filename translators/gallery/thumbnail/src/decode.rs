@@ -5,7 +5,11 @@ use std::io::Cursor;
 use filter::{Failure, container};
 use image::codecs::{jpeg::JpegDecoder, png::PngDecoder, webp::WebPDecoder};
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, Limits};
+use image::{DynamicImage, ImageDecoder, ImageFormat, Limits, RgbaImage};
+use moxcms::DataColorSpace;
+use zune_jpeg::zune_core::{bytestream::ZCursor, colorspace::ColorSpace, options::DecoderOptions};
+
+use crate::colours::Colours;
 
 /// At up to 12 bytes each while they are decoded and converted, they fit the manifest's memory.
 const PIXELS_MAX: u64 = 128_000_000;
@@ -15,8 +19,7 @@ pub struct Picture {
     pub format: ImageFormat,
     pub pixels: DynamicImage,
     pub orientation: Orientation,
-    /// Only one for RGB: the thumbnail is neither grey nor CMYK.
-    pub profile: Option<Vec<u8>>,
+    pub colours: Colours,
 }
 
 pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
@@ -44,13 +47,39 @@ pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
     check_size(decoder.dimensions())?;
     // Broken metadata is common, and viewers show the picture all the same.
     let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
-    let profile = decoder.icc_profile().ok().flatten().filter(|profile| profile.get(16..20) == Some(b"RGB "));
-    Ok(Picture {
-        format,
-        pixels: DynamicImage::from_decoder(decoder).map_err(damaged)?,
-        orientation,
-        profile,
-    })
+    let inks = (format == ImageFormat::Jpeg).then(|| cmyk_decoder(bytes)).flatten();
+    let space = match inks {
+        Some(_) => DataColorSpace::Cmyk,
+        None if decoder.color_type().has_color() => DataColorSpace::Rgb,
+        None => DataColorSpace::Gray,
+    };
+    let colours = match decoder.icc_profile().ok().flatten() {
+        Some(profile) => Colours::of_profile(profile, space),
+        None if format == ImageFormat::Png => Colours::of_png(bytes),
+        None => Colours::Srgb,
+    };
+    let pixels = if let Some(mut inks) = inks.filter(|_| colours.is_cmyk()) {
+        let mut samples = inks.decode().map_err(damaged)?;
+        // A JPEG has 255 for no ink.
+        samples.iter_mut().for_each(|sample| *sample = !*sample);
+        let (width, height) = decoder.dimensions();
+        RgbaImage::from_raw(width, height, samples).ok_or_else(|| damaged("an ink is missing"))?.into()
+    } else {
+        DynamicImage::from_decoder(decoder).map_err(damaged)?
+    };
+    Ok(Picture { format, pixels, orientation, colours })
+}
+
+/// None unless the JPEG has four inks. The crate `image` would turn them into RGB without their profile.
+fn cmyk_decoder(jpeg: &[u8]) -> Option<zune_jpeg::JpegDecoder<ZCursor<&[u8]>>> {
+    let options =
+        DecoderOptions::default().set_strict_mode(false).set_max_width(usize::MAX).set_max_height(usize::MAX);
+    let mut decoder = zune_jpeg::JpegDecoder::new_with_options(
+        ZCursor::new(jpeg),
+        options.jpeg_set_out_colorspace(ColorSpace::CMYK),
+    );
+    decoder.decode_headers().ok()?;
+    (decoder.info()?.components == 4).then_some(decoder)
 }
 
 fn check_size((width, height): (u32, u32)) -> Result<(), Failure> {
@@ -80,7 +109,7 @@ fn is_cut_off(jpeg: &[u8]) -> bool {
     }
 }
 
-fn damaged(error: ImageError) -> Failure {
+fn damaged(error: impl std::fmt::Display) -> Failure {
     Failure::input(format!("The picture is cut off, damaged or of a rare kind: {error}"))
 }
 

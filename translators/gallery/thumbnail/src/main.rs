@@ -1,5 +1,6 @@
 //! A small, upright copy of a JPEG, PNG or WebP picture. Of its metadata only the colour profile is kept.
 
+mod colours;
 mod decode;
 
 use std::io::Write;
@@ -10,6 +11,8 @@ use filter::{Failure, Parameters, read_all};
 use image::codecs::{jpeg::JpegEncoder, png::PngEncoder, webp::WebPEncoder};
 use image::imageops::{self, FilterType};
 use image::{DynamicImage, ImageBuffer, ImageEncoder, ImageFormat, ImageResult, Pixel, RgbaImage};
+
+use colours::{Colours, PNG_HEAD_BYTES, png_chunks};
 
 /// A picture is first averaged down to this many times its final size: that is quick, and needs no second large buffer.
 const ROUGH_FACTOR: u32 = 3;
@@ -29,23 +32,34 @@ fn main() -> ExitCode {
                 )));
             }
         };
-        let picture = decode::decode(&read_all(input)?)?;
+        let source = read_all(input)?;
+        let picture = decode::decode(&source)?;
         let format = format.unwrap_or(picture.format);
-        let mut small = if picture.pixels.has_alpha() {
+        let chunks =
+            ([format, picture.format] == [ImageFormat::Png; 2]).then(|| png_chunks(&source)).flatten();
+        drop(source);
+        let colours = if chunks.is_some() { Colours::Srgb } else { picture.colours };
+        let small = if colours.is_cmyk() {
+            shrink(picture.pixels.into_rgba8(), size).into()
+        } else if picture.pixels.has_alpha() {
             shrink_with_alpha(picture.pixels.into_rgba8(), size, format != ImageFormat::Jpeg)
         } else {
             shrink(picture.pixels.into_rgb8(), size).into()
         };
+        let (mut small, profile) = colours.apply(small).map_err(Failure::input)?;
         small.apply_orientation(picture.orientation);
         let mut bytes = Vec::new();
         match format {
             ImageFormat::Jpeg => {
-                encode(JpegEncoder::new_with_quality(&mut bytes, quality as u8), &small, picture.profile)
+                encode(JpegEncoder::new_with_quality(&mut bytes, quality as u8), &small, profile)
             }
-            ImageFormat::Png => encode(PngEncoder::new(&mut bytes), &small, picture.profile),
-            _ => encode(WebPEncoder::new_lossless(&mut bytes), &small, picture.profile),
+            ImageFormat::Png => encode(PngEncoder::new(&mut bytes), &small, profile),
+            _ => encode(WebPEncoder::new_lossless(&mut bytes), &small, profile),
         }
         .map_err(Failure::input)?;
+        if let Some(chunks) = chunks {
+            bytes.splice(PNG_HEAD_BYTES..PNG_HEAD_BYTES, chunks);
+        }
         Ok(output.write_all(&bytes)?)
     })
 }

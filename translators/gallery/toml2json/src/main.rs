@@ -1,5 +1,17 @@
 //! TOML 1.1 to JSON, with keys in the order of the file. Dates and times become strings.
 
+#[path = "../../inverse/additions.rs"]
+mod additions;
+#[path = "../../inverse/edit.rs"]
+mod edit;
+#[path = "../../inverse/edited_json.rs"]
+mod edited_json;
+mod inverse;
+#[path = "../../inverse/pairing.rs"]
+mod pairing;
+#[path = "../../inverse/text.rs"]
+mod text;
+
 use std::process::ExitCode;
 
 use data::{Value, decimal, each_text, pasting_hint, write_json};
@@ -8,17 +20,23 @@ use toml::de::{DeTable, DeValue};
 
 fn main() -> ExitCode {
     filter::run(&["compact", "encoding"], |parameters, input, output| {
+        if let Some(edit) = edit::Edit::asked()? {
+            return inverse::save(parameters, &edit, input, output);
+        }
         let compact = parameters.flag("compact")?;
         each_text(parameters, input, |text| {
-            let table = DeTable::parse(&text).map_err(|error| explain(&error, &text))?;
             let mut has_infinite = false;
-            let value = to_json(DeValue::Table(table.into_inner()), &mut has_infinite)?;
+            let value = to_json(parse(&text)?, &mut has_infinite)?;
             if has_infinite {
                 eprintln!("The input has inf or nan, which JSON cannot show: they became strings");
             }
             Ok(write_json(output, &value, compact)?)
         })
     })
+}
+
+fn parse(text: &str) -> Result<DeValue<'_>, Failure> {
+    Ok(DeValue::Table(DeTable::parse(text).map_err(|error| explain(&error, text))?.into_inner()))
 }
 
 /// The parser bounds the depth.

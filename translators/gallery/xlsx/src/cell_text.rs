@@ -1,6 +1,5 @@
 //! A cell's value as text: numbers with all their digits and no format, dates and times as in ISO 8601.
 
-use calamine::DataRef;
 use chrono::{Datelike, NaiveDate, TimeDelta};
 
 const DAY_MS: i64 = 86_400_000;
@@ -13,23 +12,69 @@ pub enum Kind {
     Other,
 }
 
-pub fn write_text(into: &mut String, value: &DataRef, is_1904: bool) -> Kind {
-    let (text, kind) = match value {
-        DataRef::Empty => return Kind::Other,
-        DataRef::SharedString(text) => ((*text).to_owned(), Kind::Text),
-        DataRef::String(text) | DataRef::DurationIso(text) => (text.clone(), Kind::Text),
-        DataRef::Int(number) => (number.to_string(), Kind::Other),
-        DataRef::Float(value) => (number(*value), Kind::Other),
-        DataRef::Bool(flag) => (if *flag { "TRUE" } else { "FALSE" }.into(), Kind::Other),
-        DataRef::Error(error) => (error.to_string(), Kind::Other),
-        DataRef::DateTimeIso(text) => (text.replacen('T', " ", 1), Kind::Text),
-        DataRef::DateTime(time) if time.is_duration() => (clock(milliseconds(time.as_f64())), Kind::Other),
-        DataRef::DateTime(time) => {
-            date(time.as_f64(), is_1904).unwrap_or_else(|| (number(time.as_f64()), Kind::Other))
+/// How a cell shows its number.
+#[derive(Clone, Copy, Default)]
+pub enum Format {
+    #[default]
+    Number,
+    Date,
+    Duration,
+}
+
+impl Format {
+    /// Those from 27 to 36 and from 50 to 58 are the dates of East Asia.
+    pub fn built_in(id: u32) -> Self {
+        match id {
+            46 => Self::Duration,
+            14..=22 | 27..=36 | 45 | 47 | 50..=58 => Self::Date,
+            _ => Self::Number,
         }
-    };
-    into.push_str(&text);
-    kind
+    }
+
+    /// Of a code such as `[Red]dd"th" mmm;@`. Its first section decides.
+    pub fn of_code(code: &str) -> Self {
+        let mut letters = code.chars().map(|letter| letter.to_ascii_lowercase());
+        while let Some(letter) = letters.next() {
+            match letter {
+                ';' => break,
+                '\\' | '_' | '*' => drop(letters.next()),
+                '"' => drop(letters.find(|letter| *letter == '"')),
+                '[' => {
+                    let inside: String = letters.by_ref().take_while(|letter| *letter != ']').collect();
+                    if matches!(&*inside, "h" | "hh" | "m" | "mm" | "s" | "ss") {
+                        return Self::Duration;
+                    }
+                }
+                'd' | 'm' | 'y' | 'h' | 's' => return Self::Date,
+                _ => {}
+            }
+        }
+        Self::Number
+    }
+}
+
+/// None if the stored text is no number.
+pub fn number_text(stored: &str, format: Format, is_1904: bool) -> Option<(String, Kind)> {
+    let value: f64 = stored.parse().ok()?;
+    Some(match format {
+        Format::Duration => (clock(milliseconds(value)), Kind::Other),
+        Format::Date if let Some(date) = date(value, is_1904) => date,
+        // A double would round a long whole number.
+        _ => (stored.parse::<i128>().map_or_else(|_| number(value), |whole| whole.to_string()), Kind::Other),
+    })
+}
+
+/// Excel writes a control character as `_x000D_`, and the underscore of such a text as `_x005F_`.
+pub fn unescaped(mut text: &str) -> String {
+    let mut plain = String::new();
+    while let Some(at) = text.find('_') {
+        let digits = text.get(at..at + 7).and_then(|code| code.strip_prefix("_x00")?.strip_suffix('_'));
+        let code = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        plain += &text[..at];
+        plain.push(code.map_or('_', char::from));
+        text = &text[at + if code.is_some() { 7 } else { 1 }..];
+    }
+    plain + text
 }
 
 fn number(value: f64) -> String {

@@ -3,12 +3,13 @@
 use std::collections::HashSet;
 use std::io::Write;
 
-use calamine::{DataRef, Dimensions};
 use data::CsvWriter;
 use filter::Failure;
 
-use crate::Workbook;
-use crate::cell_text::{Kind, write_text};
+use crate::cell_text::Kind;
+use crate::cells::read_cells;
+use crate::reference::{Area, Place, cell_name};
+use crate::workbook::Workbook;
 
 /// One stray cell in the last row and column would give 17 GB of commas.
 const GRID_CELLS_MAX: u64 = 250_000_000;
@@ -22,58 +23,41 @@ pub struct Sheet {
     /// In the order of reading.
     cells: Vec<Cell>,
     texts: String,
-    merges: Vec<Dimensions>,
+    merges: Vec<Area>,
     /// In these columns, a date at midnight is written with its time too.
     timed_columns: HashSet<u32>,
 }
 
 struct Cell {
-    /// Row and column, from 0.
-    place: (u32, u32),
+    place: Place,
     text: std::ops::Range<usize>,
     kind: Kind,
 }
 
 impl Sheet {
-    pub fn read(workbook: &mut Workbook, name: &str, shows_formulas: bool) -> Result<Self, Failure> {
-        let damaged = |error| Failure::input(format!("The sheet {name:?} is damaged: {error}"));
-        let is_1904 = workbook.has_1904_epoch();
+    pub fn read(workbook: &Workbook, name: &str, shows_formulas: bool) -> Result<Self, Failure> {
+        let part = workbook.sheets.iter().find(|sheet| sheet.0 == name).and_then(|sheet| sheet.1.as_ref());
+        let part = part.ok_or_else(|| Failure::input(format!("The workbook has no sheet {name:?}")))?;
         let (mut cells, mut texts, mut timed_columns) = (Vec::new(), String::new(), HashSet::new());
-        let mut is_noted = false;
-        let mut reader = workbook.worksheet_cells_reader(name).map_err(damaged)?;
-        while let Some(cell) = reader.next_cell_with_formula().map_err(damaged)? {
-            let value = match cell.formula {
-                Some(formula) if shows_formulas && !formula.is_empty() => {
-                    DataRef::String(format!("={formula}"))
-                }
-                Some(_) if cell.value == DataRef::Empty && !std::mem::replace(&mut is_noted, true) => {
-                    eprintln!(
-                        "The formula in {} has no stored result, so its cell is empty: save the workbook with a spreadsheet program, or see it with formulas=true",
-                        cell_name(cell.pos)
-                    );
-                    continue;
-                }
-                _ => cell.value,
-            };
-            let start = texts.len();
-            let kind = write_text(&mut texts, &value, is_1904);
-            if texts.len() > TEXT_BYTES_MAX || cells.len() == FILLED_CELLS_MAX {
-                return Err(Failure::input(format!(
-                    "The sheet {name:?} has more than 32 million values or 400 MiB of text"
-                )));
+        let merges = read_cells(workbook, part, shows_formulas, |place, text, kind| {
+            if texts.len() + text.len() > TEXT_BYTES_MAX || cells.len() == FILLED_CELLS_MAX {
+                return Err("it has more than 32 million values or 400 MiB of text".into());
             }
             if kind == Kind::DateAndTime {
-                timed_columns.insert(cell.pos.1);
+                timed_columns.insert(place.1);
             }
-            if texts.len() > start {
-                cells.push(Cell { place: cell.pos, text: start..texts.len(), kind });
+            if !text.is_empty() {
+                cells.push(Cell { place, text: texts.len()..texts.len() + text.len(), kind });
+                texts += text;
             }
-        }
-        drop(reader);
+            Ok(())
+        });
+        let mut merges = merges.map_err(|error| {
+            Failure::input(format!("The sheet {name:?} is damaged or too large: {error}"))
+        })?;
         if !cells.is_sorted_by_key(|cell| cell.place) {
             cells.sort_by_key(|cell| cell.place);
         }
-        let mut merges = workbook.merge_cells_by_sheet_name(name).map_err(damaged)?;
         merges.sort_by_key(|merge| merge.start);
         Ok(Self { cells, texts, merges, timed_columns })
     }
@@ -124,11 +108,4 @@ impl Sheet {
             _ => csv.value(text),
         }
     }
-}
-
-/// As `AB12`.
-fn cell_name((row, column): (u32, u32)) -> String {
-    let rests = std::iter::successors(Some(column), |rest| (rest / 26).checked_sub(1));
-    let letters: Vec<char> = rests.map(|rest| char::from(b'A' + (rest % 26) as u8)).collect();
-    format!("{}{}", letters.iter().rev().collect::<String>(), u64::from(row) + 1)
 }

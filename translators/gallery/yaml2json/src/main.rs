@@ -1,9 +1,15 @@
 //! YAML 1.2 to JSON: one value for each document.
 
+#[path = "../../inverse/additions.rs"]
+mod additions;
 mod document;
 #[path = "../../inverse/edit.rs"]
 mod edit;
+#[path = "../../inverse/edited_json.rs"]
+mod edited_json;
 mod inverse;
+#[path = "../../inverse/pairing.rs"]
+mod pairing;
 mod scalar;
 #[path = "../../inverse/text.rs"]
 mod text;

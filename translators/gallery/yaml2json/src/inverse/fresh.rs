@@ -1,8 +1,11 @@
 //! YAML for values that the source does not have yet.
 
+use std::collections::HashMap;
+
 use data::Value;
 use saphyr_parser::ScalarStyle;
 
+use super::spelling::{OldType, old_type, spelled_like};
 use crate::scalar::plain;
 
 /// Indentation of a new level.
@@ -31,6 +34,8 @@ pub struct Fresh {
     pub line_end: &'static str,
     /// Whether a string of several lines may be a literal block.
     pub uses_blocks: bool,
+    /// By key: a value that new ones are spelled like.
+    pub models: HashMap<String, String>,
 }
 
 impl Fresh {
@@ -53,7 +58,7 @@ impl Fresh {
             let block = self.block(value, site, column, comment);
             return format!(
                 " {}",
-                block.unwrap_or_else(|| inline(value, site, ScalarStyle::Plain) + comment)
+                block.unwrap_or_else(|| self.inline(value, site, ScalarStyle::Plain) + comment)
             );
         }
         let line = self.new_line(column);
@@ -64,10 +69,32 @@ impl Fresh {
     /// A pair or an item at a column or, without one, in brackets.
     pub fn entry(&self, key: Option<&str>, value: &Value, column: Option<usize>) -> String {
         let site = site_of(key.is_some(), column);
+        let model = key.and_then(|key| self.models.get(key));
         match key {
+            Some(key)
+                if let Some(text) = model.and_then(|old| spelled_like(old, value, column.is_none())) =>
+            {
+                format!("{} {text}", label(key, site))
+            }
             Some(key) => label(key, site) + &self.value(value, site, ""),
-            None if site == Site::InFlow => inline(value, site, ScalarStyle::Plain),
+            None if site == Site::InFlow => self.inline(value, site, ScalarStyle::Plain),
             None => format!("-{}", self.value(value, site, "")),
+        }
+    }
+
+    /// A value on one line. A string gets the style, where that can hold it.
+    pub fn inline(&self, value: &Value, site: Site, style: ScalarStyle) -> String {
+        match value {
+            Value::String(text) => string(text, site, style),
+            Value::Array(items) => format!(
+                "[{}]",
+                items.iter().map(|item| self.entry(None, item, None)).collect::<Vec<_>>().join(", ")
+            ),
+            Value::Object(fields) => {
+                let pairs = fields.iter().map(|(key, value)| self.entry(Some(key), value, None));
+                format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
+            }
+            _ => value.to_string(),
         }
     }
 
@@ -95,21 +122,6 @@ pub fn label(key: &str, site: Site) -> String {
     string(key, site, ScalarStyle::Plain) + ":"
 }
 
-/// A value on one line. A string gets the style, where that can hold it.
-pub fn inline(value: &Value, site: Site, style: ScalarStyle) -> String {
-    let inner = |value| inline(value, Site::InFlow, ScalarStyle::Plain);
-    match value {
-        Value::String(text) => string(text, site, style),
-        Value::Array(items) => format!("[{}]", items.iter().map(inner).collect::<Vec<_>>().join(", ")),
-        Value::Object(fields) => {
-            let pairs =
-                fields.iter().map(|(key, value)| format!("{} {}", label(key, Site::InFlow), inner(value)));
-            format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
-        }
-        _ => value.to_string(),
-    }
-}
-
 fn string(text: &str, site: Site, style: ScalarStyle) -> String {
     if !text.contains(needs_escape) {
         match style {
@@ -125,20 +137,19 @@ fn string(text: &str, site: Site, style: ScalarStyle) -> String {
     json.chars().map(escaped).collect()
 }
 
-fn needs_escape(letter: char) -> bool {
+pub fn needs_escape(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
 /// Also for the many readers of YAML 1.1, to whom `no` is false, `12:30` a number and `2024-01-01` a date.
 fn can_be_plain(text: &str, site: Site) -> bool {
-    let is_word = ["y", "n", "yes", "no", "on", "off"].iter().any(|word| text.eq_ignore_ascii_case(word));
     let is_numeric = text.starts_with(|letter: char| letter.is_ascii_digit())
         && text.matches('.').count() < 2
         && text.chars().all(|letter| letter.is_ascii_digit() || "-+:._ TZb".contains(letter));
     (text.starts_with(|letter: char| letter.is_alphanumeric() || "/_$(".contains(letter))
         || text.starts_with("./"))
         && plain(text).is_string()
-        && !(is_word
+        && !(old_type(text) != OldType::Text
             || is_numeric
             || text.ends_with([' ', ':'])
             || text.contains(": ")

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use saphyr_parser::ScalarStyle;
 
+use super::comments::{adopt, split_lead};
 use crate::document::{Kind, Node};
 
 /// A value, from just after the `:` or `-` before it.
@@ -15,10 +16,19 @@ pub struct Place<'a> {
     /// Blanks, comments, anchor and tag before the value.
     pub head: &'a str,
     pub anchor: Option<&'a str>,
-    pub has_tag: bool,
+    pub tag: Option<&'a str>,
     pub shape: Shape<'a>,
     /// The rest of the last line, outside brackets.
     pub tail: &'a str,
+}
+
+impl Place<'_> {
+    /// A tag that says more than the type of a JSON value.
+    pub fn own_tag(&self) -> Option<&str> {
+        self.tag.filter(|tag| {
+            !["!", "!!str", "!!int", "!!float", "!!bool", "!!null", "!!seq", "!!map"].contains(tag)
+        })
+    }
 }
 
 pub enum Shape<'a> {
@@ -38,7 +48,7 @@ pub struct Entry<'a> {
     pub label: &'a str,
     pub key: Option<&'a Node>,
     pub value: Place<'a>,
-    /// In brackets: the comma, and a comment in the same line.
+    /// In brackets: the comma, and a comment in the same line. Of the last entry of a block: deeper comment lines.
     pub after: &'a str,
 }
 
@@ -52,8 +62,10 @@ pub fn documents<'a>(text: &'a str, roots: &'a [Rc<Node>]) -> Option<(Vec<Entry<
     for root in roots {
         let from = cursor.at;
         cursor.skip_to_document();
-        let lead = cursor.since(from);
-        entries.push(Entry { lead, label: "", key: None, value: cursor.place(root, false)?, after: "" });
+        let mut lead = cursor.since(from);
+        let mut value = cursor.place(root, false)?;
+        adopt(if value.head.is_empty() { &mut lead } else { &mut value.head }, &mut value.shape, true);
+        entries.push(Entry { lead, label: "", key: None, value, after: "" });
     }
     Some((entries, cursor.rest()))
 }
@@ -123,7 +135,7 @@ impl<'a> Cursor<'a> {
         let from = self.at;
         let is_empty =
             matches!(&node.kind, Kind::Scalar { text, style: ScalarStyle::Plain, .. } if text.is_empty());
-        let (mut anchor, mut has_tag) = (None, false);
+        let (mut anchor, mut tag) = (None, None);
         loop {
             let before = self.at;
             self.skip();
@@ -136,7 +148,7 @@ impl<'a> Cursor<'a> {
             }
             let word = self
                 .take_until(|letter| letter.is_ascii_whitespace() || is_in_flow && ",]}".contains(letter));
-            if word.starts_with('&') { anchor = Some(word) } else { has_tag = true }
+            if word.starts_with('&') { anchor = Some(word) } else { tag = Some(word) }
         }
         let head = self.since(from);
         let shape = match &node.kind {
@@ -149,7 +161,7 @@ impl<'a> Cursor<'a> {
             _ => Shape::Leaf(self.leaf(node)?),
         };
         let tail = if is_in_flow || matches!(shape, Shape::Block(..)) { "" } else { self.take_line() };
-        Some(Place { node, head, anchor, has_tag, shape, tail })
+        Some(Place { node, head, anchor, tag, shape, tail })
     }
 
     /// In `&a key: value` the anchor is the key's, and not the mapping's.
@@ -221,7 +233,8 @@ impl<'a> Cursor<'a> {
                 None => (is_flow || self.take("-")).then_some(())?,
             }
             let label = self.since(from);
-            let value = self.place(value, is_flow || is_in_flow)?;
+            let mut value = self.place(value, is_flow || is_in_flow)?;
+            adopt(&mut value.head, &mut value.shape, false);
             entries.push(Entry { lead, label, key, value, after: if is_flow { self.after() } else { "" } });
         }
         if !is_flow {
@@ -229,6 +242,7 @@ impl<'a> Cursor<'a> {
             return Some(if is_in_flow {
                 Shape::Leaf(self.since(start))
             } else {
+                entries.last_mut()?.after = self.deeper_comments(column);
                 Shape::Block(column, entries)
             });
         }
@@ -236,6 +250,13 @@ impl<'a> Cursor<'a> {
         self.skip();
         let closing = self.since(from);
         (self.take("]") || self.take("}")).then_some(Shape::Flow(entries, closing))
+    }
+
+    fn deeper_comments(&mut self, column: usize) -> &'a str {
+        let from = self.at;
+        self.skip();
+        self.at = from + split_lead(self.since(from), column)[0].len();
+        self.since(from)
     }
 
     fn pass_key(&mut self, key: &'a Node) -> Option<()> {

@@ -22,6 +22,7 @@ pub struct Row {
     pub line: u64,
     /// Text follows a closing quote, as in `"a"b`.
     pub has_stray_quote: bool,
+    pub follows_empty_line: bool,
     bytes: Vec<u8>,
     ends: Vec<usize>,
 }
@@ -34,6 +35,14 @@ impl Row {
     pub fn fields(&self) -> impl Iterator<Item = &[u8]> {
         let mut start = 0;
         self.ends.iter().map(move |end| &self.bytes[std::mem::replace(&mut start, *end)..*end])
+    }
+
+    /// The reader is given UTF-8, and cuts it at ASCII only.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        let (all, mut start) = (str::from_utf8(&self.bytes).unwrap_or_default(), 0);
+        self.ends
+            .iter()
+            .map(move |end| all.get(std::mem::replace(&mut start, *end)..*end).unwrap_or_default())
     }
 
     /// All fields, with nothing between them.
@@ -83,7 +92,9 @@ impl<R: BufRead> Reader<R> {
 
     /// Reads the next row, past empty lines. False at the end.
     pub fn read(&mut self, row: &mut Row) -> io::Result<bool> {
+        let ended = self.line;
         while !self.line_end()?.is_empty() {}
+        row.follows_empty_line = self.line > ended + 1;
         if self.peek()?.is_none() {
             return Ok(false);
         }

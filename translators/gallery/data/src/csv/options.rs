@@ -13,7 +13,7 @@ const DELIMITERS: [(&str, u8); 5] =
 pub struct Options {
     pub delimiter: Option<u8>,
     pub skip: Option<u64>,
-    pub decimal_comma: Option<bool>,
+    pub decimal_mark: Option<char>,
     pub header: bool,
     pub types: bool,
     pub quotes: bool,
@@ -30,10 +30,10 @@ impl Options {
                 .map(delimiter)
                 .transpose()?,
             skip: parameters.integer("skip")?,
-            decimal_comma: match parameters.text("decimal") {
+            decimal_mark: match parameters.text("decimal") {
                 None => None,
-                Some("comma") => Some(true),
-                Some("point") => Some(false),
+                Some("comma") => Some(','),
+                Some("point") => Some('.'),
                 Some(other) => {
                     return Err(Failure::parameters(format!(
                         "Parameter decimal is point or comma, not {other:?}"

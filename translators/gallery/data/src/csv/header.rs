@@ -3,22 +3,22 @@
 use std::collections::{HashMap, HashSet};
 use std::io;
 
-use crate::json::write_string;
-use crate::layout::is_figure;
-use crate::notes::Notes;
-use crate::options::Options;
-use crate::reader::Row;
+use super::layout::is_figure;
+use super::notes::Notes;
+use super::options::Options;
+use super::reader::Row;
 
 pub struct Header {
-    /// Each as it stands in JSON, with its colon.
-    pub keys: Vec<Vec<u8>>,
+    pub names: Vec<String>,
     row: Row,
     /// No row of data would be equal to it: it has several names, and none is a figure.
     is_distinct: bool,
+    /// Of its first row of data.
+    has_figures: Option<bool>,
 }
 
 impl Header {
-    pub fn new(row: &Row, notes: &mut Notes) -> io::Result<Self> {
+    pub fn new(row: &Row, notes: &mut Notes) -> Self {
         if row.filled() < row.width() {
             notes.line(row.line, "is the header and has empty names; skip=N leaves out lines above the header, tidy=true empty columns at the end");
         } else if row.fields().any(|name| name.trim_ascii() != name) {
@@ -26,27 +26,29 @@ impl Header {
                 row.line,
                 "is the header and has blanks around its names; tidy=true removes them from all fields",
             );
-        } else if row.fields().next().is_some_and(is_figure) {
+        } else if row.fields().enumerate().any(|(at, name)| is_figure(name) && (at == 0 || !is_year(name))) {
             notes.line(row.line, "was taken for the header but looks like data; header=false gives arrays");
         }
-        let mut taken: HashSet<Vec<u8>> = HashSet::new();
+        let mut taken: HashSet<String> = HashSet::new();
         let mut last_numbers = HashMap::new();
-        let mut keys = Vec::new();
-        for field in row.fields() {
+        let mut names = Vec::new();
+        for field in row.texts() {
             // A name that is there already would hide its column: the second `a` is `a_2`.
-            let mut name = field.to_vec();
+            let mut name = field.to_owned();
             // Counting goes on where it stopped, as a sheet may have 16,384 columns without a name.
             let number = last_numbers.entry(field).or_insert(1);
             while !taken.insert(name.clone()) {
                 *number += 1;
-                name = [field, format!("_{number}").as_bytes()].concat();
+                name = format!("{field}_{number}");
             }
-            let mut key = Vec::new();
-            write_string(&mut key, &name)?;
-            key.push(b':');
-            keys.push(key);
+            names.push(name);
         }
-        Ok(Self { keys, row: row.clone(), is_distinct: row.filled() > 1 && !row.fields().any(is_figure) })
+        Self {
+            names,
+            row: row.clone(),
+            is_distinct: row.filled() > 1 && !row.fields().any(is_figure),
+            has_figures: None,
+        }
     }
 
     /// Whether the first row of a later file is data under this header, as in the parts that `split -l` makes.
@@ -55,7 +57,9 @@ impl Header {
         let folded = |row: &Row| -> HashSet<Vec<u8>> {
             row.fields().map(|name| name.trim_ascii().to_ascii_lowercase()).collect()
         };
-        let is_data = first.width() == self.keys.len() && folded(first).is_disjoint(&folded(&self.row));
+        let is_data = first.width() == self.names.len()
+            && (self.has_figures != Some(true) || first.fields().any(is_figure))
+            && folded(first).is_disjoint(&folded(&self.row));
         if is_data {
             notes.line(
                 first.line,
@@ -68,8 +72,8 @@ impl Header {
     }
 
     /// False for a row to leave out, and an error for one that does not fit.
-    pub fn admits(&self, row: &Row, options: &Options, notes: &mut Notes) -> io::Result<bool> {
-        let (width, wanted) = (row.width(), self.keys.len());
+    pub fn admits(&mut self, row: &Row, options: &Options, notes: &mut Notes) -> io::Result<bool> {
+        let (width, wanted) = (row.width(), self.names.len());
         if width != wanted {
             if row.is_blank() {
                 return Ok(false);
@@ -92,6 +96,12 @@ impl Header {
             notes.line(row.line, "repeats the header: such rows were left out; repeats=true keeps them");
             return Ok(false);
         }
+        self.has_figures.get_or_insert_with(|| row.fields().any(is_figure));
         Ok(true)
     }
+}
+
+/// Years often name columns.
+fn is_year(name: &[u8]) -> bool {
+    name.len() == 4 && (name.starts_with(b"19") || name.starts_with(b"20"))
 }

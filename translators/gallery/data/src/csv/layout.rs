@@ -1,7 +1,7 @@
 //! Finds the delimiter and the header's line from the start of a file.
 
-use crate::options::{Options, delimiter_name};
-use crate::reader::{Dialect, Reader, Row};
+use super::options::{Options, delimiter_name};
+use super::reader::{Dialect, Reader, Row};
 
 /// Of delimiters that fit equally well, the last is taken.
 const CANDIDATES: [u8; 4] = [b'|', b';', b',', b'\t'];

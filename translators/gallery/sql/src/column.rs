@@ -1,0 +1,292 @@
+//! How a column is stored, so that it compares as numbers and its cells still come out as they were written.
+//!
+//! A value of SQLite is a number or a text, and never both. So numbers are stored as numbers, and get their text back in
+//! the result. That fails for 1.1 beside 1.10, and for functions of texts. Such a column is stored as text that sorts as
+//! numbers if the query allows it, and gets a note otherwise.
+
+use std::cmp::Ordering;
+use std::collections::HashMap;
+
+use data::types::Type;
+use data::{Cell, Form, Table};
+use database::real_text;
+use database::rusqlite::types::ValueRef;
+
+use crate::usage::{Query, Use};
+
+/// Up to so many digits, a whole number fits 64 bits.
+const DIGITS_MAX: usize = 18;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Storage {
+    Text,
+    Integer,
+    Real,
+    /// Numbers of that type as text. With the flag, only equal texts are equal.
+    Spelled(Type, bool),
+    /// Values of JSON that have several types keep them.
+    Mixed,
+}
+
+pub struct Column<'a> {
+    pub name: String,
+    pub storage: Storage,
+    /// The files that have it, and its place in each.
+    parts: Vec<(&'a Table, usize)>,
+    /// By a number's bits: its cell, or None if it is written in several ways.
+    spellings: HashMap<u64, Option<Cell<'a>>>,
+    /// By their text, for `Storage::Spelled`.
+    spelled: HashMap<&'a str, Cell<'a>>,
+}
+
+impl<'a> Column<'a> {
+    pub fn new(name: String, parts: Vec<(&'a Table, usize)>, uses: &[Use], query: &Query) -> Self {
+        let mut column =
+            Self { name, storage: Storage::Text, parts, spellings: HashMap::new(), spelled: HashMap::new() };
+        column.storage = column.plain_storage();
+        match column.storage {
+            _ if uses.is_empty() => {}
+            Storage::Integer | Storage::Real => {
+                column.note_strays(uses);
+                column.keep_spellings(uses, query)
+            }
+            _ => column.note_text(uses),
+        }
+        column
+    }
+
+    pub fn stored(&self, cell: Cell<'a>) -> ValueRef<'a> {
+        let text = ValueRef::Text(cell.text.as_bytes());
+        match self.storage {
+            _ if cell.form == Form::Null => ValueRef::Null,
+            Storage::Text => text,
+            Storage::Integer | Storage::Real | Storage::Spelled(..) if cell.text.trim().is_empty() => {
+                ValueRef::Null
+            }
+            Storage::Spelled(..) => text,
+            storage => match cell.literal().and_then(|literal| number(&literal)) {
+                Some(ValueRef::Integer(whole)) if storage == Storage::Real => ValueRef::Real(whole as f64),
+                other => other.unwrap_or(text),
+            },
+        }
+    }
+
+    /// The cell that a value of the result came from, if it is written otherwise than SQLite would write it.
+    pub fn cell_of(&self, value: ValueRef) -> Option<Cell<'a>> {
+        match value {
+            ValueRef::Text(_) if self.spelled.is_empty() => None,
+            ValueRef::Text(_) => self.spelled.get(value.as_str().ok()?).copied(),
+            _ => *self.spellings.get(&bits(value)?)?,
+        }
+    }
+
+    fn cells(&self) -> impl Iterator<Item = Cell<'a>> + use<'a> {
+        self.parts
+            .clone()
+            .into_iter()
+            .flat_map(|(table, at)| table.column(at))
+            .filter(|cell| !cell.text.trim().is_empty())
+    }
+
+    fn types(&self) -> impl Iterator<Item = Type> {
+        self.parts.iter().map(|(table, at)| table.types[*at])
+    }
+
+    fn plain_storage(&self) -> Storage {
+        if self.types().any(|kind| kind == Type::Code) {
+            return Storage::Text;
+        }
+        let (mut storage, mut is_too_long) = (Storage::Text, false);
+        let (mut has_json_value, mut has_text) = (false, false);
+        for cell in self.cells() {
+            has_json_value |= matches!(cell.form, Form::JsonNumber | Form::JsonBoolean);
+            let Some(literal) = cell.literal() else {
+                has_text = true;
+                continue;
+            };
+            is_too_long |=
+                (literal.len() > DIGITS_MAX || literal.contains(['e', 'E'])) && number(&literal).is_none();
+            if storage != Storage::Real {
+                storage = if matches!(number(&literal), Some(ValueRef::Real(_))) {
+                    Storage::Real
+                } else {
+                    Storage::Integer
+                };
+            }
+        }
+        match (has_json_value, is_too_long) {
+            (true, _) if has_text || is_too_long => Storage::Mixed,
+            (_, true) => Storage::Text,
+            _ => storage,
+        }
+    }
+
+    fn keep_spellings(&mut self, uses: &[Use], query: &Query) {
+        self.note_differing_files(uses);
+        let is_respelled = |cell: &Cell<'a>| match self.stored(*cell) {
+            ValueRef::Integer(_) => !data::json::is_number(cell.text.as_bytes()) || cell.text == "-0",
+            ValueRef::Real(number) => real_text(number) != cell.text,
+            _ => false,
+        };
+        let respelled = self.cells().find(is_respelled);
+        let Some(example) = respelled.or_else(|| self.cells().find(|cell| cell.form == Form::JsonString))
+        else {
+            return;
+        };
+        let is_computed = uses.iter().all(|one| *one == Use::Arithmetic);
+        let twins = if is_computed { None } else { self.find_spellings() };
+        // SQLite itself reads '1.50' as a number, but not '$1.50' or 'true'.
+        let is_written = |text: &str| {
+            self.types().any(|kind| {
+                kind.literal(text).is_some_and(|literal| literal != text || text.parse::<f64>().is_err())
+            })
+        };
+        let meets_written = uses.iter().any(|one| matches!(one, Use::Matched | Use::Bounded | Use::Other))
+            && query.strings().any(is_written);
+        let is_matched = twins.is_some()
+            && uses.contains(&Use::Matched)
+            && !self.types().any(|kind| kind == Type::Boolean)
+            && query.strings().any(|text| self.cells().any(|cell| cell.text == text));
+        let needs_text = meets_written || (respelled.is_some() && (is_matched || uses.contains(&Use::Text)));
+        let kind = self
+            .types()
+            .next()
+            .filter(|first| *first != Type::Text && self.types().all(|kind| kind == *first));
+        let allows_text = uses.iter().all(|one| match one {
+            Use::Text | Use::Matched | Use::Sorted | Use::Grouped => true,
+            Use::Bounded => !is_matched,
+            Use::Shown => query.is_flat(),
+            Use::Compared => !is_matched && matches!(kind, Some(Type::Number('.', _))),
+            Use::Carried | Use::Arithmetic | Use::Other => false,
+        });
+        let name = &self.name;
+        if let Some(kind) = kind.filter(|_| allows_text && (needs_text || twins.is_some())) {
+            self.storage = Storage::Spelled(kind, is_matched);
+            self.spelled = self.cells().map(|cell| (cell.text, cell)).collect();
+            if is_matched
+                || !uses
+                    .iter()
+                    .any(|one| matches!(one, Use::Compared | Use::Bounded | Use::Grouped | Use::Sorted))
+            {
+                return;
+            }
+        } else if needs_text || (respelled.is_some() && uses.contains(&Use::Carried)) {
+            eprintln!(
+                "The query sees the column {name:?} as numbers, so a cell like {:.40} may lose its form; types=false keeps all as text",
+                example.text
+            );
+        }
+        if let Some((first, second)) = twins {
+            eprintln!(
+                "The column {name:?} has {first:.40} and {second:.40}, which count as the same number; types=false keeps all as text"
+            );
+        }
+    }
+
+    /// Returns two cells that are the same number, if there are any.
+    fn find_spellings(&mut self) -> Option<(&'a str, &'a str)> {
+        let mut twins = None;
+        for cell in self.cells() {
+            let Some(bits) = bits(self.stored(cell)) else { continue };
+            let known = self.spellings.entry(bits).or_insert(Some(cell));
+            if let Some(other) = known.take_if(|other| other.text != cell.text) {
+                twins.get_or_insert((other.text, cell.text));
+            }
+        }
+        twins
+    }
+
+    fn note_strays(&self, uses: &[Use]) {
+        if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other))
+            && let Some(cell) = self.cells().find(|cell| cell.literal().is_none())
+        {
+            eprintln!(
+                "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",
+                self.name, cell.text
+            );
+        }
+    }
+
+    fn note_differing_files(&self, uses: &[Use]) {
+        let filled =
+            self.parts.iter().filter(|(table, at)| table.column(*at).any(|cell| !cell.text.is_empty()));
+        let mut kinds: Vec<&str> = filled
+            .map(|(table, at)| match table.types[*at] {
+                Type::Number(_, "") | Type::Boolean => "numbers",
+                Type::Number(_, currency) => currency,
+                Type::Text | Type::Code => "text",
+            })
+            .collect();
+        kinds.dedup();
+        if let [first, second, ..] = kinds[..]
+            && (kinds.contains(&"text") || uses.iter().any(|one| *one != Use::Shown))
+        {
+            eprintln!("The column {:?} has {first} in one file and {second} in another", self.name);
+        }
+    }
+
+    /// SQLite takes the digits at the start of a text, or 0, and says nothing.
+    fn note_text(&self, uses: &[Use]) {
+        let texts = || self.cells().filter(|cell| matches!(self.stored(*cell), ValueRef::Text(_)));
+        let example = if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared)) {
+            texts()
+                .find(|cell| number(cell.text).is_none())
+                .or_else(|| texts().find(|_| uses.contains(&Use::Compared)))
+        } else if uses.iter().any(|one| matches!(one, Use::Sorted | Use::Bounded | Use::Carried | Use::Other))
+        {
+            texts().find(|cell| is_like_amount(cell.text))
+        } else {
+            None
+        };
+        if let Some(cell) = example {
+            eprintln!(
+                "The column {:?} is text, such as {:?}: it is compared as text, and counts as its first digits or as 0. replace() and cast() can make numbers of it",
+                self.name,
+                format!("{:.40}", cell.text)
+            );
+        }
+    }
+}
+
+/// The order of `Storage::Spelled`. Texts come after numbers, as in SQLite.
+pub fn compare_spelled(kind: Type, is_exact: bool, a: &str, b: &str) -> Ordering {
+    let value = |text: &str| match number(&kind.literal(text)?)? {
+        ValueRef::Integer(whole) => Some((whole as f64, whole)),
+        real => real.as_f64().ok().map(|real| (real, real as i64)),
+    };
+    match (value(a), value(b)) {
+        (Some(x), Some(y)) if x != y || !is_exact => x.partial_cmp(&y).unwrap_or(Ordering::Equal),
+        (x, y) => (x.is_none(), a).cmp(&(y.is_none(), b)),
+    }
+}
+
+/// None beyond 64 bits: such a number stays text, and keeps its digits.
+fn number(literal: &str) -> Option<ValueRef<'static>> {
+    match literal {
+        "true" | "false" => Some(ValueRef::Integer((literal == "true").into())),
+        _ if literal.contains(['.', 'e', 'E']) => {
+            literal.parse().ok().filter(|real: &f64| real.is_finite()).map(ValueRef::Real)
+        }
+        _ => literal.parse().ok().map(ValueRef::Integer),
+    }
+}
+
+fn bits(value: ValueRef) -> Option<u64> {
+    match value {
+        ValueRef::Integer(whole) => Some(whole as u64),
+        // SQLite drops the sign of -0.0.
+        ValueRef::Real(real) => Some((real + 0.0).to_bits()),
+        _ => None,
+    }
+}
+
+/// One figure with a short unit at most, as `12 kg`, `Rs 50`, `5%` or `007`; no ISO date, and no name such as `a1`.
+fn is_like_amount(text: &str) -> bool {
+    let figure = text.trim_matches(|letter: char| !letter.is_ascii_digit());
+    let before = text.split(|letter: char| letter.is_ascii_digit()).next().unwrap_or("");
+    !figure.is_empty()
+        && text.len() - figure.len() <= 8
+        && before.len() <= 4
+        && !before.trim_end_matches(['-', '_']).ends_with(|letter: char| letter.is_ascii_alphabetic())
+        && !figure.contains(|letter: char| letter.is_alphabetic() || "-:".contains(letter))
+}

@@ -1,0 +1,227 @@
+//! How a query uses a column, from the words around its name. In doubt, the query computes with it.
+
+const TEXT_FUNCTIONS: [&str; 12] = [
+    "length",
+    "substr",
+    "substring",
+    "replace",
+    "instr",
+    "trim",
+    "ltrim",
+    "rtrim",
+    "upper",
+    "lower",
+    "group_concat",
+    "string_agg",
+];
+const NUMBER_FUNCTIONS: [&str; 9] =
+    ["sum", "avg", "total", "round", "abs", "median", "percentile", "floor", "ceil"];
+const EQUALITIES: [&str; 5] = ["=", "==", "!=", "<>", "is"];
+const ORDERINGS: [&str; 5] = ["<", "<=", ">", ">=", "between"];
+
+#[derive(Clone, PartialEq)]
+pub enum Use {
+    /// As a column of the result.
+    Shown,
+    /// By `||`, `like` or a function of texts.
+    Text,
+    /// Compared with a string: for equality, or by order.
+    Matched,
+    Bounded,
+    /// Compared with a number.
+    Compared,
+    /// By `order by`.
+    Sorted,
+    Grouped,
+    /// It may reach the result unchanged, but not as a column: by `coalesce`, `case` or a new table.
+    Carried,
+    Arithmetic,
+    Other,
+}
+
+pub struct Query {
+    /// In lower case, but for strings. A string keeps its first quote, and a quoted name has `"` before it.
+    tokens: Vec<String>,
+}
+
+impl Query {
+    pub fn new(mut sql: &str) -> Self {
+        let is_in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || !letter.is_ascii();
+        let mut tokens: Vec<String> = Vec::new();
+        while let Some(first) = sql.chars().next() {
+            let past =
+                |from: usize, end: &str| sql[from..].find(end).map_or(sql.len(), |at| from + at + end.len());
+            let run = |test: &dyn Fn(char) -> bool| sql.find(|letter| !test(letter)).unwrap_or(sql.len());
+            let length = match first {
+                '-' if sql.starts_with("--") => past(2, "\n"),
+                '/' if sql.starts_with("/*") => past(2, "*/"),
+                '[' => past(1, "]"),
+                '\'' | '"' | '`' => std::iter::successors(Some(0), |at| {
+                    sql[*at..].starts_with(first).then(|| past(at + 1, &sql[..1]))
+                })
+                .last()
+                .unwrap_or(1),
+                '-' if sql.starts_with("->") => run(&|letter| "->".contains(letter)),
+                '<' | '>' | '=' | '!' | '|' => run(&|letter| "<>=!|".contains(letter)),
+                '0'..='9' => run(&|letter| is_in_word(letter) || letter == '.'),
+                _ => run(&is_in_word).max(1),
+            };
+            let token;
+            (token, sql) = sql.split_at(length);
+            let inside =
+                || token.get(1..length - 1).unwrap_or("").replace(&token[..1].repeat(2), &token[..1]);
+            match first {
+                _ if first.is_ascii_whitespace() || token.starts_with("--") || token.starts_with("/*") => {}
+                // The name of a table before its column says nothing here.
+                '.' if !sql.starts_with(|next: char| next.is_ascii_digit()) => drop(tokens.pop()),
+                '\'' => tokens.push(format!("'{}", inside())),
+                '"' | '`' | '[' => tokens.push(format!("\"{}", inside().to_ascii_lowercase())),
+                _ => tokens.push(token.to_ascii_lowercase()),
+            }
+        }
+        Self { tokens }
+    }
+
+    pub fn has(&self, word: &str) -> bool {
+        self.tokens.iter().any(|token| token == word)
+    }
+
+    pub fn strings(&self) -> impl Iterator<Item = &str> {
+        self.tokens.iter().filter_map(|token| token.strip_prefix('\''))
+    }
+
+    /// Whether no result is the input of another part of the query.
+    pub fn is_flat(&self) -> bool {
+        self.at(0) == "select"
+            && !self.tokens[1..].iter().any(|token| ["select", "values", "natural"].contains(&&**token))
+    }
+
+    pub fn uses(&self, column: &str) -> Vec<Use> {
+        let (mut names, mut uses) = (vec![column.to_ascii_lowercase()], Vec::new());
+        // An alias may be used before the subquery that gives it.
+        for at in 0..self.tokens.len() {
+            let alias = at + 1 + usize::from(self.at(at + 1) == "as");
+            if self.is_named(at, &names)
+                && self.starts_item(at)
+                && [",", "from"].contains(&self.at(alias + 1))
+                && ![")", "asc", "desc"].contains(&self.at(alias))
+            {
+                names.push(self.at(alias).trim_start_matches('"').into());
+            }
+        }
+        // For each open bracket: the word before it, or the clause that has begun in it.
+        let mut contexts = vec![""];
+        for (at, token) in self.tokens.iter().enumerate() {
+            let last = contexts.len() - 1;
+            match &**token {
+                "(" => contexts.push(self.before(at)),
+                ")" => contexts.truncate(last.max(1)),
+                "select" | "from" | "where" | "group" | "having" | "order" | "limit" => {
+                    contexts[last] = token
+                }
+                "*" if self.starts_item(at) => uses.push(Use::Shown),
+                _ if self.is_named(at, &names)
+                    && !["as", ")"].contains(&self.before(at))
+                    && !self.is_named(at.wrapping_sub(1), &names) =>
+                {
+                    uses.push(self.use_at(at, contexts[last], last == 0))
+                }
+                _ => {}
+            }
+        }
+        if uses.contains(&Use::Shown) {
+            let by_number =
+                |word| self.tokens.windows(3).any(|three| three[0] == word && is_number(&three[2]));
+            uses.extend((self.has("distinct") || by_number("group")).then_some(Use::Grouped));
+            uses.extend(by_number("order").then_some(Use::Sorted));
+            uses.extend(
+                ["union", "table", "insert"].iter().any(|word| self.has(word)).then_some(Use::Carried),
+            );
+        }
+        uses.extend(self.has("natural").then_some(Use::Other));
+        uses
+    }
+
+    fn use_at(&self, at: usize, context: &str, is_outermost: bool) -> Use {
+        let (before, after, operand) = (self.before(at), self.at(at + 1), self.at(at + 2));
+        let beside = |words: &[&str]| words.contains(&before) || words.contains(&after);
+        let ends = |word| {
+            [
+                "", ";", ",", ")", "from", "as", "and", "or", "group", "having", "order", "limit", "then",
+                "asc", "desc",
+            ]
+            .contains(&word)
+        };
+        let is_argument = ["(", ",", "distinct"].contains(&before) && [")", ","].contains(&after);
+        let is_condition =
+            ["where", "and", "or", "on", "when", "("].contains(&before) && ends(self.at(at + 3));
+        match context {
+            _ if beside(&["||", "like", "glob"])
+                || (after == "not" && ["like", "glob"].contains(&operand)) =>
+            {
+                Use::Text
+            }
+            _ if beside(&["+", "-", "*", "/", "%"]) => Use::Arithmetic,
+            _ if is_argument && NUMBER_FUNCTIONS.contains(&context) => Use::Arithmetic,
+            _ if is_argument && before != "," && TEXT_FUNCTIONS.contains(&context) => Use::Text,
+            "concat" | "concat_ws" if is_argument => Use::Text,
+            "cast" if before == "(" && after == "as" => {
+                if operand == "text" {
+                    Use::Text
+                } else {
+                    Use::Other
+                }
+            }
+            _ if is_condition
+                && (EQUALITIES.contains(&after) || ORDERINGS.contains(&after))
+                && operand.starts_with('\'') =>
+            {
+                if EQUALITIES.contains(&after) {
+                    Use::Matched
+                } else {
+                    Use::Bounded
+                }
+            }
+            _ if is_condition
+                && (EQUALITIES.contains(&after) || ORDERINGS.contains(&after))
+                && is_number(operand) =>
+            {
+                Use::Compared
+            }
+            _ if after == "in" && self.at(at + 3).starts_with('\'') => Use::Matched,
+            "select" if self.starts_item(at) && (ends(after) || [",", "from"].contains(&operand)) => {
+                Use::Shown
+            }
+            "order" if is_outermost && self.starts_item(at) && ends(after) => Use::Sorted,
+            "group" if self.starts_item(at) && ends(after) => Use::Grouped,
+            "coalesce" | "ifnull" | "nullif" | "iif" | "json_object" | "printf" | "format" if is_argument => {
+                Use::Carried
+            }
+            _ if ["then", "else"].contains(&before) => Use::Carried,
+            _ => Use::Other,
+        }
+    }
+
+    fn at(&self, at: usize) -> &str {
+        self.tokens.get(at).map_or("", |token| token)
+    }
+
+    fn before(&self, at: usize) -> &str {
+        self.at(at.wrapping_sub(1))
+    }
+
+    fn starts_item(&self, at: usize) -> bool {
+        ["select", "distinct", "all", "returning", "by", ","].contains(&self.before(at))
+    }
+
+    fn is_named(&self, at: usize, names: &[String]) -> bool {
+        let token = self.at(at);
+        self.at(at.wrapping_add(1)) != "("
+            && !token.is_empty()
+            && names.iter().any(|name| name == token.strip_prefix('"').unwrap_or(token))
+    }
+}
+
+fn is_number(token: &str) -> bool {
+    token.starts_with(|first: char| first.is_ascii_digit())
+}
