@@ -76,7 +76,7 @@ Deno.test("yaml2json: any value can be replaced, removed or inserted, as another
         new TextDecoder().decode(stdout),
         `${edit} ${path.join("/")} ${JSON.stringify(value)}`,
       ];
-      const partsAlias = path[0] === "base" ||
+      const partsAlias = path[0] === "base" && (edit !== "insert" || path.length > 1) ||
         edit === "remove" && /^(web|same),(image|ports)$/.test(`${path}`);
       if (partsAlias) {
         ok(exitCode !== 0 && new TextDecoder().decode(stderr).includes("has an alias"), about);

@@ -151,3 +151,8 @@
   with: { query: "select p x from input where ok in ('true') and x > '$9'" }
   input: "p,ok\n$10.00,TRUE\n$8.00,TRUE\n$20.00,FALSE\n"
   output: "x\n$10.00\n"
+- name: a code beside the sorted column gets no note
+  with: { query: "select n, zip from input order by 1" }
+  input: "n,zip\n1,01067\n"
+  output: "n,zip\n1,01067\n"
+  quiet: true

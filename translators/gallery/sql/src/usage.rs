@@ -111,8 +111,14 @@ impl Query {
         }
         // For each open bracket: the word before it, or the clause that has begun in it.
         let mut contexts = vec![""];
+        // The numbers of the result's columns that name it, for `order by 2`.
+        let (mut item, mut ordinals) = (1, Vec::new());
         for (at, token) in self.tokens.iter().enumerate() {
             let last = contexts.len() - 1;
+            if contexts == ["select"] {
+                item += usize::from(token == ",");
+                ordinals.extend(self.is_named(at, &names).then(|| item.to_string()));
+            }
             match &**token {
                 "(" => contexts.push(self.before(at)),
                 ")" => contexts.truncate(last.max(1)),
@@ -130,8 +136,15 @@ impl Query {
             }
         }
         if uses.contains(&Use::Shown) {
-            let by_number =
-                |word| self.tokens.windows(3).any(|three| three[0] == word && is_number(&three[2]));
+            let is_meant =
+                |token: &String| ordinals.contains(token) || (ordinals.is_empty() && is_number(token));
+            let by_number = |word| {
+                self.tokens
+                    .iter()
+                    .enumerate()
+                    .skip_while(|(_, token)| *token != word)
+                    .any(|(at, token)| self.starts_item(at) && is_meant(token))
+            };
             uses.extend((self.has("distinct") || by_number("group")).then_some(Use::Grouped));
             uses.extend(by_number("order").then_some(Use::Sorted));
             uses.extend(
