@@ -9,6 +9,6 @@ export { Outputs } from "./outputs.ts";
 export { Pipes } from "./pipes.ts";
 export { type JobFile, type Peers, stampOf, type StoredOrigin } from "./peers.ts";
 export { RemoteRuns } from "./remote/remote_runs.ts";
-export { ServedJobs } from "./remote/served_jobs.ts";
+export { ServedJobs } from "./served/served_jobs.ts";
 export { RefusedTexts } from "./views/refused_texts.ts";
 export { Views } from "./views/views.ts";

@@ -1,5 +1,5 @@
 import type { Attr } from "../../9p/mod.ts";
-import type { Address, Question } from "./remote/messages.ts";
+import type { Address, Question } from "./job_messages.ts";
 
 /** One version of a stored or computed file, in terms that hold after a restart and on other nodes. */
 export interface Origin {

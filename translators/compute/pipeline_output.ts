@@ -5,7 +5,7 @@ import type { Input } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";
-import { ChainJob } from "./remote/chain_job.ts";
+import { ChainJob } from "./chain_job.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 
 /** A pipeline whose inputs have been found. */

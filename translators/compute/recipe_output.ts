@@ -4,7 +4,7 @@ import { FILES_MAX } from "../recipe/mod.ts";
 import { cachedLook, readsEverything } from "./cached_look.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { stepsOf } from "./runs/steps.ts";
-import { EachDirectory } from "./each/each_directory.ts";
+import { EachDirectory } from "./trees/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
 import type { Look, Output, Request } from "./output.ts";

@@ -20,7 +20,7 @@ thumbs/%.jpg: photos/%.jpg
 export async function measureMesh(rounds: number, count: number): Promise<string[][]> {
   await using lab = await Lab.meshed(["alpha", "beta"]);
   const [alpha, beta] = lab.nodes;
-  await writePhotos(`${lab.network.folder}/photos`, count, 1600);
+  await writePhotos(`${lab.network.folder}/photos`, count, 1280);
   await alpha.run("put", "-r", `${lab.network.folder}/photos`, "/data/");
   await alpha.run("mkdir", "/data/written");
   await until("the photos have arrived", async () => {
@@ -52,7 +52,7 @@ export async function measureMesh(rounds: number, count: number): Promise<string
   }
   const [one, two] = seconds.map(median);
   return [await measureTraffic(lab), [
-    `\`compute\` of ${count} thumbnails of 2 megapixels, two nodes`,
+    `\`compute\` of ${count} thumbnails of 1280 × 960 pixels, two nodes`,
     `${two.toFixed(1)} s`,
     `one node: ${one.toFixed(1)} s`,
     `${(one / two).toFixed(2)} times as fast`,

@@ -4,7 +4,7 @@ import { NineError } from "../../../os/mod.ts";
 import { type About, notesOf, type Result, type ResultCache, type Spool } from "../../cache/mod.ts";
 import { ModuleFailure } from "../runs/module_failure.ts";
 import type { Job } from "./job.ts";
-import { ANSWER, ANSWER_BYTES_MAX } from "./messages.ts";
+import { ANSWER, ANSWER_BYTES_MAX } from "../job_messages.ts";
 import type { JobFile } from "../peers.ts";
 
 /** A longer result goes to a file. */

@@ -4,7 +4,7 @@ import type { InputName } from "../inputs/input.ts";
 import { hashOfParts, keyOf } from "../key.ts";
 import type { Step } from "../runs/steps.ts";
 import { NineError } from "../../../os/mod.ts";
-import type { Question } from "./messages.ts";
+import type { Question } from "../job_messages.ts";
 import type { Origin } from "../peers.ts";
 
 /** A pipeline over inputs that other nodes may hold. */

@@ -3,11 +3,10 @@
  * `Answer`, and then the result. Inputs are only named: no contents go to the other node.
  */
 import { z } from "zod";
-import { ABOUT } from "../../cache/mod.ts";
-import { NAME } from "../../manifest/mod.ts";
-import { STAGES_MAX } from "../../pipeline/mod.ts";
-import { FILES_MAX } from "../../recipe/mod.ts";
-import type { RunStage } from "../runs/steps.ts";
+import { ABOUT } from "../cache/mod.ts";
+import { NAME } from "../manifest/mod.ts";
+import { type Stage, STAGES_MAX } from "../pipeline/mod.ts";
+import { FILES_MAX } from "../recipe/mod.ts";
 
 export const QUESTION_BYTES_MAX = 4 * 1024 * 1024;
 export const ANSWER_BYTES_MAX = 16 * 1024;
@@ -25,7 +24,7 @@ export type Address = z.infer<typeof address>;
 const count = z.int().min(0);
 
 export interface Question {
-  readonly stages: readonly RunStage[];
+  readonly stages: readonly (Stage & { readonly tree?: object })[];
   /** See `fingerprintOf`. */
   readonly fingerprint: string;
   /** Stored files, results of other jobs, or null for an empty input. */

@@ -1,17 +1,17 @@
 /** Recipes over other outputs, whose stored inputs are on another node. They run there as a whole, so that only the last result travels. */
-import { type Call, NineError, O } from "../../../9p/mod.ts";
-import { attempt } from "../../../lib/async/later.ts";
-import type { Stage } from "../../pipeline/mod.ts";
-import type { Evaluation } from "../evaluation.ts";
-import { type Input, Inputs, textInput } from "../inputs/input.ts";
-import { hashOfParts } from "../key.ts";
-import type { Output, Request } from "../output.ts";
-import type { Outputs } from "../outputs.ts";
-import { pathOf } from "../places.ts";
-import { stepsOf } from "../runs/steps.ts";
-import { identityOf } from "../inputs/stored_input.ts";
-import { Job } from "./job.ts";
-import { stampOf } from "../peers.ts";
+import { type Call, NineError, O } from "../../9p/mod.ts";
+import { attempt } from "../../lib/async/later.ts";
+import type { Stage } from "../pipeline/mod.ts";
+import type { Evaluation } from "./evaluation.ts";
+import { type Input, Inputs, textInput } from "./inputs/input.ts";
+import { hashOfParts } from "./key.ts";
+import type { Output, Request } from "./output.ts";
+import type { Outputs } from "./outputs.ts";
+import { pathOf } from "./places.ts";
+import { stepsOf } from "./runs/steps.ts";
+import { identityOf } from "./inputs/stored_input.ts";
+import { Job } from "./remote/job.ts";
+import { stampOf } from "./peers.ts";
 
 /** A pipeline, and its inputs in the tree. */
 export interface Chain {

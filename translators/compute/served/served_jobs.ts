@@ -9,7 +9,7 @@ import type { Opened } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 import { ModuleFailure } from "../runs/module_failure.ts";
 import { JobOutput } from "./job_output.ts";
-import { type Answer, QUESTION, QUESTION_BYTES_MAX, REASON_CHARS_MAX } from "./messages.ts";
+import { type Answer, QUESTION, QUESTION_BYTES_MAX, REASON_CHARS_MAX } from "../job_messages.ts";
 
 /** Of all questions that one user has open. */
 const USER_BYTES_MAX = 8 * QUESTION_BYTES_MAX;

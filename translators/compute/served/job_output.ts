@@ -9,8 +9,8 @@ import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../places.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
-import { fingerprintOf, mayTravel } from "./job.ts";
-import { type Address, INPUT, type ReceivedQuestion } from "./messages.ts";
+import { fingerprintOf, mayTravel } from "../remote/job.ts";
+import { type Address, INPUT, type ReceivedQuestion } from "../job_messages.ts";
 
 /** The result that another node asks for. It fails unless this node has the very modules and inputs. */
 export class JobOutput extends Output {
