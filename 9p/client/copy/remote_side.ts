@@ -1,3 +1,5 @@
+import { copiedMode } from "../../looks_computed.ts";
+import type { Attr } from "../../server/file_server.ts";
 import { O, Qt, S } from "../../qid.ts";
 import { Errno, errnoOf, unless } from "../../../os/mod.ts";
 import { DISK_FREE_XATTR } from "../../xattrs.ts";
@@ -5,7 +7,14 @@ import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
 import { type Source, writeFrom } from "../writing.ts";
-import { copyAttr, type CopyFile, type CopySide, type CopySink, type WriteOptions } from "./side.ts";
+import {
+  type CopyAttr,
+  copyAttr,
+  type CopyFile,
+  type CopySide,
+  type CopySink,
+  type WriteOptions,
+} from "./side.ts";
 import { type Folder, isSmall, withFolders } from "./small_files.ts";
 
 /** Only the output of a recipe has it. */
@@ -16,7 +25,8 @@ export function remoteSide(tree: Tree): CopySide {
   const open = async (path: string, signal?: AbortSignal) =>
     remoteFolder(await tree.walk(path, { follow: true }, signal));
   return withFolders(open, {
-    stat: (path, follow, signal) => unless(["ENOENT"], tree.stat(path, { follow }, signal).then(copyAttr)),
+    stat: (path, follow, signal) =>
+      unless(["ENOENT"], tree.stat(path, { follow }, signal).then((attr) => sourceAttr(attr, tree.client))),
     async identity(path, follow, signal) {
       await using file = await tree.walk(path, { follow }, signal);
       return await file.identity(signal);
@@ -80,7 +90,7 @@ function remoteFolder(dir: RemoteFile): Folder {
     async read(name, into, signal) {
       const file = await dir.walk([name], signal);
       try {
-        const attr = copyAttr(await file.getattr(signal));
+        const attr = sourceAttr(await file.getattr(signal), file.client);
         if (!isSmall(attr)) return { attr };
         await file.open(O.RDONLY, signal);
         // A read that fills the request would not show that the file has grown.
@@ -163,4 +173,9 @@ class PieceSource implements Source, AsyncDisposable {
     await this.pieces.return(undefined);
     await this.file.close();
   }
+}
+
+/** The older dialects have whole seconds for all files, so a computed one cannot be told there. */
+function sourceAttr(attr: Attr, { dialect }: Tree["client"]): CopyAttr {
+  return copyAttr(dialect === "9P2000.L" ? { ...attr, mode: copiedMode(attr) } : attr);
 }

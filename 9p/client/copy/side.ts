@@ -1,5 +1,4 @@
 import type { Identity } from "../../identity.ts";
-import { copiedMode } from "../../looks_computed.ts";
 import { VIEW_CTIME_NSEC } from "../../invalidation.ts";
 import { S, type U64 } from "../../qid.ts";
 import type { Attr, Change, Principal, Timestamp } from "../../server/file_server.ts";
@@ -29,8 +28,7 @@ export interface CopyAttr {
 }
 
 export function copyAttr(attr: Attr): CopyAttr {
-  const mode = copiedMode(attr);
-  const { uid, gid, size, rdev, nlink, qid, blocks } = attr;
+  const { mode, uid, gid, size, rdev, nlink, qid, blocks } = attr;
   return {
     ...{ mode, uid, gid, size, rdev, nlink },
     atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },

@@ -51,7 +51,10 @@ impl Notes {
     pub fn line(&mut self, line: usize, predicate: &'static str) {
         if !self.0.contains(&predicate) {
             self.0.push(predicate);
-            eprintln!("Line {line} {predicate}");
+            // In a save, the notes would bury the reason for a refusal.
+            if std::env::var_os("LUX9_INVERSE").is_none() {
+                eprintln!("Line {line} {predicate}");
+            }
         }
     }
 }
