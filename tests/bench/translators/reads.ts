@@ -63,6 +63,10 @@ export class ReadsBench {
     return reads as Reads;
   }
 
+  async measureOpensAndListings(): Promise<Pick<Reads, "openUs" | "listMs">> {
+    return { openUs: await this.#opens("open"), listMs: await this.#listings() };
+  }
+
   async #opens(op: "open" | "peek"): Promise<Trio> {
     const name = `in${++this.#round}`;
     await Deno.mkdir(join(this.folder, name));

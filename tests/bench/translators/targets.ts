@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { buildLoad9p } from "../load9p.ts";
-import { table } from "../report.ts";
+import { median, table } from "../report.ts";
 import { startLux9 } from "../subjects.ts";
 import { measureZipMembers } from "./archives.ts";
 import { measureAgain, measureMesh } from "./photos.ts";
 import { buildPrograms } from "./programs.ts";
-import { medianOf, type Reads, ReadsBench } from "./reads.ts";
+import { type Reads, ReadsBench } from "./reads.ts";
 
 const { values } = parseArgs({
   options: {
@@ -55,11 +55,11 @@ async function measureReads(): Promise<string[][]> {
   const node = stack.adopt(await startLux9(tree, home), (node) => node.stop());
   const bench = new ReadsBench(await buildLoad9p(work), node, tree);
   await bench.prepare();
-  const measured: Reads[] = [];
-  for (let round = 0; round <= rounds; round++) measured.push(await bench.measureRound(round % 2 === 1));
-  function row(title: string, unit: string, pick: (reads: Reads) => number[]): string[] {
+  const measured: Pick<Reads, "openUs" | "listMs">[] = [];
+  for (let round = 0; round <= rounds; round++) measured.push(await bench.measureOpensAndListings());
+  function row(title: string, unit: string, pick: (reads: typeof measured[0]) => number[]): string[] {
     // Round 0 warms the compilers.
-    const [own, stored] = [0, 1].map((i) => medianOf(measured.slice(1), (reads) => pick(reads)[i]));
+    const [own, stored] = [0, 1].map((i) => median(measured.slice(1).map((reads) => pick(reads)[i])));
     return [
       title,
       `${own.toFixed(0)} ${unit}`,
