@@ -17,17 +17,24 @@ const SETTLE_MS = 2000;
 const SETTLE_LOOK_MS = 50;
 const SHOWN_MAX = 10;
 
-/** Adds a folder, or changes its direction, and waits until it is in sync. `meanwhile` runs during the scan. */
+interface SyncOptions {
+  /** Runs during the scan. */
+  meanwhile?(): Promise<void>;
+  /** Also waits for the folders of connected nodes, whose first scan may still run. */
+  readonly awaitsPeers?: boolean;
+}
+
+/** Adds a folder, or changes its direction, and waits until it is in sync. */
 export async function syncFolder(
   tree: Tree,
   folder: string,
   path: string,
   direction: FolderRow["direction"],
-  meanwhile?: () => Promise<void>,
+  { meanwhile, awaitsPeers }: SyncOptions = {},
 ): Promise<void> {
   await orderFolder(tree, ["add", folder, path, direction]);
   await meanwhile?.();
-  const row = await orderAndReport(tree, "wait", folder);
+  const row = await orderAndReport(tree, awaitsPeers ? "scan" : "wait", folder);
   const bytes = row?.bytes ?? 0;
   if (bytes > 0) {
     print(

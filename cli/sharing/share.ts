@@ -113,7 +113,7 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
     folder,
     synced?.path ?? `/vol/${name}`,
     direction,
-    () => shareVolume(tree, name, options),
+    { meanwhile: () => shareVolume(tree, name, options) },
   );
 }
 

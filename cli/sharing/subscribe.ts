@@ -172,7 +172,7 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
   if (options.sync !== undefined) {
     const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
-    await syncFolder(tree, realFolder(options.sync), places[0], direction);
+    await syncFolder(tree, realFolder(options.sync), places[0], direction, { awaitsPeers: true });
   }
   if (folder !== undefined) {
     await takeUpFolder(tree, home!, folder, {

@@ -27,7 +27,16 @@ Deno.test({
     await beta.node.run("join", (await node.run("invite")).trim(), "--name", "beta");
     await node.run("share", folder, "--sync", "--as", "v");
     await until("beta hears of it", async () => (await beta.node.status()).volumes.length > 0, WAIT_MS);
-    await beta.node.run("subscribe", "v", "--sync", beta.folder);
+
+    await t.step("subscribe waits for a file that the sender has not read yet", async () => {
+      // A writer holds the file back, as a long scan would.
+      using file = Deno.createSync(`${folder}/late`);
+      const writer = setInterval(() => file.writeSync(randomBytes(1)), 100);
+      const subscribed = beta.node.run("subscribe", "v", "--sync", beta.folder);
+      const isSynced = async () => / synced /.test(await beta.node.run("folder", "ls"));
+      await until("beta has the volume's files", isSynced, WAIT_MS).finally(() => clearInterval(writer));
+      assert.match(await subscribed, /: 1 file,/);
+    });
 
     const write = (name: string, bytes: Uint8Array) => Deno.writeFileSync(`${folder}/${name}`, bytes);
     const spools = () => namesIn(`${node.home}/volumes/v/log`).filter((name) => name.endsWith(".spool"));
@@ -103,14 +112,20 @@ Deno.test({
       Deno.writeTextFileSync(config, `${before}\nmesh: {bytesPerSecond: 500000}\n`);
       await node.run("apply");
       write("slow", randomBytes(100 * MIB));
+      write("killed", randomBytes(40 * MIB));
       await node.run("folder", "scan", folder);
       write("note", randomBytes(10));
       await until("the note arrives", () => existsSync(`${beta.folder}/note`), WAIT_MS);
+      // The new version has the old size, and wins over this deletion before its contents are here.
+      Deno.removeSync(`${beta.folder}/killed`);
+      Deno.writeTextFileSync(`${beta.folder}/reply`, "reply");
+      await until("the reply arrives", () => existsSync(`${folder}/reply`), WAIT_MS / 2);
       assert.ok(!existsSync(`${beta.folder}/slow`));
       assert.notEqual((await node.status()).volumes[0].here?.copies[0].state, "equal");
       Deno.writeTextFileSync(config, before);
       await node.run("apply");
       await becomeEqual();
+      assert.ok(existsSync(`${folder}/killed`));
     });
     for (const { node } of [alpha, beta]) await node.run("volume", "verify", "v");
   },

@@ -5,6 +5,7 @@ import type { Entry, Side } from "../types.ts";
 import { isLockFile } from "./deletion_guard.ts";
 import { isGitCleanup, isNeededByCommits } from "./git.ts";
 import { holdsRules } from "./ignore_rules.ts";
+import { LONG_BYTES } from "./long_jobs.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
@@ -14,12 +15,22 @@ export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<b
   const [entry, base] = [name[side]!, name.base!];
   if (base.kind === "directory" || entry.stamp === base[side].stamp) return true;
   if (base.kind === "file" && entry.size !== base.size) return false;
-  if (side === "tree") return await treeHashes(pass, name, await seeTree(pass, name)) === base.hashes;
+  if (side === "tree") return await isTreeUnchanged(pass, name);
   const local = await seeLocal(pass, name);
   if (local === undefined) return undefined;
   if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
   if (local.hashes !== base.hashes) return false;
   return isSteady(pass, name.path, local) || undefined;
+}
+
+async function isTreeUnchanged(pass: Pass, name: Name): Promise<boolean> {
+  const [seen, base] = [await seeTree(pass, name), name.base!];
+  // Reading new contents would stop the pass until they have arrived. Equal bytes with other cuts count as an edit.
+  if (seen.hashes === undefined && base.size > LONG_BYTES && base.content) {
+    const content = await pass.options.tree.contentOf(seen.entry);
+    if (content) return content.toBase64() === base.content;
+  }
+  return await treeHashes(pass, name, seen) === base.hashes;
 }
 
 /** The other side has deleted a name that `side` still has. */
