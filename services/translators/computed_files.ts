@@ -166,7 +166,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     return Object.fromEntries(
       BESIDE.map((file) => [
         file,
-        { text: async () => await (await computing()).text(name, file), goesAlong: true },
+        { text: async (call: Call) => await (await computing()).text(name, file, call), goesAlong: true },
       ]),
     );
   }

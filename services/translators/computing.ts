@@ -118,7 +118,11 @@ export class Computing {
   }
 
   /** The text of one of the files that stand beside a module's own. */
-  async text(name: string, file: "status" | "status.json" | "stats" | "stats.json" | "log"): Promise<string> {
+  async text(
+    name: string,
+    file: "status" | "status.json" | "stats" | "stats.json" | "log",
+    { user }: Call,
+  ): Promise<string> {
     const health = this.#library.health(name);
     switch (file) {
       case "status":
@@ -130,7 +134,7 @@ export class Computing {
       case "stats.json":
         return jsonText(health.stats);
       case "log":
-        return escapeLines(health.log);
+        return escapeLines(health.logFor(user));
     }
   }
 

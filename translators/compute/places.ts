@@ -1,6 +1,5 @@
-import { type Call, type Entry, type FileServer, NineError, Qt } from "../../9p/mod.ts";
-import { NOT_LISTED } from "./output.ts";
-import { unless } from "../../os/mod.ts";
+import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "../../9p/mod.ts";
+import { errnoOf, unless } from "../../os/mod.ts";
 import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 
 type Server = FileServer<object, unknown>;
@@ -140,7 +139,8 @@ export async function step(
       found = await server.walk(at, next, call);
     } catch (thrown) {
       onLook(`${folderOf(server, at)}${next}`);
-      if (mayMiss && thrown !== NOT_LISTED) return undefined;
+      // Any other error may hide a match, and a result without that input would be wrong.
+      if (mayMiss && errnoOf(thrown) === Errno.ENOENT) return undefined;
       throw thrown;
     }
     if (!(server.qid(found).type & Qt.SYMLINK)) {

@@ -1,3 +1,4 @@
+import type { User } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 
@@ -72,7 +73,7 @@ export class Health {
     wallUs: 0,
     memoryBytesMax: 0,
   };
-  readonly #lines: string[] = [];
+  readonly #lines: { caller: string; text: string }[] = [];
   #hash = "";
   #all = new Streak();
   /** The streak of each user whose last run failed, most recent last. */
@@ -117,7 +118,7 @@ export class Health {
     stats.memoryBytesMax = Math.max(stats.memoryBytesMax, memoryBytes);
     if (reason !== undefined) {
       stats.failures++;
-      this.say(reason);
+      this.#say(reason, caller);
       if (fault) stats.faults++;
     }
     // A run may end when there is a new content already.
@@ -149,14 +150,17 @@ export class Health {
   }
 
   /** Adds a line to the module's log; control characters are the caller's to escape. */
-  say(text: string): void {
+  #say(text: string, caller: string): void {
     const line = text.length > LINE_CHARS_MAX ? `${text.slice(0, LINE_CHARS_MAX)}…` : text;
-    this.#lines.push(`${new Date(this.now()).toISOString()} ${line}\n`);
+    this.#lines.push({ caller, text: `${new Date(this.now()).toISOString()} ${line}\n` });
     if (this.#lines.length > LINES_MAX) this.#lines.shift();
   }
 
-  get log(): string {
-    return this.#lines.join("");
+  /** A failure may quote its input, so users see only their own, the owner all, and a session with scopes none. */
+  logFor({ name, standing, scopes }: Pick<User, "name" | "standing" | "scopes">): string {
+    if (scopes) return "";
+    const shown = this.#lines.filter(({ caller }) => standing === "owner" || caller === name);
+    return shown.map(({ text }) => text).join("");
   }
 
   /** `ready`, or until when it is suspended, and for how many if not for all. */

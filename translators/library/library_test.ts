@@ -223,6 +223,8 @@ Deno.test("Health blames no module for its input, and bounds its log", () => {
     health.ended(outcome("x".repeat(5000)), "h", "alice");
   }
   strictEqual(health.stats.failures, 500);
-  strictEqual(health.log.split("\n").length, 201);
-  match(health.log, /x{2000}…\n/);
+  const owner = { name: "ada", standing: "owner" } as const;
+  strictEqual(health.logFor({ ...owner, scopes: [{ path: "/translators", write: false }] }), "");
+  strictEqual(health.logFor(owner).split("\n").length, 201);
+  match(health.logFor(owner), /x{2000}…\n/);
 });

@@ -53,7 +53,7 @@ export class EachInputs {
     return { node, path: reachable(this.search, node) };
   }
 
-  /** The inputs in a folder, and its folders that have any. `names` lead to it. */
+  /** The inputs in a folder, and its folders that may have any. `names` lead to it. */
   async *list(dir: object, names: readonly string[]): AsyncGenerator<{ name: string; isDirectory: boolean }> {
     const { search, pattern } = this;
     search.onLook(folderOf(search.server, dir));
@@ -62,7 +62,9 @@ export class EachInputs {
       if (!pattern.matches(path, (type & Qt.DIR) !== 0)) continue;
       if (type & (Qt.DIR | Qt.SYMLINK)) {
         const node = await unless(["ENOENT", "ELOOP"], this.#child(dir, path));
-        if (!node || type & Qt.DIR && !await unless(["EACCES"], this.#hasInputs(node, path))) continue;
+        if (!node) continue;
+        // An unreadable folder is listed, so that a recipe over these outputs fails instead of leaving it out.
+        if (type & Qt.DIR && await unless(["EACCES"], this.#hasInputs(node, path)) === false) continue;
       }
       yield { name, isDirectory: (type & Qt.DIR) !== 0 };
     }
