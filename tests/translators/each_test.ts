@@ -63,6 +63,15 @@ interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
     );
   });
 
+  await t.step("sql reduces outputs whose headers differ in letter case", async () => {
+    await put("months/1.csv", "id,Amount\n1,2\n");
+    await put("months/2.csv", "amount,ID\n30,2\n");
+    await put("months/3.csv", "AMOUNT,Amount\n5000,400\n");
+    await put("heads.fn", "each: months/*\npipe: head\n");
+    await put("year.fn", "from: heads/*\npipe: sql:select sum(amount) s from input\n");
+    assert.equal(await cat("year"), "s\n432\n");
+  });
+
   await t.step("compute names the inputs that failed, and resumes", async () => {
     for (const name of ["1", "2", "3"]) await put(`job/in/${name}`, name === "2" ? "bad" : gzipSync(name));
     await put("job/out.fn", "each: in/*\npipe: gunzip\n");

@@ -1,6 +1,6 @@
 //! Loads the input: the table `input` has the rows of all files, and the view `inputN` those of file N.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use data::{Columns, Table};
 use database::quoted;
@@ -21,8 +21,7 @@ pub fn load<'a>(
     query: &Query,
 ) -> Result<Vec<Column<'a>>, Failure> {
     let mut all = Columns::default();
-    let places: Vec<Vec<usize>> =
-        files.iter().map(|file| file.names.iter().map(|name| all.place(name)).collect()).collect();
+    let places: Vec<Vec<usize>> = files.iter().map(|file| places_of(file, &mut all)).collect();
     let count = all.names.len();
     if count > COLUMNS_MAX {
         return Err(Failure::input(format!("The input has {count} columns; the limit is {COLUMNS_MAX}")));
@@ -47,6 +46,18 @@ pub fn load<'a>(
         insert(connection, number, file, &own).map_err(Failure::input)?;
     }
     Ok(columns)
+}
+
+/// SQL does not tell `amount` from `Amount`, so a name joins an earlier file's column in any letter case.
+fn places_of(file: &Table, all: &mut Columns) -> Vec<usize> {
+    let own: HashSet<&String> = file.names.iter().collect();
+    let known = all.names.iter().enumerate().rev();
+    let mut free: HashMap<String, usize> = known.map(|(at, name)| (name.to_ascii_lowercase(), at)).collect();
+    for exact in all.names.iter().filter(|name| own.contains(name)) {
+        free.remove(&exact.to_ascii_lowercase());
+    }
+    let place = |name: &String| free.remove(&name.to_ascii_lowercase()).unwrap_or_else(|| all.place(name));
+    file.names.iter().map(place).collect()
 }
 
 /// A declared type makes SQLite convert the other side of a comparison.
