@@ -258,7 +258,12 @@ export class Session {
     if (gone) return this.#gone(gone, "theirs");
     this.#gossip.compare(peer.statements);
     this.#repairs = new RepairBatches(this.#store);
-    this.#pending = this.#repairs.next();
+    this.#pending = this.#nextRepair(this.#meeting);
+  }
+
+  /** Where large contents may wait, new records go before them. */
+  #nextRepair({ receiving }: Meeting): PendingRecords | undefined {
+    return this.#store.nowMs && !receiving.isThrough ? undefined : this.#repairs?.next();
   }
 
   #refusedBy({ code, author, number, reason }: Refuse): void {
@@ -293,7 +298,7 @@ export class Session {
   async #advance(): Promise<void> {
     while (this.#meeting && !this.#ending && !this.#forks.isOpen) {
       const { receiving } = this.#meeting;
-      this.#pending ??= this.#repairs?.next();
+      this.#pending ??= this.#nextRepair(this.#meeting);
       if (!this.#pending) {
         if (receiving.isThrough) this.#noteUnsent(this.#meeting);
         const batch = receiving.next();
