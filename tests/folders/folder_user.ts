@@ -51,7 +51,8 @@ export class FolderUser {
   readonly #fresh = new Set<string>();
   #count = 0;
 
-  constructor(readonly name: string, readonly folder: string, readonly random: Random) {}
+  /** `own`: a directory, with its slash, that the user stays in. */
+  constructor(readonly name: string, readonly folder: string, readonly random: Random, readonly own = "") {}
 
   /** The folder has been in sync with its node since the last step, so all its contents are promised for good. */
   rested(): void {
@@ -66,7 +67,7 @@ export class FolderUser {
     const [dir, otherDir] = [0, 1].map(() => random.pick(DIRECTORIES.slice(1)).slice(0, -1));
     const line = random.below(LINES);
     const mark = `${this.name} ${++this.#count}`;
-    const at = (path: string) => `${this.folder}/${path}`;
+    const at = (path: string) => `${this.folder}/${this.own}${path}`;
     const text = encoder.encode(Array.from({ length: LINES }, (_, i) => `${mark} line ${i}\n`).join(""));
     const save = (path: string, bytes: Uint8Array, write = () => Deno.writeFileSync(at(path), bytes)) => {
       Deno.mkdirSync(dirname(at(path)), { recursive: true });
@@ -131,7 +132,7 @@ export class FolderUser {
 
   #destroys(path: string): void {
     tolerantly(() => {
-      const digest = digestOf(Deno.readFileSync(`${this.folder}/${path}`));
+      const digest = digestOf(Deno.readFileSync(`${this.folder}/${this.own}${path}`));
       if (this.#fresh.delete(digest)) this.promised.delete(digest);
     });
   }

@@ -23,8 +23,10 @@ export class SharedFolders {
   ): Promise<SharedFolders> {
     const random = new Random(seed);
     const nodes = machines.map(({ node }) => node);
+    // 16372cea loses the conflict files of a removed file (CHANGELOG.md), so with a release the users make no conflicts.
+    const areApart = nodes.some(({ options }) => options.launcher !== undefined);
     const users = machines.map(({ node, folder }) =>
-      new FolderUser(node.name, folder, new Random(random.below(2 ** 31)))
+      new FolderUser(node.name, folder, new Random(random.below(2 ** 31)), areApart ? `${node.name}/` : "")
     );
     for (const [i, node] of nodes.entries()) {
       const { folder } = users[i];
