@@ -93,7 +93,7 @@ async function writtenDatabases(node: GalleryNode): Promise<void> {
       with recursive n(i) as (select 1 union all select i + 1 from n where i < 500)
       insert into t select 'old', printf('%500d', i) from n`);
     assert.deepEqual(await values(), new Set(["state", "old"]), mode);
-    database.exec("begin; update t set state = 'new'");
+    database.exec("pragma shrink_memory; begin; update t set state = 'new'");
     const written = await Deno.readFile(mode === "wal" ? `${file}-wal` : file);
     assert.ok(new TextDecoder().decode(written).includes("new"));
     assert.deepEqual(await values(), new Set(["state", "old"]), mode);

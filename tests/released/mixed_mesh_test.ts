@@ -72,21 +72,26 @@ interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, mis
     }
   });
 
-  await test.step(`a folder and a vault of ${VAULT_RELEASE} go on after an upgrade, and after a rollback`, async () => {
+  await test.step(`a folder and a vault of ${VAULT_RELEASE} go on in an update on trial, and after its rollback`, async () => {
     const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
     await Deno.mkdir(folder);
     for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
     await last.run("folder", "add", folder, "/vol/last/plans");
     await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
     for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
-      await last.stop();
+      await last.stop("SIGKILL");
       // Without its index, the folder would get the removed file back, and a conflict for the edit.
       await Deno.remove(`${folder}/gone-${round}`);
       await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
+      // The release has to understand the base that the trial made for a large file.
+      await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
       last.launcher = launcher;
-      await last.start();
+      await last.start(["env", "LUX9_HELD_FORMAT=7"]);
       await last.run("folder", "scan", folder);
-      assert.equal(await last.run("ls", "/vol/last/plans"), round === 0 ? "edited\ngone-1\n" : "edited\n");
+      assert.equal(
+        await last.run("ls", "/vol/last/plans"),
+        round === 0 ? "edited\ngone-1\nlarge\n" : "edited\nlarge\n",
+      );
       await last.run("vault", "sync");
       await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
     }
