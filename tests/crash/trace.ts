@@ -138,6 +138,9 @@ function* steps(
         return;
       }
       break;
+    case "sync_file_range":
+      // It only starts writing, which the kernel may do at any time, and promises nothing.
+      return;
     case "io_uring_setup":
       throw new Error("The process writes by io_uring, which strace does not see");
   }
