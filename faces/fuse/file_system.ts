@@ -9,9 +9,9 @@ import {
   NineError,
   S,
 } from "../../9p/mod.ts";
-import { KernelCache } from "./kernel_cache.ts";
+import { isMadeUp, KernelCache } from "./kernel_cache.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
-import { abi, type Opcode } from "./kernel/abi.ts";
+import { abi, Opcode } from "./kernel/abi.ts";
 import type { Device } from "./kernel/device.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "./kernel/request.ts";
 import type { Packet } from "./kernel/struct.ts";
@@ -20,6 +20,7 @@ import { Locks } from "./locks.ts";
 import { Moves } from "./moves.ts";
 import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
+import { AttributeNames } from "./attribute_names.ts";
 
 /** A file server with every operation, as a remote tree and a direct session are. */
 export type Server =
@@ -39,6 +40,7 @@ const RETRYING_MAX = 4096;
 export class FileSystem {
   readonly cache: KernelCache;
   readonly lengths: Lengths;
+  readonly attributeNames: AttributeNames;
   /** Whether the kernel maps files that bypass the page cache, as it does since Linux 6.6. */
   mapsDirectFiles = false;
   readonly locks: Locks;
@@ -67,10 +69,17 @@ export class FileSystem {
     this.lengths = new Lengths(device, () => !this.isBorrowed);
     this.cache = new KernelCache(server, inodes, device, this.lengths);
     this.locks = new Locks(server);
+    this.attributeNames = new AttributeNames(server, this.cache);
   }
 
   get showsWholeNode(): boolean {
     return this.isNode && this.rootPath === "";
+  }
+
+  /** Whether the directory is below `/n`, where the node passes each request on to another machine. */
+  isDistant(dir: Inode | undefined): boolean {
+    if (!dir || !this.isNode || this.cache.watchedSec(dir) > 0) return false;
+    return (this.rootPath + (this.inodes.pathOf(dir) ?? "")).startsWith("/n/");
   }
 
   /** Asks for a name. The reply must reach the kernel, which then holds a reference. */
@@ -79,9 +88,13 @@ export class FileSystem {
     try {
       // First: a host folder is watched from that question on.
       const learning = this.cache.learn(dir, call);
-      const node = await this.server.walk(dir.node, name, call);
+      const isDistant = this.isDistant(dir);
+      const node =
+        await (isDistant ? this.#walkFar(dir, name, call) : this.server.walk(dir.node, name, call));
       if (learning) await learning;
       const inode = await this.enter({ dir, name, node }, undefined, call);
+      // The node answers this itself. Without it, the kernel would ask for the attributes again.
+      if (isDistant && inode.isDirectory) await this.cache.learn(inode, call);
       if (inode.opens.length > 0) await this.lengths.admit(inode, inode.attr.size);
       return this.entry(inode, epoch);
     } catch (thrown) {
@@ -93,6 +106,21 @@ export class FileSystem {
       if (errnoOf(thrown) === Errno.ENOENT) this.inodes.unlink(dir, name);
       throw thrown;
     }
+  }
+
+  /** A getattr behind the walk would be a second round trip there, so a known file is asked for at the same time. */
+  async #walkFar(dir: Inode, name: string, request: Request): Promise<object> {
+    const [known, call] = [dir.children?.get(name), { user: request.user, signal: request.signal }];
+    const asking = known && !isMadeUp(known.attr)
+      ? Promise.try(() => this.server.getattr(known.node, undefined, call)).catch(() => undefined)
+      : undefined;
+    const node = await this.server.walk(dir.node, name, call);
+    if (request.header.opcode === Opcode.READDIRPLUS) this.attributeNames.ask(node);
+    const [attr, { path, version }] = [await asking, this.server.qid(node)];
+    if (node === known?.node && attr?.qid.path === path && attr.qid.version === version) {
+      request.seen?.set(node, attr);
+    }
+    return node;
   }
 
   /** The inode of a name, with fresh attributes and one more reference. */

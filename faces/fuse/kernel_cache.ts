@@ -27,7 +27,7 @@ export class KernelCache {
   /** Counts invalidations. An answer that one has overtaken is not cached. */
   epoch = 0;
   /** Counts this mount's own changes. */
-  #changes = 0;
+  changes = 0;
   /** The seconds of a directory's lease, 0 where it is not watched; undefined while the node's reports are not read. */
   #watched: WeakMap<Inode, number> | undefined;
   readonly #slots = new Slots(INVALIDATING_MAX);
@@ -63,7 +63,7 @@ export class KernelCache {
 
   /** Changes whenever attributes may have changed. */
   get stamp(): number {
-    return this.epoch + this.#changes;
+    return this.epoch + this.changes;
   }
 
   /** A change through this mount has ended. Attributes that came with it are kept, if nothing else has happened since `stamp`. */
@@ -72,7 +72,7 @@ export class KernelCache {
     // A change of a file does not change its directory.
     const dir = inode.isDirectory ? undefined : inode.dentries[0]?.dir;
     if (dir?.stamp === this.stamp) dir.stamp++;
-    this.#changes++;
+    this.changes++;
     if (!attr || !isAlone || !isSameFile(inode.attr, attr) || isMadeUp(attr)) return;
     inode.attr = attr;
     inode.stamp = this.stamp;
@@ -81,7 +81,7 @@ export class KernelCache {
 
   /** A change through this mount has failed, and may be done in part. */
   failed(): void {
-    this.#changes++;
+    this.changes++;
   }
 
   /** Whether `inode.attr` is as good as a new answer. */

@@ -3,6 +3,7 @@ import type { Inode } from "./inodes.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { ReadAhead } from "./read_ahead.ts";
 import type { WaitingReads } from "./waiting_reads.ts";
+import type { NewContents } from "./lag/new_contents.ts";
 
 /** A file that the kernel has open. */
 export class OpenFile {
@@ -16,6 +17,8 @@ export class OpenFile {
   syncsAtClose = false;
   /** Of a stored file that is only read. */
   ahead: ReadAhead | undefined;
+  /** Of a file that was created through it, on a mount that may lag. */
+  created: NewContents | undefined;
   /** Of a computed file or a control file: the attributes of these contents, and the connection on which they were checked. */
   fixed: { readonly attr: Attr; connections: number } | undefined;
   waiting: WaitingReads | undefined;
@@ -48,6 +51,8 @@ export class OpenFile {
 
   /** The bytes may be a part of `into`. */
   async read(offset: number, into: Uint8Array, call: Call): Promise<Uint8Array> {
+    const known = this.created?.bytes;
+    if (known) return known.subarray(offset, offset + into.length);
     const read = this.server.read!(this.node, this.handle, offset, into, call);
     return typeof read === "number" ? into.subarray(0, read) : await read;
   }

@@ -54,6 +54,7 @@ const READING: ReadonlySet<number> = new Set([
   Opcode.READLINK,
   Opcode.READ,
   Opcode.GETXATTR,
+  Opcode.LISTXATTR,
   Opcode.FLUSH,
   Opcode.RELEASE,
   Opcode.OPENDIR,

@@ -71,6 +71,9 @@ export async function listFrom(
   if (handle.life.client.dialect !== "9P2000.L") {
     return await listClassic(handle, Number(cookie), max, signal);
   }
+  // A node reads on to fill its reply, so it has met the end before its client asks for it.
+  const last = handle.page;
+  if (cookie !== 0 && last?.cookie === cookie && last.entries.length === 0) return [];
   let at = cookie;
   while (true) {
     const page = await readPage(handle.file, at, bytes, signal);

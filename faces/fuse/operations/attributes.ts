@@ -20,6 +20,9 @@ import { TREE_PATH_XATTR } from "../tree_path.ts";
 const CAPABILITY_XATTR = "security.capability";
 const NO_CAPABILITY = new NineError("ENODATA", "A mount shows no file capabilities");
 const XATTR_REPLACE = 2;
+/** The attributes that `ls -l` looks for. */
+const PROBED = /^(security\.selinux|system\.posix_acl_(access|default))$/;
+const NO_SUCH = new NineError("ENODATA", "The file has no such attribute");
 
 /** Attributes, extended attributes, and statfs. */
 export function attributeOperations(fs: FileSystem): Operations {
@@ -93,7 +96,14 @@ export function attributeOperations(fs: FileSystem): Operations {
       if (fs.cache.isRecent(inode) && fs.lengths.isSafe(inode, inode.attr.size)) {
         return attrReply(inode, inode.attr, fs.cache.epoch);
       }
-      return getattr(request, inode, fileOf(inode, getattr_flags & Fuse.GETATTR_FH, fh));
+      const file = fileOf(inode, getattr_flags & Fuse.GETATTR_FH, fh);
+      // A read or a seek asks with a handle, and needs only the length. stat(2) asks without one.
+      const size = file?.created?.bytes?.length;
+      if (size !== undefined && fs.lengths.isSafe(inode, size)) {
+        fs.lengths.told(inode, size);
+        return (out) => fs.putAttr(out.put(abi.attr_out, {}), { ...inode.attr, size });
+      }
+      return getattr(request, inode, file);
     },
     async SETATTR(request, inode) {
       const wanted = request.take(abi.setattr_in);
@@ -128,13 +138,17 @@ export function attributeOperations(fs: FileSystem): Operations {
     async GETXATTR(request, inode) {
       const [{ size }, name] = [request.take(abi.getxattr_in), request.name()];
       if (name === CAPABILITY_XATTR) throw NO_CAPABILITY;
+      if (PROBED.test(name) && (await fs.attributeNames.of(inode.node))?.includes(name) === false) {
+        throw NO_SUCH;
+      }
       const path = name === TREE_PATH_XATTR && fs.isNode ? fs.inodes.pathOf(inode) : undefined;
       if (path !== undefined) return sized(new TextEncoder().encode(fs.rootPath + path || "/"), size);
       return sized(await getxattr(request, inode, name), size);
     },
     async LISTXATTR(request, inode) {
       const { size } = request.take(abi.getxattr_in);
-      const names = await fs.through(inode, undefined, (node) => server.listxattr(node, request));
+      const names = await fs.attributeNames.of(inode.node) ??
+        await fs.through(inode, undefined, (node) => server.listxattr(node, request));
       const shown = names.filter((name) => name !== CAPABILITY_XATTR);
       return sized(concatenate(shown.flatMap((name) => [bytesOfName(name), Uint8Array.of(0)])), size);
     },

@@ -23,10 +23,11 @@ import { abi, Fopen, Fuse, PAGE_BYTES } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
-import { RecentOpens } from "../recent_opens.ts";
+import { RecentOpens } from "../lag/recent_opens.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
 import { checkSameResult, isSnapshot, prepareMadeUp } from "./made_up.ts";
 import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
+import { NewContents } from "../lag/new_contents.ts";
 
 /** The flags that are the server's affair. O_SYNC and O_NONBLOCK come with each request. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND;
@@ -142,7 +143,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       // An open changes the attributes of a truncated or computed file. For other files, all requests go out
       // at once.
       const isPlain = !(flags & O.TRUNC) && !isMadeUp(inode.attr);
-      if (!isPlain) request.seen = undefined;
+      if (!isPlain || fs.isDistant(inode.dentries.at(-1)?.dir)) request.seen = undefined;
       if (flags & O.TRUNC) await fs.lengths.settled(inode);
       using _cutting = flags & O.TRUNC ? fs.lengths.cutting(inode) : undefined;
       if (flags & O.TRUNC) {
@@ -192,7 +193,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       try {
         await handOver(fs, request, node, mode);
         const inode = await fs.enter({ dir, name, node }, handle, request);
-        const open = opened(new OpenFile(server, inode, node, handle, kept), inode.attr, true);
+        const file = new OpenFile(server, inode, node, handle, kept);
+        if (mayLag && canRead(kept) && inode.attr.size === 0 && !isMadeUp(inode.attr)) {
+          file.created = new NewContents(inode);
+        }
+        const open = opened(file, inode.attr, true);
         return (out) => {
           fs.entry(inode, epoch)(out);
           open(out);
@@ -280,6 +285,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         inode.writes++;
         if (file.stream) file.stream.written += done;
       }
+      if (!appends && done === size) file.created?.wrote(offset, data);
       // O_SYNC, O_DSYNC, and RWF_SYNC or RWF_DSYNC of this call. After a cached write the kernel sends FSYNC itself.
       if (file.isDirect && !isMapped && flags & O.DSYNC) {
         await server.fsync(file.node, handle, !(flags & O.SYNC), request);

@@ -13,7 +13,7 @@ import { type FileSystem, type Operations, stale } from "../file_system.ts";
 import type { Dentry, Inode } from "../inodes.ts";
 import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
-import { LAG_SEC } from "../recent_opens.ts";
+import { LAG_SEC } from "../lag/recent_opens.ts";
 import { creationOf, handOver } from "./creation.ts";
 
 /** Finding, making, moving and removing names. */

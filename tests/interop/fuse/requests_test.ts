@@ -97,4 +97,19 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
       assert.equal(await inMount(`cd self/volume; ${links}`), "3\n4\n5\n4\nnew");
     },
   );
+
+  await t.step({
+    name: "below /n, a listing brings the names of extended attributes, and a change drops them",
+    ignore: rigMissing("python3") !== undefined,
+    async fn() {
+      await rig.lux9("import", rig.address, "/n/self");
+      let round = 0;
+      const listed = (code: string) =>
+        `mkdir volume/far${++round}; (cd volume/far${round}; touch $(seq 10)); cd n/self/volume/far${round}
+python3 -c 'from os import *; names = listdir(); ${code}'`;
+      const probes = () => count("Rxattrwalk", listed("[listxattr(name) for name in names * 10]"));
+      await until(async () => await probes() < 50, "the names are asked for once");
+      assert.equal(await inMount(listed('setxattr("1", "user.a", b"1"); print(*listxattr("1"))')), "user.a");
+    },
+  });
 });

@@ -1,5 +1,5 @@
-import type { Inode } from "./inodes.ts";
-import type { OpenFile } from "./open_file.ts";
+import type { Inode } from "../inodes.ts";
+import type { OpenFile } from "../open_file.ts";
 
 /** How long after its real open a file may be used again, and how long a missing name stays missing. */
 export const LAG_SEC = 1;
