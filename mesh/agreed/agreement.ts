@@ -147,7 +147,13 @@ export class Agreement {
     try {
       if (output.replaces) await journal.replace(output.write);
       else if (journal.isSpent) await journal.replace(replica.snapshot());
-      else if (output.write.length > 0) await journal.append(output.write);
+      else if (output.write.length > 0) {
+        // The blocks of others promise nothing until this node votes for them, and that vote is synced.
+        const canWait = output.write.every((entry) =>
+          entry.kind === "block" && entry.block.author !== this.host.identity.key
+        );
+        await journal.append(output.write, canWait);
+      }
       this.#diskError = undefined;
     } catch (thrown) {
       // Nothing is sent. The replica repeats its messages once a whole journal has been written.

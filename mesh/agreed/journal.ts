@@ -68,8 +68,8 @@ export class Journal {
     return { entries, isFresh: entries.length === 0, damage: isDamaged ? damage : undefined };
   }
 
-  /** Resolves when the entries are on disk. After a failure the journal is spent. */
-  async append(entries: readonly Entry[]): Promise<void> {
+  /** Resolves when the entries are on disk; with `canWait`, the next write syncs them. After a failure the journal is spent. */
+  async append(entries: readonly Entry[], canWait = false): Promise<void> {
     const file = this.#file!;
     const slice = new Slice();
     try {
@@ -83,7 +83,7 @@ export class Journal {
         text = "";
         if (!isLast) await slice.breathe();
       }
-      await file.sync();
+      if (!canWait) await file.sync();
     } catch (thrown) {
       this.close();
       throw thrown;

@@ -25,7 +25,7 @@ function row<K extends string, S extends z.ZodRawShape>(kind: K, shape: S) {
 }
 
 /** The changes that a block can hold. `id` is a random name that the author gives to each change. */
-export const CHANGE = z.discriminatedUnion("kind", [
+export const CHANGE = z.compile(z.discriminatedUnion("kind", [
   // Where `base` does not hold, the text is kept beside the file. Where a condition does not hold, nothing happens.
   row("write", {
     path: PATH,
@@ -67,7 +67,7 @@ export const CHANGE = z.discriminatedUnion("kind", [
     drop: z.object({ name: LEASE, fence: COUNT, renewal: COUNT.optional() }).optional().catch(undefined),
   }),
   row("withdraw", { change: HASH }),
-]);
+]));
 
 export type Change = z.infer<typeof CHANGE>;
 export type Of<K extends Change["kind"]> = Extract<Change, { kind: K }>;
@@ -75,7 +75,7 @@ export type Of<K extends Change["kind"]> = Extract<Change, { kind: K }>;
 export type Unnamed<C = Change> = C extends unknown ? Omit<C, "id"> : never;
 
 /** `seen`: the author knows how its blocks up to this number came out. */
-const PAYLOAD = z.object({ seen: COUNT, changes: z.array(CHANGE) });
+const PAYLOAD = z.compile(z.object({ seen: COUNT, changes: z.array(CHANGE) }));
 type Payload = z.infer<typeof PAYLOAD>;
 const payloads = new WeakMap<Block, Payload | undefined>();
 

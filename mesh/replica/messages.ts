@@ -31,7 +31,7 @@ const CERTIFICATE = z.object({
 
 const BLOCK = HEADER.extend({ payload: z.string().max(PAYLOAD_LENGTH_MAX) });
 
-const MESSAGE = z.discriminatedUnion("kind", [
+const MESSAGE = z.compile(z.discriminatedUnion("kind", [
   // Follows all votes that the sender holds.
   row("hello", {
     height: HEIGHT,
@@ -54,7 +54,7 @@ const MESSAGE = z.discriminatedUnion("kind", [
     isDifference: z.boolean(),
     isLast: z.boolean(),
   }),
-]);
+]));
 
 const ANNOUNCEMENT = z.discriminatedUnion("kind", [
   row("blocks", { blocks: list(BLOCK, ANNOUNCED_MAX) }),
