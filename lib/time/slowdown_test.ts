@@ -21,3 +21,12 @@ Deno.test("Slowdown follows late beats at once, up to a limit, and recovers slow
   assert.ok(factors[10] > 5);
   assert.equal(factors.at(-1), 1);
 });
+
+Deno.test("Slowdown knows a starved thread before the first beat, and tells it from a busy or an idle one", () => {
+  const factors = [[980, 20_000], [500, 500], [0.1, 8]].map(([runMs, waitMs]) => {
+    const slowdown = new Slowdown(() => ({ runMs, waitMs }));
+    slowdown.countWaits();
+    return slowdown.factor;
+  });
+  assert.deepEqual(factors, [10, 1, 1]);
+});

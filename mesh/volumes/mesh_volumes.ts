@@ -23,6 +23,10 @@ import { MeshVolume } from "./mesh_volume.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
+import { slowdown } from "../../lib/time/slowdown.ts";
+
+const GATHER_MS_PER_MEMBER = 40;
+const GATHER_MS_MIN = 1000;
 
 const OPENING_MS = 5000;
 const LOOK_MS = 100;
@@ -43,6 +47,7 @@ export class MeshVolumes implements MeshPart {
     fulfil: (subscription) => this.#fulfil(subscription),
   });
   readonly #options: MeshVolumesOptions;
+  #gathering: ReturnType<typeof setTimeout> | undefined;
   readonly #mesh: RunningMesh;
   readonly #host: VolumeHost;
   readonly #open = new Map<OperationId, MeshVolume>();
@@ -234,8 +239,14 @@ export class MeshVolumes implements MeshPart {
     this.declared.retry();
   }
 
+  /** Each arrival moves the tree of holders, and new branches are dialled. So an overloaded node gathers arrivals. */
   met(): void {
-    this.changed();
+    const gatherMs = (slowdown.factor - 1) * GATHER_MS_PER_MEMBER * this.#options.mesh.kept.members.length;
+    if (gatherMs < GATHER_MS_MIN) return void this.changed();
+    this.#gathering ??= setTimeout(() => {
+      this.#gathering = undefined;
+      this.changed();
+    }, gatherMs).unref();
   }
 
   lost(): void {

@@ -26,6 +26,8 @@ export interface MembersOptions {
 /** A link that this node has dialled and does not want is kept for so many beats after its last use. */
 const LINGER_BEATS = 6;
 const SETTLE_BEATS = 0.5;
+/** For each step of its slowdown, a node in a large mesh dials only its usual neighbours for so many beats after the mesh last filled. */
+const CALM_BEATS = 10;
 /** Neighbours that go within so many beats were lost at once. */
 const AT_ONCE_BEATS = 5;
 
@@ -44,10 +46,14 @@ export class Members {
   #edges: ReadonlySet<Key> = new Set();
   #beatAt = performance.now();
   #awakeAt = 0;
+  /** The most members that were there since the start, and when that number last grew. */
+  #growth = { there: 0, at: performance.now() };
 
   constructor(options: MembersOptions) {
     this.#options = options;
     const { beatMs } = options;
+    const isCalm = () => this.#isCalm;
+    slowdown.countWaits();
     this.#overlay = new Overlay({
       ...options,
       get holdMs(): number {
@@ -55,7 +61,7 @@ export class Members {
       },
       lingerMs: LINGER_BEATS * beatMs,
       get settleMs(): number {
-        return (slowdown.factor - 1 + SETTLE_BEATS) * beatMs;
+        return isCalm() ? Infinity : (slowdown.factor - 1 + SETTLE_BEATS) * beatMs;
       },
     });
   }
@@ -135,6 +141,7 @@ export class Members {
     this.#edges = new Set(contacts.filter(({ isEdge }) => isEdge).map(({ key }) => key));
     this.#noteLosses(before, now);
     const { there, wanted } = this.#plan = this.#overlay.plan({ links: this.#edges, isOpen }, now);
+    if (there.size > this.#growth.there) this.#growth = { there: there.size, at: now };
     const news: Contact[] = [];
     let hasNewNeighbours = false;
     for (const contact of contacts) {
@@ -164,14 +171,22 @@ export class Members {
   found(contact: Contact): void {
     contact.redialler.retry();
     const isAlone = this.#edges.size === 0 && this.#dialling < this.#options.degree;
-    if (isAlone && !contact.isThere && !contact.isWanted) void contact.redialler.dial();
+    if (isAlone && !this.#isCalm && !contact.isThere && !contact.isWanted) void contact.redialler.dial();
   }
 
   get #dialling(): number {
     return [...this.contacts.values()].filter(({ redialler }) => redialler.isDialling).length;
   }
 
+  /** After a power cut the neighbours are starting too, and stand-ins for them would take their processor time. */
+  get #isCalm(): boolean {
+    const { degree, beatMs } = this.#options;
+    return this.contacts.size > 2 * degree &&
+      performance.now() - this.#growth.at < (slowdown.factor - 1) * CALM_BEATS * beatMs;
+  }
+
   #sweep(): void {
+    if (this.#isCalm) return;
     const absent = [...this.contacts.values()]
       .filter(({ key, isThere, redialler }) => !isThere && redialler.isIdle && this.#options.book.has(key));
     if (absent.length === 0) return;

@@ -1,6 +1,7 @@
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import type { Contact } from "./contact.ts";
 import type { Key } from "../types.ts";
+import { slowdown } from "../../../lib/time/slowdown.ts";
 
 const AT_ONCE = 8;
 /** A member that took no direct stream is tried again after this long. */
@@ -29,6 +30,8 @@ export class WayChecks {
       contact.isThere && isInDoubt(contact) &&
       performance.now() - (this.#triedAt.get(contact) ?? -Infinity) > AGAIN_MS;
     const due = [...this.contacts.values()].filter(isDue);
+    // Each look at an overloaded mesh would cost a handshake with every member.
+    if (due.length > AT_ONCE && slowdown.factor >= 2) return;
     await mapConcurrently(due.reverse(), AT_ONCE, async (contact) => {
       await this.probe(contact.key).catch(() => this.#triedAt.set(contact, performance.now()));
     });

@@ -53,6 +53,7 @@ export class Links {
       const port = bridge(stream);
       post({ type: "incoming", key, stream: { port, address } }, [port]);
     }, { maxInboundStreams: STREAMS_MAX, maxOutboundStreams: STREAMS_MAX });
+    slowdown.countWaits();
     setInterval(() => links.#beat(), settings.beatMs);
     return links;
   }
