@@ -50,13 +50,13 @@ export class LabNode {
   }
 
   /** `program` stands in front of the launcher and its words. */
-  async start(program: readonly string[] = []): Promise<void> {
+  async start(program: readonly string[] = [], { startMs }: { startMs?: number } = {}): Promise<void> {
     await Deno.mkdir(this.home, { recursive: true });
     const { yaml, degree } = this.options;
     const env = degree && { LUX9_TEST_DEGREE: String(degree) };
     const before = [...this.lab.network.on(this.host), ...program];
     const { home, launcher } = this;
-    this.#running = await TestNode.start({ home, yaml, data: "volume", before, launcher, env });
+    this.#running = await TestNode.start({ home, yaml, data: "volume", before, launcher, env, startMs });
   }
 
   async stop(signal: Deno.Signal = "SIGTERM"): Promise<void> {

@@ -29,6 +29,8 @@ export interface NodeOptions {
   /** What `/data` of a new home is, unless `yaml` says so: a folder of this machine, or the volume that others have. */
   readonly data?: "folder" | "volume";
   readonly env?: Readonly<Record<string, string>>;
+  /** How long the start may take. */
+  readonly startMs?: number;
 }
 
 export interface Ended {
@@ -88,7 +90,7 @@ export class TestNode implements AsyncDisposable {
   static async start(options: NodeOptions = {}): Promise<TestNode> {
     const node = await TestNode.#spawn(options);
     const ready = node.#stdout.has("serves your tree");
-    const outcome = await within(START_MS, Promise.race([ready, node.ended]));
+    const outcome = await within(options.startMs ?? START_MS, Promise.race([ready, node.ended]));
     if (outcome === true) return node;
     await node[Symbol.asyncDispose]();
     throw new Error(`The node did not start: ${JSON.stringify(outcome ?? node.#stderr.text)}`);

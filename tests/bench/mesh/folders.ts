@@ -14,6 +14,7 @@ import {
   waitUntil,
 } from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
+import { makeFar } from "../far_link.ts";
 
 export interface FolderOptions {
   /** The start of the names of the parts that are measured. */
@@ -54,6 +55,7 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
     const subjects: FolderSubject[] = [lux9Folders(lab), ...syncthing ? [syncthing] : []];
     if (round % 2 === 1) subjects.reverse();
     for (const [name, part] of parts) {
+      if (name === "folder-far") await makeFar(lab.network);
       for (const subject of subjects) {
         const top = `${lab.network.folder}/${subject.name}`;
         const [source, target] = [`${top}/from/${name}`, `${top}/to/${name}`];
@@ -160,6 +162,16 @@ const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
       const last = changed.subarray(-16);
       await waitUntil("the change is there", () => holds(pathOfFile(target, 0), offset + MIB - 16, last), 5);
     });
+  },
+
+  /** The link stays slow, so this part comes last. */
+  async "folder-far"(turn) {
+    await fill(turn, 500, 50_000);
+    await turn.time(
+      "folders: 500 files of 50 kB, at 50 ms and 20 Mbit/s",
+      AHEAD,
+      () => firstCopy(turn, 500, 50_000),
+    );
   },
 };
 

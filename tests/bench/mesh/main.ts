@@ -1,7 +1,7 @@
 /**
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
- *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|reads|nodes] [--rounds N]
+ *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|folder-far|reads|nodes] [--rounds N]
  *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
  *                          [--syncthing-fsync] [--rest SECONDS]
  *

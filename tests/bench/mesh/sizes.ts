@@ -3,6 +3,7 @@ import { Files } from "../../mesh/files.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { median, table } from "../report.ts";
 import { pause, waitUntil } from "./subject.ts";
+import { catchUpInTurn, connectionsOf, cpuMsOf, powerCut } from "./power_cut.ts";
 
 /** The state Workers end after this long instead of five minutes, so that the benchmark need not wait for that. */
 const WORKER_REST_MS = 30_000;
@@ -10,14 +11,21 @@ const WORKER_REST_MS = 30_000;
 const REST_MS = 75_000;
 const IDLE_MS = 20_000;
 const CHANGES = 9;
-const BUSY_PART_MAX = 0.9;
+
 /** How often a node is asked for a change. The questions take processor time from the nodes. */
 const LOOK_MS = 50;
-const TICKS_A_SECOND = 100;
 
 /** The figures of one size: a value for each node, or for each change. */
 type Cost = Record<
-  "sockets" | "atRest" | "processor" | "coldMs" | "changeMs" | "changeCpuMs" | "awake" | "afterBulk",
+  | "sockets"
+  | "atRest"
+  | "processor"
+  | "coldMs"
+  | "changeMs"
+  | "changeCpuMs"
+  | "awake"
+  | "afterBulk"
+  | "powerCutSec",
   number[]
 >;
 
@@ -53,6 +61,13 @@ const ROWS: readonly Row[] = [
   { of: "coldMs", what: "the first change, which starts all Workers", unit: " ms" },
   { of: "awake", what: "resident memory while the Worker stays", unit: " MB" },
   { of: "afterBulk", what: "resident memory at rest after bulk", unit: " MB" },
+  {
+    of: "powerCutSec",
+    what: "settled after all were killed and start at once",
+    unit: " s",
+    target: "≤ 180 s",
+    isMet: atMost(180),
+  },
 ];
 
 /** Makes a mesh of each size. The bulk is copied in the last. */
@@ -79,12 +94,10 @@ export async function costOfSizes(
   return { table: table(head, rows), isMet: !verdicts.includes(false) };
 }
 
-/** Each arrival costs all running nodes some time, and they share one machine. So they are set up alone, and started in turn. */
+/** Each arrival costs all running nodes some time, and they share one machine. So they are set up alone. */
 async function grow(lab: Lab, size: number): Promise<void> {
-  const tell = (step: string) => console.error(`${new Date().toISOString()} ${step}`);
   const invitation = (await lab.nodes[0].run("invite", "--uses", "1000")).trim();
   const names = Array.from({ length: size - 2 }, (_, i) => `node${i + 2}`);
-  tell(`setting up ${size} nodes`);
   for (const name of names) await lab.network.add(name);
   for (const name of names) {
     const node = await lab.add(name);
@@ -92,19 +105,8 @@ async function grow(lab: Lab, size: number): Promise<void> {
     await lab.subscribe(node);
     await node.stop();
   }
-  for (const name of names) {
-    tell(`starting ${name}`);
-    await lab.node(name).start();
-    await waitUntil("the machine has time to spare", async () => await busyPart() < BUSY_PART_MAX, 0);
-  }
-}
-
-/** The part of the machine's processor time that is used in the next half second. */
-async function busyPart(): Promise<number> {
-  const idleSec = () => Number(Deno.readTextFileSync("/proc/uptime").split(" ")[1]);
-  const before = idleSec();
-  await pause(500);
-  return 1 - (idleSec() - before) * 2 / navigator.hardwareConcurrency;
+  await catchUpInTurn(lab.nodes);
+  await powerCut(lab.nodes);
 }
 
 async function costOf(nodes: readonly LabNode[], bulkMebibytes: number): Promise<Cost> {
@@ -130,7 +132,8 @@ async function costOf(nodes: readonly LabNode[], bulkMebibytes: number): Promise
   if (bulkMebibytes > 0) await spreadBulk(copies, bulkMebibytes);
   const afterBulk = bulkMebibytes > 0 ? nodes.map(megabytesOf) : [];
   const changeCpuMs = cpuMs.map((ms) => ms / CHANGES);
-  return { sockets, atRest, processor, coldMs, changeMs, changeCpuMs, awake, afterBulk };
+  const powerCutSec = [await powerCut(nodes)];
+  return { powerCutSec, sockets, atRest, processor, coldMs, changeMs, changeCpuMs, awake, afterBulk };
 }
 
 /** Writes a file on one copy. Resolves to the milliseconds until all have it. */
@@ -165,20 +168,8 @@ function megabytesOf({ node }: LabNode): number {
   return node.rssBytes() / 1e6;
 }
 
-/** The node is alone on its host, so these are its own. 01 is ESTABLISHED. */
-function connectionsOf({ node }: LabNode): number {
-  return ["tcp", "tcp6"].flatMap((file) => Deno.readTextFileSync(`/proc/${node.pid}/net/${file}`).split("\n"))
-    .filter((line) => line.trim().split(/\s+/)[3] === "01").length;
-}
-
 async function cpuMsDuring(nodes: readonly LabNode[], act: () => Promise<unknown>): Promise<number[]> {
   const before = nodes.map(cpuMsOf);
   await act();
   return nodes.map((node, i) => cpuMsOf(node) - before[i]);
-}
-
-function cpuMsOf({ node }: LabNode): number {
-  const text = Deno.readTextFileSync(`/proc/${node.pid}/stat`);
-  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) * 1000 / TICKS_A_SECOND;
 }

@@ -5,7 +5,7 @@ import type { Row } from "../servers/row.ts";
 import { type Pair, startPair } from "./pair.ts";
 
 /** Each is the file NAME.ts of this folder, which exports `measure`. */
-const PARTS: readonly string[] = ["forward", "cpu"];
+const PARTS: readonly string[] = ["forward", "cpu", "far"];
 
 const { values: { only = PARTS, rounds } } = parseArgs({
   options: { only: { type: "string", multiple: true }, rounds: { type: "string", default: "5" } },
