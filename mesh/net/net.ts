@@ -54,6 +54,8 @@ export async function startNet(options: NetOptions): Promise<Net> {
 export class Net implements AsyncDisposable {
   /** A newer libp2p connection has become a member's link. The earlier one stays for as long as it carries a stream. */
   readonly relinked = new Subscribers<[key: Key]>();
+  /** New streams to this member take a direct route now, so running ones can leave the relay. */
+  readonly betterRoute = new Subscribers<[key: Key]>();
   readonly gossip: Gossip;
   readonly #identity: Identity;
   readonly #lobby = new Lobby(LOBBY);
