@@ -89,6 +89,9 @@ export class Client implements AsyncDisposable {
   readonly #flushMs: number | undefined;
   /** Abandoned requests whose reply or Rflush has not come. */
   readonly #owed = new Set<Owed>();
+  #suspension: Suspension | undefined;
+  /** Ends the wait for the clunk of each fid, on a stream that can be suspended. */
+  readonly #clunking = new Map<() => void, number>();
   #negotiation: Negotiation | undefined;
   readonly #running: Promise<void>;
   readonly #ended = Promise.withResolvers<NineError>();
@@ -212,6 +215,26 @@ export class Client implements AsyncDisposable {
     }
   }
 
+  /**
+   * While the server is absent from a stream that will resume, only requests on the fids that `waits` names wait for it. The
+   * others fail with `reason`, and are flushed if they were sent. Clunks are sent without a wait. Undefined ends that.
+   */
+  suspend(suspension: Suspension | undefined): void {
+    this.#suspension = suspension;
+    if (!suspension) return;
+    const { waits, reason } = suspension;
+    for (const [release, fid] of this.#clunking) if (!waits(fid)) release();
+    for (const [tag, waiting] of this.#requests.all()) {
+      if (!waiting.body || waiting.expected === "Rclunk" || fidsOf(waiting.body).some(waits)) continue;
+      this.#flush(tag, reason);
+      this.#giveUp(waiting, reason);
+    }
+  }
+
+  get isSuspended(): boolean {
+    return this.#suspension !== undefined;
+  }
+
   /** Ends the connection for a reason; what is under way is rejected with ECONNRESET. */
   breakOff(reason: NineError): void {
     this.#frames.close(reason);
@@ -254,6 +277,9 @@ export class Client implements AsyncDisposable {
     take: (reply: Message<ReplyOf<K>>) => T,
     signal?: AbortSignal,
   ): Promise<T> {
+    if (this.#suspension && name !== "Tclunk" && !fidsOf(body).some(this.#suspension.waits)) {
+      return Promise.reject(this.#suspension.reason);
+    }
     if (!this.isReady) return this.ready(signal).then(() => this.call(name, body, take, signal));
     const reply = this.#call(name, body, take, signal);
     return this.amendError === undefined ? reply : reply.catch(async (thrown) => {
@@ -306,7 +332,7 @@ export class Client implements AsyncDisposable {
    * case; it only ends the waiting, after `flushMs`.
    */
   clunk(fid: number, signal?: AbortSignal): Promise<void> {
-    const done = this.#clunk(fid);
+    const done = this.#frames.duplex.absence ? this.#clunkUnlessSuspended(fid) : this.#clunk(fid);
     if (!signal || this.#flushMs === undefined) return done;
     done.catch(() => {});
     return this.#patiently(done, signal, this.#flushMs);
@@ -315,6 +341,14 @@ export class Client implements AsyncDisposable {
   /** Resolves when the server is done with the page, if an abandoned request has it. */
   owedPage(number: number): Promise<void> | undefined {
     return [...this.#owed].find(({ page }) => page === number)?.promise;
+  }
+
+  #clunkUnlessSuspended(fid: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#clunking.set(resolve, fid);
+      this.#clunk(fid).then(resolve, reject).then(() => this.#clunking.delete(resolve));
+      if (this.#suspension?.waits(fid) === false) resolve();
+    });
   }
 
   async #clunk(fid: number): Promise<void> {
@@ -369,20 +403,22 @@ export class Client implements AsyncDisposable {
     // A recalled request is still wanted, so it is not given up until its caller aborts it too.
     if (cancelled && (cancelled.reason !== RECALLED || reason === RECALLED)) return;
     const ms = reason === RECALLED ? undefined : this.#flushMs;
-    const timer = ms === undefined ? undefined : setTimeout(() => this.#giveUp(waiting, ms), ms);
+    const timer = ms === undefined
+      ? undefined
+      : setTimeout(() => this.#giveUp(waiting, unknownEnd(`T${waiting.expected.slice(1)}`, ms)), ms);
     waiting.cancelled = { reason, timer };
     if (!cancelled) this.#send("Tflush", FLUSH_TAG + tag, { oldtag: tag });
   }
 
   /** Abandons a request. Its tag and fids stay reserved until the reply or the Rflush comes. */
-  #giveUp(waiting: Waiting, ms: number): void {
-    if (waiting.answered) return;
+  #giveUp(waiting: Waiting, reason: NineError): void {
+    if (waiting.answered || waiting.owed) return;
     waiting.unlisten();
     const { page } = waiting.body as { page?: number };
     waiting.owed = { fids: fidsOf(waiting.body!), page, ...Promise.withResolvers<void>() };
     waiting.body = undefined;
     this.#owed.add(waiting.owed);
-    waiting.fail(unknownEnd(`T${waiting.expected.slice(1)}`, ms));
+    waiting.fail(reason);
     if (this.#owed.size <= OWED_MAX) return;
     this.#frames.close(
       new NineError(
@@ -458,6 +494,7 @@ export class Client implements AsyncDisposable {
       this.#paid(waiting);
       if (!waiting.answered) waiting.fail(lost(reason));
     }
+    this.#suspension = undefined;
     this.#negotiation?.reject(reason);
     this.#ended.resolve(reason);
   }
@@ -500,6 +537,11 @@ export class Client implements AsyncDisposable {
     }
     this.#negotiation!.resolve(reply);
   }
+}
+
+interface Suspension {
+  readonly reason: NineError;
+  waits(fid: number): boolean;
 }
 
 type Negotiation = PromiseWithResolvers<Message<"Rversion"> | undefined>;

@@ -108,7 +108,7 @@ export class RemoteFile implements AsyncDisposable {
       await this.client.rpc("Tremove", { fid: this.fid }, signal);
     } catch (thrown) {
       // After a cancelled removal the fid may still be there.
-      isGone = !signal?.aborted;
+      isGone = !signal?.aborted && !this.client.isSuspended;
       throw thrown;
     } finally {
       if (isGone) this.client.fids.give(this.fid);

@@ -107,6 +107,6 @@ function notDirectory(wqid: readonly Qid[], names: readonly string[], done: numb
  * it free either way. Nobody waits for that.
  */
 export function abandon(client: Client, newfid: number, mayBeBound: boolean): void {
-  if (mayBeBound) client.clunk(newfid).catch(() => {});
+  if (mayBeBound || client.isSuspended) client.clunk(newfid).catch(() => {});
   else client.fids.give(newfid);
 }

@@ -70,6 +70,15 @@ export class RemoteJob {
   }
 
   async start(request: JobRequest): Promise<void> {
+    const umask = Deno.umask().toString(8);
+    await this.order(`umask ${umask}`).catch((thrown) => {
+      if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
+      // An older release lacks that line.
+      request = {
+        ...request,
+        command: ["/bin/sh", "-c", `umask ${umask}; exec "$@"`, "sh", ...request.command],
+      };
+    });
     this.mayHaveStarted = true;
     try {
       await this.order(`start ${JSON.stringify(request)}`);

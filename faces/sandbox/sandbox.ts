@@ -32,6 +32,8 @@ export interface SandboxOptions extends ServingOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** In the sandbox; by default the first bind that is a folder, else HOME. */
   readonly cwd?: string;
+  /** Default: that of this process. */
+  readonly umask?: number;
   readonly binds: readonly Bind[];
   /** An unpacked image, which is shown read-only instead of the machine's programs. */
   readonly image?: string;
@@ -89,7 +91,13 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   unlessStarted.defer(() => trees.forEach((tree) => tree.abandon()));
   const mounts = await Promise.all(binds.map((bind, i) => mountOf(bind, served[i], `${STAGE}/tree${i}`)));
   const cwd = options.cwd ?? mounts.find(({ isDirectory }) => isDirectory)?.target ?? furnishing.env.HOME;
-  const inside = programSteps({ command, env: { ...furnishing.env, PWD: cwd }, cwd, hasTerminal });
+  const inside = programSteps({
+    command,
+    env: { ...furnishing.env, PWD: cwd },
+    cwd,
+    hasTerminal,
+    umask: options.umask,
+  });
   const layout = await layoutArguments({
     image: options.image && await Deno.realPath(options.image),
     mounts: [...furnishing.mounts, ...mounts],

@@ -78,11 +78,12 @@ export interface Program {
   readonly command: readonly (string | Uint8Array)[];
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
+  readonly umask?: number;
   readonly hasTerminal: boolean;
 }
 
 /** The steps inside. They send a pidfd of the sandbox's first process, one of the program, and the sandbox's /proc. */
-export function programSteps({ command, env, cwd, hasTerminal }: Program): Steps {
+export function programSteps({ command, env, cwd, hasTerminal, umask }: Program): Steps {
   const steps = new Steps();
   // Bubblewrap has closed the descriptors below `FD.free` that it has read. They are filled, so that the next one is known.
   for (const fd of [FD.arguments, FD.filter]) steps.add("Fill a descriptor", "dup3", 0, fd, 0);
@@ -96,6 +97,7 @@ export function programSteps({ command, env, cwd, hasTerminal }: Program): Steps
   for (const fd of [0, 1, 2]) steps.add("Pass a standard stream", "dup3", FD.stdio + fd, fd, 0);
   steps.add("Close descriptors", "close_range", FD.stdio, CHANNEL - 1, 0);
   steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
+  if (umask !== undefined) steps.add("Set the umask", "umask", umask);
   steps.add("Start a session", "setsid");
   if (hasTerminal) steps.add("Take the terminal", "ioctl", 0, TIOCSCTTY, 0);
   steps.add(`Cannot enter ${cwd} in the sandbox`, "chdir", cwd);

@@ -11,6 +11,7 @@ import {
   startNet,
   Topics,
 } from "../net/mod.ts";
+import { ResumableStreams } from "../resumable/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
@@ -102,6 +103,10 @@ export class RunningMesh {
   readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
   readonly #held: HeldStreams;
+  readonly #resumable = new ResumableStreams({
+    connect: (key, kind, signal) => this.#connectPlain(key, kind, signal),
+    silentMs: (key) => this.#net?.silentMs(key) ?? Infinity,
+  });
   readonly #parts: MeshPart[] = [];
   #config: MeshConfig;
   #net: Net | undefined;
@@ -140,7 +145,7 @@ export class RunningMesh {
       streams: this.#streams,
       peers: () => this.peers,
       connect: (key, carrier, signal) =>
-        this.connect(key, "member", signal, { overLibp2p: carrier === "libp2p" }),
+        this.#connectPlain(key, "member", signal, { overLibp2p: carrier === "libp2p" }),
     });
     kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
     kept.added.subscribe(() => this.#renew());
@@ -274,7 +279,13 @@ export class RunningMesh {
   }
 
   /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
-  async connect(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
+  connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
+    const about = this.about(key);
+    const isOlder = this.peer(key)?.isLegacy || about && !about.abilities?.includes("resume");
+    return isOlder ? this.#connectPlain(key, kind, signal) : this.#resumable.open(key, kind, signal);
+  }
+
+  async #connectPlain(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
     if (this.#net !== undefined) return await this.#net.connect(key, kind, signal, options);
     const why = this.isPaused ? "the mesh is paused here: lux9 mesh resume" : "this node has left the mesh";
     throw new NineError("ENOTCONN", `${this.nameOf(key)} cannot be reached: ${why}`);
@@ -335,7 +346,10 @@ export class RunningMesh {
       mdns: config.discover,
       members: this.kept.self && this.kept.members.length,
       streams: this.#options.streams,
-      onStream: (stream) => this.#take(stream),
+      onStream: (incoming) => {
+        const stream = this.#resumable.take(incoming);
+        if (stream) this.#take(stream);
+      },
       about: this.#version(),
       onPeer: (peer) => this.#moved(peer),
       onNeighbours: () => this.#neighboursChanged(),
@@ -375,6 +389,8 @@ export class RunningMesh {
   }
 
   async #closeNet(): Promise<void> {
+    // They outlast a change of the configuration.
+    if (this.#isClosed || this.isPaused) await this.#resumable.close();
     clearInterval(this.#asking);
     this.#saveAddresses();
     this.#topics.attach(undefined);
@@ -417,6 +433,7 @@ export class RunningMesh {
       for (const part of this.#parts) part.lost?.(member);
       return;
     }
+    this.#resumable.retry(key);
     for (const part of this.#parts) part.met?.(member);
   }
 
@@ -471,6 +488,7 @@ export class RunningMesh {
     this.#net?.allow(self.removed ? [] : others.map(({ key }) => key));
     this.#held.renew();
     this.#tellOfMembers(self.removed ? [] : others);
+    this.#resumable.allow(this.#known);
     for (const part of this.#parts) part.changed?.();
     if (self.removed && this.#net !== undefined) {
       this.#options.onTrouble("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);

@@ -4,6 +4,7 @@ import type { Kind, NetOptions } from "./types.ts";
  * The kinds of streams that the mesh uses itself:
  * - `9p`, `member`, `join`: a member's tree, the membership, and a request to join.
  * - `sync ID`: an exchange of the shared volume with that id.
+ * - `resume ID KIND`, `resume ID`: the first and the later connections of a resumable stream (mesh/resumable).
  * - `records`: compares presence records (comparisons.ts).
  * - `call`, `check`: requests on a link (requests.ts).
  * - `hold`, `libp2p`: the held link with an old member, and libp2p carried for it (mesh/legacy/net).
@@ -19,6 +20,8 @@ const OWN_KINDS =
 /** Whether this is one of the mesh's own kinds, or a declared word with an argument of its form. */
 export function isKnownKind(kind: Kind, declared: NetOptions["streams"]): boolean {
   if (OWN_KINDS.test(kind)) return true;
+  const resumed = /^resume [0-9a-f]{32}(?: (.+))?$/.exec(kind);
+  if (resumed) return resumed[1] === undefined || isKnownKind(resumed[1], declared);
   const [, word = "", argument = ""] = /^(\S+)(?: (.+))?$/.exec(kind) ?? [];
   return declared?.get(word)?.test(argument) ?? false;
 }

@@ -245,6 +245,11 @@ export class Net implements AsyncDisposable {
     return this.#contacts.get(key)?.peer;
   }
 
+  /** The time since a byte came on any stream with the member. */
+  silentMs(key: Key): number {
+    return performance.now() - (this.#contacts.get(key)?.streams.heardAt ?? -Infinity);
+  }
+
   /** `NetOptions.about` of a member that is there and runs libp2p, as it came. */
   about(key: Key): unknown {
     const peer = this.peer(key);

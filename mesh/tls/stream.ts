@@ -7,6 +7,8 @@ export interface MemberStream extends Duplex {
   readonly address: string;
   readonly isRelayed: boolean;
   readonly isClosed: boolean;
+  /** TCP has ended in order and TLS has not, as when the process at the other end is killed. */
+  readonly isOrphaned?: boolean;
   /** When a byte last came, by performance.now(). */
   readonly heardAt: number;
   /** Emitted once, when either end has closed the stream. */

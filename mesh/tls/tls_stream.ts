@@ -9,6 +9,7 @@ import type { MemberStream } from "./stream.ts";
 export class TlsStream implements MemberStream {
   readonly isRelayed = false;
   heardAt = performance.now();
+  isOrphaned = false;
   #isClosed = false;
   #isEstablished = false;
   readonly #ends: readonly [Deno.Addr, Deno.Addr];
@@ -39,7 +40,8 @@ export class TlsStream implements MemberStream {
       else this.heardAt = performance.now();
       this.#path.heard();
       return count;
-    } catch {
+    } catch (thrown) {
+      this.isOrphaned = thrown instanceof Deno.errors.UnexpectedEof;
       this.close();
       return null;
     }

@@ -21,6 +21,7 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
+import { within } from "../../lib/async/pause.ts";
 import { Pulse } from "./pulse.ts";
 
 /** One connection of the link. Its fids die with it. */
@@ -108,6 +109,12 @@ export class Link implements AsyncDisposable {
   readonly #closing = new AbortController();
   /** Keeps a link with `onDemand` from resting. */
   hasOpenFiles = () => false;
+  /** The fids whose requests wait for a server that is absent from a resumable stream. */
+  waitingFids = (_life: Life): Set<number> => new Set();
+  #waitingFids: Set<number> | undefined;
+  #isResumable = false;
+  /** While the server is absent: resolves when it is back, or the stream has ended. */
+  #resumed: PromiseWithResolvers<void> | undefined;
   #wasUsed = false;
   #idleChecks: ReturnType<typeof setInterval> | undefined;
 
@@ -192,7 +199,8 @@ export class Link implements AsyncDisposable {
     if (!before || !this.isConnected) {
       return this.#options.redials === false ? void await this.#begin() : this.retry();
     }
-    if (!this.#connect) return;
+    // A resumable stream changes its route by itself.
+    if (!this.#connect || this.#isResumable) return;
     try {
       await this.#begin();
     } catch {
@@ -214,7 +222,7 @@ export class Link implements AsyncDisposable {
     const life = this.#life;
     if (life && !life.client.end) {
       this.watch();
-      return life;
+      return this.#resumed ? this.#afterAbsence(life, signal, waitMs) : life;
     }
     if (this.#closing.signal.aborted) {
       throw new NineError("ENOTCONN", `The connection to ${this.name} was closed: it was unmounted`);
@@ -226,6 +234,35 @@ export class Link implements AsyncDisposable {
     const ms = this.#connect ? patienceMs(this.#away!, performance.now(), waitMs) : 0;
     if (ms === 0) throw this.absent();
     return this.#within(ms, signal);
+  }
+
+  /** A server that has just come back gets a moment for its stream to resume. */
+  async #afterAbsence(life: Life, signal: AbortSignal | undefined, waitMs: number): Promise<Life> {
+    const presence = this.#options.onDemand?.presence();
+    if (presence?.isThere) await within(waitMs, orAborted(this.#resumed!.promise, signal));
+    return life.client.end ? await this.life(signal, waitMs) : life;
+  }
+
+  /** Open files wait for an absent server. Without any, nothing is worth the wait. */
+  #setAbsent(life: Life, isAbsent: boolean): void {
+    if (life !== this.#life) return;
+    this.#resumed?.resolve();
+    this.#resumed = undefined;
+    if (!isAbsent || life.client.end) return life.client.suspend(undefined);
+    const fids = this.#waitingFids = this.waitingFids(life);
+    const silence = new NineError("ETIMEDOUT", "Nothing has come from it for seconds");
+    if (fids.size === 0) {
+      life.client.breakOff(silence);
+      return this.#lose(silence.message, performance.now() - WAIT_MS);
+    }
+    this.#resumed = Promise.withResolvers();
+    const reason = new NineError("ENOTCONN", `${this.name} is disconnected (${silence.message})`);
+    life.client.suspend({ reason, waits: (fid) => fids.has(fid) });
+  }
+
+  /** The file is being closed, which need not wait for an absent server. */
+  stopWaiting(fid: number): void {
+    this.#waitingFids?.delete(fid);
   }
 
   /** A request is about to wait for the other side, which may have gone without a word. */
@@ -330,7 +367,7 @@ export class Link implements AsyncDisposable {
         const { root } = await Tree.attach(client, { ...this.#options, signal });
         signal.throwIfAborted();
         if (this.#options.asksForFarewell) client.askForFarewell();
-        return this.#live({ client, root, era: this.#era });
+        return this.#live({ client, root, era: this.#era }, to instanceof Client ? undefined : to.absence);
       } catch (thrown) {
         await client[Symbol.asyncDispose]();
         throw thrown;
@@ -359,19 +396,25 @@ export class Link implements AsyncDisposable {
     this.#live(life);
   }
 
-  #live(life: Life): Life {
+  #live(life: Life, absence?: Duplex["absence"]): Life {
     // Switching routes does not reset the time.
     if (!this.isConnected) this.#sinceMs = Date.now();
     this.#life = life;
     this.#away = undefined;
     this.#checkForIdle();
-    const pulse = this.#pulse = new Pulse(life.client, this.#options.silentMs ?? SILENT_MS);
+    this.#isResumable = absence !== undefined;
+    this.#setAbsent(life, false);
+    absence?.subscribe((isAbsent) => this.#setAbsent(life, isAbsent));
+    const pulse = this.#pulse = absence
+      ? undefined
+      : new Pulse(life.client, this.#options.silentMs ?? SILENT_MS);
     this.#next.resolve(life);
     this.#next = Promise.withResolvers();
     life.client.ended.then((end) => {
-      pulse.stop();
+      pulse?.stop();
+      this.#setAbsent(life, false);
       if (this.#life === life && !this.#away && !this.#closing.signal.aborted) {
-        this.#lose(end.message, pulse.askedAtMs);
+        this.#lose(end.message, pulse?.askedAtMs);
       }
     });
     this.#options.onConnected?.();

@@ -39,11 +39,19 @@ const LOCK_WAIT_MS = 1000;
 export class OpenFiles {
   readonly link: Link;
   readonly handles = new Set<Handle>();
+  /** Written files whose close is under way. Its answer says whether they were saved. */
+  readonly #saving = new Set<Handle>();
   readonly #drafts: Drafts;
 
   constructor(readonly reach: Reach) {
     this.link = reach.link;
     this.#drafts = new Drafts(reach);
+    this.link.waitingFids = (life) =>
+      new Set(
+        [...this.handles, ...this.#saving].filter((one) => one.life === life && !one.file.isDirectory).map((
+          { file },
+        ) => file.fid),
+      );
   }
 
   opened(handle: Pick<Handle, "life" | "file" | "place" | "flags" | "user">): Handle {
@@ -63,10 +71,14 @@ export class OpenFiles {
       // The server closed the file when the connection ended.
       if (!life.client.end) {
         this.link.watch();
+        if (handle.unsynced && inPlace(handle) === SAME) this.#saving.add(handle);
+        else this.link.stopWaiting(file.fid);
         await file.close(signal);
       }
     } catch (thrown) {
       throw this.link.explain(life, thrown);
+    } finally {
+      this.#saving.delete(handle);
     }
     if (life.client.end) await this.#drafts.checkNotLost(handle);
   }

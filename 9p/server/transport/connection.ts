@@ -25,6 +25,8 @@ export interface Duplex {
   sendNow?(bytes: Uint8Array): number;
   /** Memory that both ends share. Where both have it, large reads and writes go through it. */
   readonly pages?: Pages | undefined;
+  /** Of a stream that outlasts its connections: tells when the other end has fallen silent, and when it is back. */
+  readonly absence?: { subscribe(listener: (isAbsent: boolean) => void): unknown };
   close(): void;
 }
 

@@ -109,6 +109,7 @@ export const NAMED = {
   sendmmsg: [307, 269],
   chmod: [90, undefined],
   fchmod: [91, 52],
+  umask: [95, 166],
   fchmodat: [268, 53],
   chown: [92, undefined],
   lchown: [94, undefined],

@@ -23,6 +23,8 @@ const GREET_MS = 10_000;
 const EMPTY_FRAME = Uint8Array.of(0, 0);
 /** A node has missed three heartbeats when a fourth beat begins. Other peers send none, and only answer pings. */
 const SILENT_BEATS = { node: 4, old: 30, stock: 30 };
+/** Four round trips are added to that, up to so many beats. */
+const SLOW_BEATS_MAX = 10;
 /** The interval, in beats, at which the round trip is measured. */
 const PING_BEATS = { node: 30, old: 10, stock: 10 };
 /** Heartbeats are not authenticated, so a link also ends when so many pings in a row are unanswered. */
@@ -151,7 +153,8 @@ export class PeerConnection {
   /** Silence is counted in beats, not in time, so that a pause of this process does not end its links. */
   beat(beatMs: number, onLatency: () => void): void {
     if (this.speaks === undefined) return;
-    const limit = stretched(SILENT_BEATS[this.speaks]);
+    const limit = stretched(SILENT_BEATS[this.speaks]) +
+      Math.min(Math.floor(4 * (this.latencyMs ?? 0) / beatMs), SLOW_BEATS_MAX);
     if (++this.#silentBeats >= limit) return this.close(`It was silent for ${(limit - 1) * beatMs} ms`, true);
     if (++this.#beats % PING_BEATS[this.speaks] === 2) {
       if (++this.#unansweredPings > PINGS_MAX) return this.close("It does not answer pings", true);

@@ -8,7 +8,7 @@ import { sizeOf } from "./parse_request.ts";
 const LINE_BYTES_MAX = 1024 * 1024;
 const NEWLINE = 10;
 const SIGNALS = ["HUP", "INT", "QUIT", "KILL", "USR1", "USR2", "TERM", "CONT", "STOP", "WINCH"];
-const USAGE = "start JSON, eof, signal NAME, size ROWS COLUMNS, detach, attach, kill or remove";
+const USAGE = "umask OCTAL, start JSON, eof, signal NAME, size ROWS COLUMNS, detach, attach, kill or remove";
 
 /** An open `ctl` of a job. The one that made the job, or wrote `attach` last, is its client. */
 export class Control {
@@ -52,6 +52,9 @@ export class Control {
       throw new NineError("EACCES", `Job ${job.id} belongs to ${job.user}: write kill or remove`);
     }
     switch (verb) {
+      case "umask":
+        if (/^0?[0-7]{1,3}$/.test(rest)) return void (job.umask = parseInt(rest, 8));
+        throw new NineError("EINVAL", "umask takes an octal number up to 777");
       case "start":
         return await job.start(rest);
       case "eof":

@@ -22,6 +22,8 @@ export class Job {
   readonly stderr: Output;
   /** A detached job outlives its clients. It stays so when one comes back. */
   isDetached = false;
+  /** For the start. Default: that of the node. */
+  umask: number | undefined;
   ending: Ending | undefined;
   readonly #ended = Promise.withResolvers<Ending>();
   readonly #node: NodeLink;
@@ -151,7 +153,7 @@ export class Job {
     const stdio = this.#openStreams(request, (fd) => theirs.adopt(fd, c.close));
     const sandbox = await startSandbox({
       ...{ name: `cpu-${id}`, command: request.command, env: request.env, cwd: request.directory },
-      ...{ binds, stdio, hasTerminal: request.terminal !== undefined },
+      ...{ binds, stdio, umask: this.umask, hasTerminal: request.terminal !== undefined },
       ...{ hidden: [answer.home], limits: answer.limits },
       log: (message) => console.error(`Job ${id}: ${message}`),
     });

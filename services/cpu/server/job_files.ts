@@ -37,7 +37,13 @@ export async function jobFiles(
     }
   }
 
-  const tree = remote(connect, { name: target, msize: IO_BYTES_MAX + IOHDRSZ, waitMs: WAIT_MS });
+  // The node judges whether the caller is there. Ending a silent connection here would lose the answer to an append.
+  const tree = remote(connect, {
+    name: target,
+    msize: IO_BYTES_MAX + IOHDRSZ,
+    waitMs: WAIT_MS,
+    silentMs: WAIT_MS,
+  });
   const server = tree.server as FileServer<object>;
   return {
     bind: {

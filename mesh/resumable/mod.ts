@@ -1,0 +1,8 @@
+/**
+ * Streams between members that outlast their connections (docs/design/decisions/81-resumable-streams.md).
+ *
+ * @module
+ */
+export { FRAME_HEAD_BYTES, frameHead, FrameParser } from "./frames.ts";
+export { ResumableStream } from "./resumable_stream.ts";
+export { ResumableStreams } from "./resumable_streams.ts";
