@@ -25,6 +25,7 @@ export { configuration as "290" } from "./configuration/service.ts";
 export { mesh as "300" } from "./mesh/service.ts";
 export { remoteChanges as "310" } from "./remote_changes/service.ts";
 export { cpu as "320" } from "./cpu/service.ts";
+export { forward as "325" } from "./forward/service.ts";
 export { links as "330" } from "./links/service.ts";
 export { folders as "340" } from "./folders/service.ts";
 export { update as "350" } from "./update/service.ts";

@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
+import { homeOf } from "../home.ts";
 import { Exit } from "../exit.ts";
 import { addressText, Forwarder } from "./forwarder.ts";
 import { Explained, type HostAndPort, reasonAt } from "./remote_net.ts";
@@ -41,7 +42,7 @@ async function forward(port: string | undefined, to: string | undefined, options
   const at = parsed(socks ?? port!, "127.0.0.1");
   const target = to === undefined ? "socks" : parsed(to);
   await using tree = await reach(options);
-  const forwarder = new Forwarder(via, tree, () => reach(options));
+  const forwarder = new Forwarder(via, homeOf(options.home), tree, () => reach(options));
   const right = reverse ? `--listen ${addressText(at).replace(/:0$/, ":*")}` : `--net ${to ?? "HOST:PORT"}`;
   const refuse = async (thrown: unknown): Promise<never> => {
     throw new Exit("failed", await whyRefused(tree, via, right, thrown));
@@ -76,7 +77,7 @@ function parsed(text: string, usualHost?: string): HostAndPort {
 
 function listenOn(at: HostAndPort): Deno.TcpListener {
   try {
-    return Deno.listen({ hostname: at.host, port: at.port });
+    return Deno.listen({ hostname: at.host, port: at.port, tcpBacklog: 4096 });
   } catch (thrown) {
     throw new Exit("failed", `Cannot listen on ${addressText(at)}: ${reasonOf(thrown)}`);
   }

@@ -4,7 +4,8 @@ import { Slots } from "../../lib/async/slots.ts";
 import { backOffMs, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { note, visible, warn } from "../output.ts";
-import { relay, reset } from "./relay.ts";
+import { NodeCarrier } from "./node_carrier.ts";
+import { COPIED_MAX, relay, reset } from "./relay.ts";
 import {
   type Announced,
   type Conversation,
@@ -16,7 +17,9 @@ import {
 import { answerSocks, readSocksRequest } from "./socks.ts";
 
 /** A little below the conversations that a node gives another. */
-const CONNECTIONS_MAX = 240;
+const CONNECTIONS_MAX = 2032;
+/** Each dial has requests that wait, of which a node allows only so many. */
+const DIALS_MAX = 128;
 const SOCKS_REQUEST_MS = 10_000;
 const RETRY = { firstMs: 200, lastMs: 5000 };
 /** The same warning is printed once in this time. */
@@ -25,22 +28,31 @@ const WARNINGS_MAX = 100;
 
 /** Carries connections through another node. It outlives restarts of both nodes, although the connections do not. */
 export class Forwarder {
-  readonly #slots = new Slots(CONNECTIONS_MAX);
+  #limit = COPIED_MAX;
+  #onClosed: (() => void) | undefined;
+  readonly #dials = new Slots(DIALS_MAX);
+  #carrier: NodeCarrier | undefined;
   readonly #warned = new Set<string>();
   #open = 0;
   #tree: Tree;
   #net: Promise<RemoteNet | undefined> = Promise.resolve(undefined);
 
   /** `reach` connects to this machine's node again. */
-  constructor(readonly node: string, tree: Tree, readonly reach: () => Promise<Tree>) {
+  constructor(readonly node: string, readonly home: string, tree: Tree, readonly reach: () => Promise<Tree>) {
     this.#tree = tree;
   }
 
   /** The other node's `/net`, by this node's current connection. */
   net(): Promise<RemoteNet> {
     const next = this.#net.then(async (net) => {
-      if (!this.#tree.client.end) return net ?? await RemoteNet.of(this.#tree, this.node);
-      return await RemoteNet.of(this.#tree = await this.reach(), this.node);
+      if (this.#tree.client.end) [this.#tree, this.#carrier] = [await this.reach(), undefined];
+      else if (net) return net;
+      net = await RemoteNet.of(this.#tree, this.node);
+      // An older node has a lower limit, and hands over no sockets.
+      const handsOver = await net.limit().catch(() => 0) > CONNECTIONS_MAX;
+      if (handsOver) this.#carrier ??= await NodeCarrier.of(this.#tree, this.home, this.node);
+      this.#limit = handsOver && this.#carrier ? CONNECTIONS_MAX : COPIED_MAX;
+      return net;
     });
     this.#net = next.catch(() => undefined);
     return next;
@@ -96,7 +108,7 @@ export class Forwarder {
         throw thrown;
       });
       if (isSocks) await answerSocks(socket).catch(() => {});
-      await relay(socket, remote).finally(() => socket[Symbol.dispose]());
+      await relay(socket, remote, this.#carrier).finally(() => socket[Symbol.dispose]());
     } catch (thrown) {
       this.#warn(`${addressText(to)} via ${this.node}: ${this.#reason(thrown)}`);
     }
@@ -108,11 +120,12 @@ export class Forwarder {
       this.#warn(`${addressText(target)} for a call to ${this.node}: ${reason}`);
     using socket = await Deno.connect({ hostname: target.host, port: target.port })
       .catch((thrown) => void fail(reasonOf(thrown)));
-    if (socket) await relay(socket, remote).catch((thrown) => fail(this.#reason(thrown)));
+    if (socket) await relay(socket, remote, this.#carrier).catch((thrown) => fail(this.#reason(thrown)));
   }
 
   /** The kept fids are stale if `/net` was off meanwhile. Nothing was dialled by them then, so a second try repeats nothing. */
   async #again<T>(act: (net: RemoteNet) => Promise<T>): Promise<T> {
+    using _slot = { [Symbol.dispose]: await this.#dials.take() };
     const net = await this.net();
     return await act(net).catch(async (thrown) => {
       if (!isStale(thrown)) throw thrown;
@@ -123,14 +136,14 @@ export class Forwarder {
 
   /** While none is free, new connections wait in the listener's backlog. */
   async #slot(): Promise<() => void> {
-    if (this.#open >= CONNECTIONS_MAX) {
+    while (this.#open >= this.#limit) {
       this.#warn(
-        `${CONNECTIONS_MAX} connections are open, which is the limit: new ones wait until some close`,
+        `${this.#limit} connections are open, which is the limit: new ones wait until some close`,
       );
+      await new Promise<void>((wake) => this.#onClosed = wake);
     }
-    const release = await this.#slots.take();
     this.#open++;
-    return () => (this.#open--, release());
+    return () => (this.#open--, this.#onClosed?.());
   }
 
   #reason(thrown: unknown): string {

@@ -1,5 +1,7 @@
 import { NineError, type RemoteFile } from "../../9p/mod.ts";
-import { c, descriptorOf, SOCKET_OPTION } from "../../os/libc/mod.ts";
+import { c, descriptorOf, resetConnection, SOCKET_OPTION } from "../../os/libc/mod.ts";
+import { Slots } from "../../lib/async/slots.ts";
+import type { NodeCarrier } from "./node_carrier.ts";
 import type { Conversation } from "./remote_net.ts";
 
 /** A node answers a read of a stream with at most so many bytes, and with 64 KiB until the stream flows. */
@@ -17,6 +19,10 @@ let spareRequests = 96;
 /** So many of them are left to bulk transfers. */
 const SPARE_FOR_BULK = 64;
 
+/** The connections that this process carries itself. Each has requests that wait, and an older node allows 256 conversations. */
+export const COPIED_MAX = 240;
+const copying = new Slots(COPIED_MAX);
+
 /** A failure of the local socket. The program at its end knows of it, so it is no news. */
 class LocalFailure extends Error {}
 
@@ -24,7 +30,11 @@ class LocalFailure extends Error {}
  * Carries bytes both ways until both ends have finished, and passes on each half-close. If one end breaks, the other gets a
  * reset, so that it cannot take a part of the data for the whole. Throws if the remote end broke. The caller closes both.
  */
-export async function relay(socket: Deno.TcpConn, remote: Conversation): Promise<void> {
+export async function relay(
+  socket: Deno.TcpConn,
+  remote: Conversation,
+  carrier?: NodeCarrier,
+): Promise<void> {
   const fd = descriptorOf(socket.localAddr, socket.remoteAddr);
   // From the start, so that the kernel resets the connection if this process is killed.
   setResetOnClose(fd, true);
@@ -34,6 +44,29 @@ export async function relay(socket: Deno.TcpConn, remote: Conversation): Promise
   } catch {
     return;
   }
+  try {
+    const outcome = carrier && fd !== undefined ? await carrier.carry(fd, remote.number) : "declined";
+    if (outcome === "failed") return resetConnection(fd);
+    // Without that line, closing the conversation would reset it.
+    await (outcome === "done" ? remote.order("shutdown").catch(() => {}) : copy(socket, remote));
+    setResetOnClose(fd, false);
+  } catch (thrown) {
+    resetConnection(fd);
+    if (!(thrown instanceof LocalFailure)) throw await remote.explain(thrown);
+  }
+}
+
+export function reset(socket: Deno.TcpConn): void {
+  resetConnection(descriptorOf(socket.localAddr, socket.remoteAddr));
+}
+
+function setResetOnClose(fd: number | undefined, isOn: boolean): void {
+  if (fd !== undefined) c.setsockopt(fd, ...SOCKET_OPTION.SO_LINGER, Int32Array.of(Number(isOn), 0), 8);
+}
+
+/** Carries the bytes by reads and writes of the conversation's `data`. */
+async function copy(socket: Deno.TcpConn, remote: Conversation): Promise<void> {
+  using _slot = { [Symbol.dispose]: await copying.take() };
   const reads = new Reads(remote.data);
   const down = download(reads, socket);
   // A server may answer and close before it has read everything. Its answer still counts.
@@ -41,26 +74,7 @@ export async function relay(socket: Deno.TcpConn, remote: Conversation): Promise
     if (!(thrown instanceof LocalFailure)) await down;
     throw thrown;
   });
-  try {
-    await Promise.all([down, up]);
-    setResetOnClose(fd, false);
-  } catch (thrown) {
-    resetDescriptor(fd);
-    if (!(thrown instanceof LocalFailure)) throw await remote.explain(thrown);
-  }
-}
-
-export function reset(socket: Deno.TcpConn): void {
-  resetDescriptor(descriptorOf(socket.localAddr, socket.remoteAddr));
-}
-
-/** Deno's close sends an orderly end first, whatever SO_LINGER says. Connecting to AF_UNSPEC resets: see connect(2). */
-function resetDescriptor(fd: number | undefined): void {
-  if (fd !== undefined) c.connect(fd, new Uint8Array(16), 16);
-}
-
-function setResetOnClose(fd: number | undefined, isOn: boolean): void {
-  if (fd !== undefined) c.setsockopt(fd, ...SOCKET_OPTION.SO_LINGER, Int32Array.of(Number(isOn), 0), 8);
+  await Promise.all([down, up]);
 }
 
 /** Keeps more reads under way while they come back full. */

@@ -8,6 +8,7 @@ export interface HostAndPort {
 
 /** The open files of one conversation of `/net/tcp`. */
 export interface Conversation extends AsyncDisposable {
+  readonly number: string;
   readonly data: RemoteFile;
   /** Writes a line to its `ctl`. */
   order(line: string): Promise<void>;
@@ -66,6 +67,12 @@ export class RemoteNet {
     await cs.write(0, utf8.encode(`tcp!${host}!${port}`));
   }
 
+  /** How many conversations the node gives a user. */
+  async limit(): Promise<number> {
+    await using stats = await opened(this.tcp.walk(["stats.json"]), O.RDONLY);
+    return Number(/"limit":(\d+)/.exec(await textOf(stats))?.[1] ?? 0);
+  }
+
   close(): void {
     this.tcp.letGo();
     this.clone.letGo();
@@ -87,7 +94,7 @@ export class RemoteNet {
       await Promise.allSettled([ctl.close(), data.status === "fulfilled" && data.value.close()]);
     };
     if (data.status === "fulfilled" && started.status === "fulfilled") {
-      return { data: data.value, order, explain, [Symbol.asyncDispose]: close };
+      return { number: await number, data: data.value, order, explain, [Symbol.asyncDispose]: close };
     }
     throw await explain([started, data].find((one) => one.status === "rejected")!.reason).finally(close);
   }

@@ -58,7 +58,7 @@ interface Shown {
   attempt?: AbortController;
 }
 
-/** A silent node counts as away after this long. Requests then wait briefly for it, and fail within 3 s in all. */
+/** On a plain stream, a silent node counts as away after this long. Requests then wait briefly for it, and fail within 3 s in all. */
 const SILENT_MS = 2000;
 /** Longer than the pauses of a person who looks around. */
 const IDLE_MS = 15_000;
@@ -119,6 +119,7 @@ export function peerTrees(
         name,
         ownRoot: owned,
         silentMs: SILENT_MS,
+        pacesBulk: true,
         asksForFarewell: true,
         principals,
         onDemand,

@@ -72,9 +72,7 @@ export class ResumableStreams {
     if (word !== "resume") return incoming;
     const accepted = this.#of(key).filter(({ stream }) => !stream.isDialler);
     // An earlier process of the member resumes nothing, and its locks and ports must not stay taken.
-    for (const one of accepted) {
-      if (!one.id.startsWith(id.slice(0, RUN_DIGITS)) && isSilent(one.stream)) one.stream.destroy();
-    }
+    for (const one of accepted) one.isOrphaned ||= !one.id.startsWith(id.slice(0, RUN_DIGITS));
     const known = accepted.find((one) => one.id === id);
     // Routes race, so even the first carrier may come twice. The dialler speaks only on the winner.
     if (known) return void known.stream.attach(duplex);
@@ -112,8 +110,8 @@ export class ResumableStreams {
   beat(): void {
     for (const entry of this.#entries) {
       const { stream, key } = entry;
+      if (stream.carrier && stream.silentBeats === 0) entry.isOrphaned = false;
       stream.beat();
-      if (stream.carrier) entry.isOrphaned = false;
       const silentMs = stream.silentBeats * BEAT_MS;
       const isOver = silentMs > (entry.isOrphaned ? ORPHANED_MS : entry.patienceMs) ||
         stream.isClosed && ++entry.closedBeats * BEAT_MS > PATIENCE_MS;

@@ -12,8 +12,10 @@ export {
   descriptorOf,
   duplicateSocket,
   peerOf,
+  resetConnection,
   setSocketOption,
   socketsAt,
+  stopWatching,
   type TcpInfo,
   tcpInfo,
 } from "./sockets.ts";

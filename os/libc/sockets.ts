@@ -76,6 +76,20 @@ export function setSocketOption(
   return c.setsockopt(fd, level, name, Int32Array.of(value), 4) === 0;
 }
 
+/** Deno's close sends an orderly end first, whatever SO_LINGER says. Connecting to AF_UNSPEC resets: see connect(2). */
+export function resetConnection(fd: number | undefined): void {
+  if (fd !== undefined) c.connect(fd, new Uint8Array(16), 16);
+}
+
+/**
+ * Takes a socket that another process serves out of Deno's epoll, or each packet would wake this process too. Deno can then
+ * only close it. The epoll is among the first descriptors.
+ */
+export function stopWatching(fd: number): void {
+  const EPOLL_CTL_DEL = 2;
+  for (let epoll = 3; epoll < 32 && c.epoll_ctl(epoll, EPOLL_CTL_DEL, fd, null) < 0; epoll++);
+}
+
 /** Fields of `struct tcp_info` in linux/tcp.h. */
 export interface TcpInfo {
   /** Retransmission timeouts since data was last acknowledged. */
@@ -97,11 +111,11 @@ export function tcpInfo(fd: number): TcpInfo | undefined {
 }
 
 /** Connects at once, unlike `Deno.connect`. Returns a descriptor that does not block, or the errno negated. */
-export function connectUnix(path: string): number {
+export function connectUnix(path: string, type: number = SOCK_STREAM): number {
   const bytes = new TextEncoder().encode(path);
   if (bytes.length >= UNIX_PATH_BYTES_MAX) return -Errno.ENAMETOOLONG;
   const address = Uint8Array.of(AF_UNIX, 0, ...bytes, 0);
-  const fd = c.socket(AF_UNIX, SOCK_STREAM | OPEN.NONBLOCK | OPEN.CLOEXEC, 0);
+  const fd = c.socket(AF_UNIX, type | OPEN.NONBLOCK | OPEN.CLOEXEC, 0);
   if (fd >= 0 && c.connect(fd, address, address.length) === 0) return fd;
   const number = errno();
   if (fd >= 0) c.close(fd);
@@ -120,7 +134,8 @@ function readPeer(fd: number): boolean {
 
 function descriptors(): Iterable<number> {
   try {
-    return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => Number(name));
+    // With thousands of sockets, trying each slot of the table is faster than listing /proc/self/fd.
+    return new Array(Number(/^FDSize:\s*(\d+)/m.exec(Deno.readTextFileSync("/proc/self/status"))![1])).keys();
   } catch {
     // No descriptor is left to list the others with.
     return new Array(c.getdtablesize()).keys();

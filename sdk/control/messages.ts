@@ -6,6 +6,8 @@ export const FD = {
   /** The server is the 9P client of the node's tree here. */
   tree: 5,
   pages: 6,
+  /** Only the server `net` has it, and hands sockets to the node there. */
+  sockets: 7,
 } as const;
 
 /** The limit of the state that one version saves for the next. The node keeps it in memory during the probation. */

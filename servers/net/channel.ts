@@ -17,6 +17,10 @@ export interface Channel {
   accept?(call: Call): Later<Channel>;
   /** Replaces an announced UDP port. */
   withHeaders?(check: (to: Endpoint) => Promise<unknown>): Channel;
+  /** The descriptor of a socket that has not been read or written. This process then only closes it. */
+  lend?(): number | undefined;
+  /** Reads before a client asks, so that `state` shows the end of the connection. */
+  readAhead?(): void;
   shutdown?(): void;
   keepAlive?(ms: number): void;
   /** Sends what was written, and resolves when the socket is closed. With a failure, the other end gets an error instead. */
@@ -26,7 +30,7 @@ export interface Channel {
 export const CLOSED = new NineError("ENOTCONN", "The conversation is closed");
 
 /** More calls than this are refused until `listen` is opened. */
-const BACKLOG = 128;
+const BACKLOG = 2048;
 
 /** The calls that an announced port has got, and the opens of `listen` that wait for one. */
 export class Backlog {

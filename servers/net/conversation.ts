@@ -27,6 +27,10 @@ const USAGE = {
 export class Conversation {
   /** Its open files. */
   opens = 0;
+  /** Its user has opened `data` to read and write, so the node's guard has allowed and audited that. */
+  mayLend = false;
+  /** Set while the node has its socket. */
+  #recall: (() => void) | undefined;
   #channel: Channel | undefined;
   #permit: Permit | undefined;
   /** Set while it connects or announces. */
@@ -73,7 +77,7 @@ export class Conversation {
       case "udp hangup":
         return void this.close(new NineError("ECONNRESET", "The conversation was hung up"));
       case "tcp shutdown":
-        this.#able("shutdown").shutdown();
+        if (!this.#recall) this.#able("shutdown").shutdown();
         return void (this.#isShutDown = true);
       case "tcp keepalive": {
         const ms = Math.ceil(parseDurationIn("ms", word ?? "1m"));
@@ -106,6 +110,18 @@ export class Conversation {
     return written instanceof Promise ? written.then(counted) : counted(written);
   }
 
+  /** The descriptor of its socket, if the node may carry it for that user. `recall` is called when the conversation ends. */
+  lend(user: string, recall: () => void): number | undefined {
+    if (user !== this.rights.user || !this.mayLend || this.#recall || this.#closing) return undefined;
+    const fd = this.#channel?.lend?.();
+    if (fd !== undefined) this.#recall = recall;
+    return fd;
+  }
+
+  setCounts(bytesIn: number, bytesOut: number): void {
+    [this.#bytesIn, this.#bytesOut] = [bytesIn, bytesOut];
+  }
+
   /** Waits for a call to the announced port, and gives it to a new conversation. */
   async accept(call: Call, create: () => Conversation): Promise<Conversation> {
     const channel = await this.#able("accept").accept(call);
@@ -113,6 +129,7 @@ export class Conversation {
       const conversation = create();
       [conversation.#channel, conversation.#permit] = [channel, this.#permit];
       conversation.#isSequenced = this.#isSequenced;
+      if (!this.#isSequenced) channel.readAhead?.();
       conversation.#log(`has a call from ${formatEndpoint(channel.remote!)}`);
       return conversation;
     } catch (thrown) {
@@ -137,6 +154,7 @@ export class Conversation {
   close(failure?: NineError): Promise<void> {
     if (this.#closing) return this.#closing;
     this.#failure = failure ?? this.#failure;
+    this.#recall?.();
     this.#starting?.abort(failure ?? CLOSED);
     return this.#closing = Promise.resolve(this.#channel?.close(failure));
   }
@@ -175,6 +193,7 @@ export class Conversation {
       if (starting.signal.aborted) channel.close(CLOSED);
       starting.signal.throwIfAborted();
       [this.#channel, this.#permit, this.#failure] = [channel, permit, undefined];
+      if (!this.#isSequenced) channel.readAhead?.();
       this.#log(`${line.trim()}: ${formatEndpoint(channel.remote ?? channel.local)}`);
     } catch (thrown) {
       if (thrown instanceof NineError) this.#failure = thrown;
@@ -190,6 +209,7 @@ export class Conversation {
   /** The channel, if it has that function. */
   #able<K extends keyof Channel>(name: K): Channel & Required<Pick<Channel, K>> {
     if (this.#closing) throw this.#failure ?? CLOSED;
+    if (this.#recall) throw new NineError("EBUSY", "The node carries this connection for lux9 forward");
     if (this.#channel?.[name]) return this.#channel as Channel & Required<Pick<Channel, K>>;
     const advice = name === "accept" || name === "withHeaders"
       ? "announce ADDRESS!PORT"

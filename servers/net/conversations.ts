@@ -3,7 +3,7 @@ import { Conversation, type Protocol } from "./conversation.ts";
 import { type Allowed, Rights } from "./rights.ts";
 
 /** For each user. They keep one user from using up the requests and the memory that the node lets a server have. */
-export const LIMITS = { conversations: 256, waitingRequests: 768, waitingBytes: 48 * 1024 * 1024 };
+export const LIMITS = { conversations: 2048, waitingRequests: 768, waitingBytes: 48 * 1024 * 1024 };
 /** Numbers are reserved in the state folder so many at a time. */
 const NUMBERS_AT_ONCE = 1000;
 

@@ -6,6 +6,7 @@ import {
   type Later,
   MESSAGES_XATTR,
   NineError,
+  O,
   plainAttr,
   type Qid,
   Qt,
@@ -171,7 +172,11 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
       if (!protocol) return { answers: [] };
       if (!conversation) return control(conversations.create(protocol, call.user.name));
       if (kind === "ctl") return control(conversation);
-      if (kind === "data") return (conversation.opens++, { conversation });
+      if (kind === "data") {
+        conversation.opens++;
+        conversation.mayLend ||= (flags & O.RDWR) !== 0 && call.user.name === conversation.rights.user;
+        return { conversation };
+      }
       const create = () => conversations.create(protocol, conversation.rights.user);
       return then(conversations.waitFor(call.user.name, 0, () => conversation.accept(call, create)), control);
     },

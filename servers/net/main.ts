@@ -2,6 +2,7 @@
 import type { Context, FileServer } from "lux9";
 import { Conversations } from "./conversations.ts";
 import { netFiles } from "./files.ts";
+import { handOver } from "./hand_over.ts";
 import type { Allowed } from "./rights.ts";
 
 let conversations: Conversations | undefined;
@@ -9,6 +10,7 @@ let conversations: Conversations | undefined;
 /** The option `allow` has the addresses of each user but the owner. */
 export default function net({ stateFolder, owner, options }: Context): FileServer {
   conversations = new Conversations(stateFolder, owner.name, allowedIn(options));
+  if (typeof options.handOverFd === "number") void handOver(conversations, options.handOverFd);
   return netFiles(conversations, owner) as FileServer;
 }
 

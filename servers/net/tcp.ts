@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { type Call, type Later, NineError } from "lux9";
+import { descriptorOf, stopWatching } from "../../os/libc/mod.ts";
 import { type Endpoint, formatEndpoint, plainAddress, socketError } from "./address.ts";
 import { Backlog, type Channel, CLOSED } from "./channel.ts";
 import { Line } from "./line.ts";
@@ -30,7 +31,7 @@ export async function dialTcp<T extends Endpoint>(
   signal: AbortSignal,
 ): Promise<[Channel, T]> {
   for (let i = 0;; i++) {
-    const socket = new Socket({ allowHalfOpen: true });
+    const socket = new Socket({ allowHalfOpen: true }).pause();
     const isLast = i === to.length - 1;
     try {
       await once(socket.connect({ host: to[i].host, port: to[i].port }), "connect", {
@@ -80,6 +81,8 @@ class TcpStream implements Channel {
   #receivedBytes = 0;
   #isAtEnd = false;
   #isClosed = false;
+  #isUsed = false;
+  #isLent = false;
   #isShedding = false;
   #surplusTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -112,13 +115,33 @@ class TcpStream implements Channel {
   }
 
   read(max: number, call: Call, position?: number): Later<Uint8Array> {
+    this.#isUsed = true;
     const read = this.#readers.join(() => this.#take(max), call, position);
     if (position !== undefined && this.#readers.length > 1) this.#watchSurplus();
     return read;
   }
 
   write(data: Uint8Array, call: Call, position?: number): Later<number> {
+    this.#isUsed = true;
     return this.#writers.join(() => this.#send(data), call, position, data.length);
+  }
+
+  readAhead(): void {
+    this.#isUsed = true;
+    this.#socket.resume();
+  }
+
+  lend(): number | undefined {
+    if (this.#isUsed) return undefined;
+    const [local, remote] = [this.local, this.remote].map(({ host, port }) => ({
+      transport: "tcp" as const,
+      hostname: host,
+      port,
+    }));
+    const fd = descriptorOf(local, remote);
+    this.#isLent = fd !== undefined;
+    if (fd !== undefined) stopWatching(fd);
+    return fd;
   }
 
   shutdown(): void {
@@ -138,6 +161,7 @@ class TcpStream implements Channel {
     this.#received = [];
     this.#countReceived(-this.#receivedBytes);
     if (failure) this.#reset();
+    else if (this.#isLent) this.#socket.destroy();
     else if (!this.#socket.destroyed) this.#socket.destroySoon();
     const timer = setTimeout(() => this.#reset(), LINGER_MS);
     await this.#closed;

@@ -66,6 +66,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly keepsWrites?: boolean;
   /** The server is a Lux9 node. Requests then wait for its successor when it is updated, and none of them fails. */
   readonly asksForFarewell?: boolean;
+  /** The link may be slow, and its server takes reads and writes of any size: see `BulkPacer`. */
+  readonly pacesBulk?: boolean;
   /** No file is a stream or control file, although qids have version 0, as diod's do. */
   readonly hasPlainFiles?: boolean;
   /** Whom to attach as for a user's requests, so that the server learns who asks. Undefined: as `uname`. */
@@ -155,6 +157,10 @@ export class Link implements AsyncDisposable {
 
   get hasPlainFiles(): boolean {
     return this.#options.hasPlainFiles === true;
+  }
+
+  get pacesBulk(): boolean {
+    return this.#options.pacesBulk === true;
   }
 
   claimOf(user: User | undefined): Claim | undefined {

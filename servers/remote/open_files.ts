@@ -25,6 +25,7 @@ import {
   UPTIME_XATTR,
   withLock,
 } from "../../9p/mod.ts";
+import { BulkPacer, PIECE_BYTES } from "./bulk_pacer.ts";
 import { Drafts } from "./drafts.ts";
 import { appendsHere, type Handle, listFrom } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
@@ -41,6 +42,7 @@ export class OpenFiles {
   readonly handles = new Set<Handle>();
   /** Written files whose close is under way. Its answer says whether they were saved. */
   readonly #saving = new Set<Handle>();
+  readonly #pacer = new BulkPacer();
   readonly #drafts: Drafts;
 
   constructor(readonly reach: Reach) {
@@ -102,7 +104,21 @@ export class OpenFiles {
       ? async (file: RemoteFile) => into.subarray(0, await file.read(offset, into, signal))
       : (file: RemoteFile) =>
         file.readBytes(offset, most, signal, forwarding?.into === into ? forwarding : undefined);
-    return this.use(handle, signal, (file) => (handle.isUsed = true, read(file)), inPlace(handle));
+    const paced = async (file: RemoteFile) => {
+      let bytes: Uint8Array | undefined;
+      const count = await this.#pacer.run(offset, most, async (at, count) => {
+        if (count === most) return (bytes = await read(file)).length;
+        bytes ??= keepsData ? into : new Uint8Array(most);
+        return await file.read(offset + at, bytes.subarray(at, at + count), signal);
+      });
+      return count === bytes!.length ? bytes! : bytes!.subarray(0, count);
+    };
+    const chosen = this.#isBulk(handle, most) ? paced : read;
+    return this.use(handle, signal, (file) => (handle.isUsed = true, chosen(file)), inPlace(handle));
+  }
+
+  #isBulk(handle: Handle, bytes: number): boolean {
+    return this.link.pacesBulk && bytes > PIECE_BYTES && inPlace(handle) === SAME;
   }
 
   write(
@@ -122,7 +138,10 @@ export class OpenFiles {
       const { life } = handle;
       handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
-      const count = await file.write(at, bytes, signal);
+      const count = await (!appends && this.#isBulk(handle, bytes.length)
+        ? this.#pacer.run(at, bytes.length, (from, count) =>
+          file.write(at + from, bytes.subarray(from, from + count), signal))
+        : file.write(at, bytes, signal));
       handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };
       this.#drafts.changed(handle);
       return count;

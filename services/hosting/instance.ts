@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
-import { c } from "../../os/libc/mod.ts";
+import { c, SOCK_SEQPACKET } from "../../os/libc/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { ControlChannel, FD, type Order, type Received, type Report } from "../../sdk/control/mod.ts";
 import { parseReport } from "../../sdk/launch/mod.ts";
@@ -11,6 +11,7 @@ import type { PagePool, PagePools } from "../../lib/supervisor/pages/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { pause, within } from "../../lib/async/pause.ts";
 import type { Launch } from "./launch.ts";
+import { NetChannel } from "./net_channel.ts";
 import type { ServerLog } from "./server_log.ts";
 
 export interface InstanceOptions {
@@ -46,6 +47,7 @@ export class ServerInstance {
   readonly reports = new Subscribers<[Received<Report>]>();
   /** The reason why the server does not work, as it has reported. */
   trouble: string | undefined;
+  netChannel: NetChannel | undefined;
   readonly #options: InstanceOptions;
   readonly #exited = Promise.withResolvers<string>();
   readonly #streams: Duplex[] = [];
@@ -188,7 +190,7 @@ export class ServerInstance {
     await loaded.promise.finally(unsubscribe);
   }
 
-  async #spawn({ process: options, load }: Launch): Promise<void> {
+  async #spawn({ process: options, load, handsOver }: Launch): Promise<void> {
     if (this.#isOver) throw new NineError("EINTR", "It has ended");
     const descriptors: Record<number, number> = {};
     const connect = (...numbers: number[]): Duplex => {
@@ -208,6 +210,11 @@ export class ServerInstance {
         this.#options.serveTree(connect(FD.tree));
         this.#pool = this.#options.pools.open();
         Object.assign(this.#served, { pages: this.#pool });
+      }
+      if (handsOver) {
+        const [ours, theirs] = socketPair(SOCK_SEQPACKET);
+        descriptors[FD.sockets] = theirs;
+        this.netChannel = new NetChannel(ours);
       }
       const pool: typeof descriptors = this.#pool ? { [FD.pages]: this.#pool.fd } : {};
       starting = startConfined({ ...options, descriptors: { ...descriptors, ...pool } });

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Load } from "../../sdk/control/mod.ts";
+import { FD, type Load } from "../../sdk/control/mod.ts";
 import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../lib/supervisor/confine/mod.ts";
@@ -20,6 +20,8 @@ export interface Launch {
   /** Absent for a program that speaks 9P on its standard input and output. */
   readonly load?: Load;
   readonly attach: Claim & { readonly aname?: string };
+  /** It gets `FD.sockets`. */
+  readonly handsOver?: boolean;
   /** The digest of the copy that runs. */
   readonly version?: string;
   /** Of a driver whose device can be unplugged. */
@@ -66,7 +68,8 @@ export async function launchOf(
     return { ...launch, process: { ...process, command, env, code } };
   }
   const isHost = entry.builtin === "host";
-  const isTrusted = isHost || driver !== undefined || grants.unconfined === true;
+  const handsOver = entry.part === "/net";
+  const isTrusted = isHost || handsOver || driver !== undefined || grants.unconfined === true;
   const own = version ? [version.folder, packages] : [];
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...await withRealPaths(grants.read ?? [])],
@@ -77,13 +80,16 @@ export async function launchOf(
   const gid = principals.gid(owned.gid);
   return {
     ...launch,
+    handsOver,
     process: { ...process, command: words, env, code: [...runtime, ...own], cacheFolder: cache },
     load: {
       ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isTrusted },
       module: version
         ? pathToFileURL(version.main).href
         : entry.main ?? import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),
-      options: isHost ? { folder: grants.write![0] } : { ...entry.options, ...driver?.options },
+      options: isHost
+        ? { folder: grants.write![0] }
+        : { ...entry.options, ...driver?.options, ...handsOver && { handOverFd: FD.sockets } },
       owner: {
         name: attach.uname,
         uid: attach.nUname,

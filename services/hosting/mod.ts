@@ -10,3 +10,4 @@ export { answerControl } from "./control.ts";
 export type { DeviceRow } from "./device_control.ts";
 export { HostedServers } from "./hosted_servers.ts";
 export { grantRules } from "./tree_grants.ts";
+export type { NetChannel } from "./net_channel.ts";

@@ -51,6 +51,7 @@ export const servers = declareService({
             : "in-place" as const;
           return { name, code, digest, isRunning: instance?.pid !== undefined };
         }),
+      netChannel: () => hosted?.all.values().find(({ entry }) => entry.part === "/net")?.instance?.netChannel,
       filesOf: (name: string) => hosted?.all.get(name)?.files,
       files: {
         "servers.ctl": {

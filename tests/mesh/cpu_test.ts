@@ -104,6 +104,13 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     await fails("cpu beta --bind /ctl -- true", 255, /\/ctl/);
   });
 
+  await t.step("a job has its caller's umask", async () => {
+    await says(
+      `for m in 077 002; do umask $m; cpu beta -- sh -c "touch f$m; mkdir d$m"; stat -c %a f$m d$m; done`,
+      "600\n700\n664\n775\n",
+    );
+  });
+
   await t.step("passes signals, and hangs up the job of a killed caller", async () => {
     await says(
       `"$LUX9" --home "$ALPHA" cpu beta -- sh -c 'exec 2>&-; trap "echo caught; exit 3" TERM; echo up; while :; do sleep .1; done' >out &
@@ -134,14 +141,14 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
       const attached = sh("cpu beta -- sh -c 'touch attached; sleep 1000'");
       await appears("attached");
       await lab.network.cut(["alpha"], ["beta", "gamma"]);
+      await alpha.stop("SIGKILL");
       const { code, stderr } = await attached;
       assert.match(stderr, /connection .* is lost/);
       assert.equal(code, 255);
-      await until("only the detached job is left", async () => (await jobsOn()).length === 1, WAIT_MS);
-      await alpha.stop("SIGKILL");
       await lab.network.heal();
       await alpha.start();
       await lab.allMeet(WAIT_MS);
+      await until("only the detached job is left", async () => (await jobsOn()).length === 1, WAIT_MS);
       await says(`echo late >go.new; mv go.new go; cpu beta --attach ${id}`, "early\nlate\n", 4);
       await noJobs(alpha);
       await says("cpu beta --jobs --json", "[]\n");

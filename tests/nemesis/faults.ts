@@ -1,4 +1,5 @@
 /** The faults and commands that hit machines while their users work. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../fuzz/random.ts";
 import type { Network } from "../mesh/network.ts";
 import type { Machine } from "./machine.ts";
@@ -17,10 +18,13 @@ const FAULTS = {
   isolate: 1,
   heal: 4,
   readdress: 1,
+  lose: 1,
+  outage: 1,
   command: 4,
 };
 /** Done, failed, refused without --yes, no node, and a lock that was not had in time. */
 const EXIT_CODES = [0, 1, 2, 3, 75];
+const OUTAGE_MS = 45_000;
 const LEFT_BYTES = [0, 100_000, 3 << 20, 20 << 20];
 
 export type FaultKind = keyof typeof FAULTS;
@@ -56,6 +60,12 @@ export class Faults {
       isolate: () => network.isolate(machine.name),
       heal: () => network.heal().then(() => "and all others"),
       readdress: () => network.readdress(machine.name),
+      lose: () => network.lose(machine.name, 0.02),
+      outage: async () => {
+        await network.isolate(machine.name);
+        await sleep(OUTAGE_MS);
+        await network.heal();
+      },
       command: async () => {
         if (!machine.isUp) return "is down";
         // A command may fail, as on a full disk, but it has to end and to do no harm.

@@ -2,6 +2,7 @@
 import hashlib, os, resource, socket, sys, threading, time
 
 role, address = sys.argv[1], ("127.0.0.1", int(sys.argv[2]))
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 
 
 def answer(peer):
@@ -56,8 +57,13 @@ elif role == "wait":
         print(type(error).__name__)
 elif role == "never-read":
     stall(greeted())
+elif role == "crowd":
+    peers = [socket.create_connection(address) for _ in range(2000)]
+    for i, peer in enumerate(peers):
+        peer.sendall(b"%04d" % i)
+    print(sum(peer.recv(4) == b"%04d" % i for i, peer in enumerate(peers)), "answered", flush=True)
+    time.sleep(600)
 elif role == "flood":
-    resource.setrlimit(resource.RLIMIT_NOFILE, (10_100, 10_100))
     first, peers = greeted(), [socket.socket() for _ in range(10_000)]
     for peer in peers:
         peer.setblocking(False)

@@ -180,14 +180,30 @@ interopTest("lux9 forward", missing ? `needs ${missing}` : await networkMissing(
     },
   );
 
-  await t.step("lets 10,000 connections wait, and goes on", async () => {
+  await t.step("carries 2,000 connections, lets 10,000 more wait, and goes on", async () => {
     {
+      await using crowd = start(alpha, "python3", ENDS, "crowd", "17000");
+      await until("all are answered", () => crowd.text.includes("\n"), 120_000);
+      assert.equal(crowd.text, "2000 answered\n");
       await using flood = start(alpha, "python3", ENDS, "flood", "17000");
-      await echo.says(/240 connections are open, which is the limit/);
+      await echo.says(/2032 connections are open, which is the limit/);
       await flood.says(/flooded\n(alive\n){3}/);
     }
     await using _ = await waiting(alpha, "17000");
     assert.doesNotMatch(echo.text, /allows this node no more/);
+  });
+
+  await t.step("a socket that was handed over is counted, limited, and ended by a new policy", async () => {
+    await using tree = await beta.tree();
+    const client = await waiting(alpha, "17000");
+    await until("it is counted", async () => /7000 in 1 out 1$/m.test(await tree.readText("/net/tcp/stats")));
+    await beta.run("quota", "node:alpha", "--bandwidth", "12MiB");
+    const startedMs = performance.now();
+    await exchange(alpha, "17000");
+    assert.ok(performance.now() - startedMs > 2000, "48 MiB cannot pass sooner");
+    await tree.writeFile("/policies/net.yaml", "rules: [{deny: write, who: 'node:alpha', path: /net}]");
+    await client.says(/ConnectionResetError/);
+    await tree.remove("/policies/net.yaml");
   });
 
   for (const node of [beta, alpha]) {

@@ -203,7 +203,9 @@ allow: {alpha: {${alpha}}, gamma: {net: ["127.0.0.0/8:*"]}, "user:ann": {net: ["
   });
 
   await t.step("limits the conversations of each user", async () => {
-    const tries = await Promise.allSettled(Array.from({ length: 300 }, () => gamma.open("/net/tcp/clone")));
+    const tries = await Promise.allSettled(
+      Array.from({ length: LIMITS.conversations + 9 }, () => gamma.open("/net/tcp/clone")),
+    );
     const files = tries.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
     assert.equal(files.length, LIMITS.conversations);
     await assert.rejects(gamma.open("/net/tcp/clone"), errno("EMFILE"));

@@ -7,6 +7,7 @@ import {
   F_SETFD,
   F_SETFL,
   failure,
+  MSG_CMSG_CLOEXEC,
   MSG_DONTWAIT,
   OPEN,
   SOCK_STREAM,
@@ -26,7 +27,6 @@ export interface MountPoint {
 
 const MS_RDONLY = 1n;
 const MS_NOSUID_NODEV = 6n;
-const MSG_CMSG_CLOEXEC = 0x40000000;
 const SCM_RIGHTS = 1;
 
 /** Returns the descriptor that the mount's requests come from; it does not block. Throws the reason for a refusal. */

@@ -1,4 +1,4 @@
-import { AF_UNIX, c, errno, failure, OPEN, POLLIN, SOCK_STREAM } from "../../../os/libc/mod.ts";
+import { AF_UNIX, c, errno, failure, OPEN, SOCK_STREAM } from "../../../os/libc/mod.ts";
 
 /** Two connected unix sockets. They block, and are closed on exec. */
 export function socketPair(type: number = SOCK_STREAM): [number, number] {
@@ -11,40 +11,4 @@ export function socketPair(type: number = SOCK_STREAM): [number, number] {
 export function checked(result: number, tried: string): number {
   if (result < 0) throw failure(errno(), tried);
   return result;
-}
-
-const waiting = new Map<number, (events: number) => void>();
-/** An eventfd that interrupts the poll when `waiting` has changed. */
-let bell: number | undefined;
-let isPolling = false;
-
-/**
- * Resolves with the events of poll(2) when the descriptor can be read or has hung up. It must stay open until then, and has one
- * waiter. One thread waits for all descriptors, since Deno has only a few dozen for blocking calls.
- */
-export function readable(fd: number): Promise<number> {
-  bell ??= checked(c.eventfd(0, OPEN.CLOEXEC | OPEN.NONBLOCK), "Make an eventfd");
-  const { promise, resolve } = Promise.withResolvers<number>();
-  waiting.set(fd, resolve);
-  if (isPolling) c.write(bell, BigUint64Array.of(1n), 8);
-  else pollAll(bell);
-  return promise;
-}
-
-async function pollAll(bell: number): Promise<void> {
-  isPolling = true;
-  while (waiting.size > 0) {
-    const fds = [bell, ...waiting.keys()];
-    // struct pollfd: the descriptor, then events and revents of 16 bits each.
-    const polled = Int32Array.from(fds.flatMap((fd) => [fd, POLLIN]));
-    await c.pollInThread(polled, fds.length, -1);
-    c.read(bell, new BigUint64Array(1), 8);
-    for (let i = 1; i < fds.length; i++) {
-      const events = polled[2 * i + 1] >>> 16;
-      if (events === 0) continue;
-      waiting.get(fds[i])!(events);
-      waiting.delete(fds[i]);
-    }
-  }
-  isPolling = false;
 }

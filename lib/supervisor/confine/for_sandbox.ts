@@ -1,6 +1,7 @@
 /** The launcher and the limits, for faces/sandbox, which starts its processes with other fences. */
 export { Cgroup } from "./cgroup.ts";
-export { checked, readable } from "./descriptors.ts";
+export { checked } from "./descriptors.ts";
+export { readable } from "../../io/readable.ts";
 export { aboveChannel, addSending, Launch, launcherDescriptor } from "./launch.ts";
 export { CHANNEL, Steps, words } from "./launcher.ts";
 export { RLIMIT } from "./limiter.ts";

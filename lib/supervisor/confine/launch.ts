@@ -6,17 +6,18 @@ import {
   F_DUPFD_CLOEXEC,
   F_SETFL,
   failure,
+  MSG_CMSG_CLOEXEC,
   MSG_DONTWAIT,
   MSG_NOSIGNAL,
   OPEN,
+  SOCK_SEQPACKET,
 } from "../../../os/libc/mod.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import { checked, readable, socketPair } from "./descriptors.ts";
+import { checked, socketPair } from "./descriptors.ts";
+import { readable } from "../../io/readable.ts";
 import { CHANNEL, launcherFile, type Steps, words } from "./launcher.ts";
 import { numberOf } from "./syscalls.ts";
 
-const SOCK_SEQPACKET = 5;
-const MSG_CMSG_CLOEXEC = 0x40000000;
 const [MFD_CLOEXEC, MFD_EXEC] = [0x01, 0x10];
 const [F_SETOWN, F_SETSIG, O_ASYNC] = [8, 10, 0o20000];
 /** Of <spawn.h>. */

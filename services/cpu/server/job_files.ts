@@ -43,6 +43,7 @@ export async function jobFiles(
     msize: IO_BYTES_MAX + IOHDRSZ,
     waitMs: WAIT_MS,
     silentMs: WAIT_MS,
+    pacesBulk: true,
   });
   const server = tree.server as FileServer<object>;
   return {

@@ -27,8 +27,8 @@ export async function measure({ alpha, beta, on, lux9, ssh }: Pair, rounds: numb
     return {
       ...{ what: `forward: ${name}`, lux9: text(ours), beside: `ssh -L: ${text(theirs)}` },
       target: isRate
-        ? { text: "≥ 0.7 of it", isMet: ours >= 0.7 * theirs }
-        : { text: "≤ 1.5 times", isMet: ours <= 1.5 * theirs },
+        ? { text: "≥ 0.9 of it", isMet: ours >= 0.9 * theirs }
+        : { text: "≤ 1.43 times", isMet: 0.7 * ours <= theirs },
     };
   });
 }

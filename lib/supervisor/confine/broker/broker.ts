@@ -1,6 +1,6 @@
 import { c, POLLIN } from "../../../../os/libc/mod.ts";
 import { startWorker } from "../../../../os/mod.ts";
-import { readable } from "../descriptors.ts";
+import { readable } from "../../../io/readable.ts";
 
 /** The calls that the broker may make for one server. */
 export interface Mandate {

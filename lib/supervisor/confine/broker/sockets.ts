@@ -9,6 +9,7 @@ import {
   failure,
   isAtEndpoint,
   OPEN,
+  peerOf,
   setSocketOption,
   SOCK_DGRAM,
   SOCK_STREAM,
@@ -126,7 +127,7 @@ function newSocket(
   };
 }
 
-/** Whether the node has a socket on this port, and the host is this machine. A listener of the node may trust its clients. */
+/** Whether the node listens on this port, and the host is this machine. A listener of the node may trust its clients. */
 function isOfNode(address: Sockaddr): boolean {
   const probe = checked(c.socket(address[0], SOCK_STREAM | OPEN.CLOEXEC, 0), "Make a socket");
   // Only an address of this machine can be bound.
@@ -136,7 +137,7 @@ function isOfNode(address: Sockaddr): boolean {
   c.close(probe);
   return !isElsewhere &&
     ["0.0.0.0", "::"].some((hostname) =>
-      !socketsAt({ transport: "tcp", hostname, port: portOf(address) }).next().done
+      socketsAt({ transport: "tcp", hostname, port: portOf(address) }).some((fd) => !peerOf(fd))
     );
 }
 
