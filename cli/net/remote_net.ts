@@ -1,4 +1,5 @@
 import { Errno, errnoOf, NineError, O, type RemoteFile, type Tree } from "../../9p/mod.ts";
+import { Slots } from "../../lib/async/slots.ts";
 import { reasonOf } from "../../os/mod.ts";
 
 export interface HostAndPort {
@@ -26,6 +27,13 @@ export interface Announced extends AsyncDisposable {
 export class Explained extends NineError {}
 
 const utf8 = new TextEncoder();
+/** A session takes 1,024 requests, and more connections than that may end at once. */
+const endings = new Slots(64);
+
+async function inTurn<T>(act: () => Promise<T>): Promise<T> {
+  const release = await endings.take();
+  return await act().finally(release);
+}
 
 /** Dials and announces by another node's `/net`, as dial(2) of Plan 9 does. */
 export class RemoteNet {
@@ -87,14 +95,22 @@ export class RemoteNet {
       lines === undefined ? undefined : order(lines),
     ]);
     const explain = async (thrown: unknown) => {
-      const kept = await number.then((name) => this.#read(name, "err")).catch(() => "");
+      const kept = await number.then((name) => inTurn(() => this.#read(name, "err"))).catch(() => "");
       return new Explained(errnoOf(thrown), kept.trim() || reasonAt(this.node, thrown));
     };
     const close = async () => {
-      await Promise.allSettled([ctl.close(), data.status === "fulfilled" && data.value.close()]);
+      await inTurn(() =>
+        Promise.allSettled([ctl.close(), data.status === "fulfilled" && data.value.close()])
+      );
     };
     if (data.status === "fulfilled" && started.status === "fulfilled") {
-      return { number: await number, data: data.value, order, explain, [Symbol.asyncDispose]: close };
+      return {
+        number: await number,
+        data: data.value,
+        order: (line) => inTurn(() => order(line)),
+        explain,
+        [Symbol.asyncDispose]: close,
+      };
     }
     throw await explain([started, data].find((one) => one.status === "rejected")!.reason).finally(close);
   }

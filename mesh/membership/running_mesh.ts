@@ -365,6 +365,7 @@ export class RunningMesh {
     if (this.#isClosed) return await net.close();
     this.#net = net;
     net.relinked.subscribe((key) => this.#held.move(key));
+    net.betterRoute.subscribe((key) => this.#resumable.move(key));
     this.#topics.attach(net.gossip);
     this.#asking = setInterval(() => {
       this.#saveAddresses();

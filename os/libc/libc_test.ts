@@ -37,7 +37,10 @@ Deno.test("a listener and its connection are told apart by their addresses", asy
 Deno.test("connectUnix gives a descriptor, or the errno negated", () => {
   const folder = Deno.makeTempDirSync();
   const path = `${folder}/socket`;
-  assert.deepEqual([path, path.repeat(20)].map(connectUnix), [-Errno.ENOENT, -Errno.ENAMETOOLONG]);
+  assert.deepEqual([path, path.repeat(20)].map((one) => connectUnix(one)), [
+    -Errno.ENOENT,
+    -Errno.ENAMETOOLONG,
+  ]);
   using _ = Deno.listen({ transport: "unix", path });
   assert.equal(c.close(connectUnix(path)), 0);
   Deno.removeSync(folder, { recursive: true });

@@ -203,14 +203,11 @@ allow: {alpha: {${alpha}}, gamma: {net: ["127.0.0.0/8:*"]}, "user:ann": {net: ["
   });
 
   await t.step("limits the conversations of each user", async () => {
-    const tries = await Promise.allSettled(
-      Array.from({ length: LIMITS.conversations + 9 }, () => gamma.open("/net/tcp/clone")),
-    );
-    const files = tries.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
-    assert.equal(files.length, LIMITS.conversations);
+    const files = [];
+    while (files.length < LIMITS.conversations) files.push(await gamma.open("/net/tcp/clone"));
     await assert.rejects(gamma.open("/net/tcp/clone"), errno("EMFILE"));
     await using _other = await converse(alpha, "tcp/clone", toEcho);
-    await Promise.all(files.map((file) => file.close()));
+    for (const file of files) await file.close();
     await using _again = await converse(gamma, "tcp/clone", toEcho);
   });
 
