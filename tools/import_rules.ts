@@ -49,6 +49,7 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
     "a keeper outlives many versions",
   ],
   ["machine", "node/releases/versions", "the first process must never fail, so it loads little"],
+  ["services/vaults/bucket", "services/vaults/store", "a vault works without any code that could open it"],
   ["services/vaults/store", "9p mesh/membership", "a vault works without any code that could open it"],
   ["docs/examples", "9p sdk servers namespace", "an example uses the public interface"],
 ];

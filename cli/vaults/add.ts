@@ -8,28 +8,32 @@ import { reportSynced, type Synced } from "./list.ts";
 import type { VaultPlan } from "../../services/vaults/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
+import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   newKey?: boolean;
 }
 
 export function defineAdd(command: Command): void {
-  withWhere(command)
+  withBucket(withWhere(command))
     .argument("<volume>", "the volume to store")
-    .argument("<vault>", "a folder, or a node with the role vault")
+    .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
+    .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
 The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
+A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
 
 Examples:
   lux9 vault add data /media/usb/backup
   lux9 vault add photos attic
+  lux9 vault add photos s3://backups/home --endpoint https://s3.example.org
   lux9 vault add photos attic --new-key`)
     .action(add);
 }
@@ -44,9 +48,9 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
     );
   }
   const given = key === undefined ? undefined : await readPaperKey(key);
-  const vault = vaultArgument(name);
+  const [vault, withSettings] = [vaultArgument(name), vaultWithSettings(name, where)];
   await withNode(where, async (tree) => {
-    const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault });
+    const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings });
     const { newPaperKey, paperRecipient } = await loadFormat();
     const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
     const recipient = (made ?? given) && await paperRecipient((made ?? given)!);

@@ -47,7 +47,15 @@ export async function askVaults<Answer>(tree: Tree, command: object): Promise<An
 }
 
 /** The node decides whether the word names a member or a folder. */
-export function vaultArgument(name: string): { name: string; path: string } {
+export function vaultArgument(name: string): { name: string; path?: string } {
+  if (name.startsWith("s3://")) return { name: name.replace(/\/+$/, "") };
+  // Otherwise a mistyped bucket would be a folder on this machine.
+  if (/^(s3:|\w+:\/\/)/i.test(name)) {
+    throw new Exit(
+      "usage",
+      "A bucket is written s3://BUCKET/PREFIX, with --endpoint URL. A folder of that name begins with ./",
+    );
+  }
   return { name, path: resolve(name) };
 }
 

@@ -80,6 +80,9 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
         .map(visible)
     ),
   ]);
+  for (const [vault, requests] of new Map(vaults.map(({ vault, requests }) => [vault, requests]))) {
+    if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
+  }
   for (const { volume, vault, reason, incident, gaps = [] } of vaults) {
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
     if (reason) print(visible(`${volume} in ${vault}: ${reason}`));

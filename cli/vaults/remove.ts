@@ -14,7 +14,7 @@ interface Options extends WhereAndJson {
 export function defineRemove(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume")
-    .argument("<vault>", "the folder or the node")
+    .argument("<vault>", "the folder, the bucket or the node")
     .option("--drop", "also delete the volume from the vault")
     .option("--yes", "do not ask before --drop")
     .option("--json", "as JSON")
@@ -36,7 +36,7 @@ async function remove(
   if (where.dryRun) {
     const { vaults } = await withNode(where, vaultsOf);
     if (
-      !vaults.some((one) => one.volume === volume && [name, vaultArgument(name).path].includes(one.vault))
+      !vaults.some((one) => one.volume === volume && Object.values(vaultArgument(name)).includes(one.vault))
     ) {
       refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
     }

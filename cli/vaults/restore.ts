@@ -6,11 +6,12 @@ import { plural, print, printJson, shellWord, visible, warn } from "../output.ts
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { askVaults, readPaperKey, vaultArgument, vaultsOf } from "./client.ts";
+import { askVaults, readPaperKey, vaultsOf } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   as?: string;
 }
@@ -18,10 +19,10 @@ interface Options extends WhereAndJson {
 const KEY_HELP = "the file with the paper key (default: ask, or read the standard input)";
 
 export function defineRestore(command: Command): void {
-  withWhere(command)
+  withBucket(withWhere(command))
     .usage("[options] [volume] <vault>")
     .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
-    .argument("[vault]", "a folder, or a node with the role vault")
+    .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", KEY_HELP)
     .option("--as <name>", "the name of the restored volume")
     .option("--json", "as JSON")
@@ -38,10 +39,13 @@ Examples:
 }
 
 export function defineCheck(command: Command): void {
-  withWhere(command)
+  withBucket(withWhere(command))
     .usage("[options] [volume] [vault]")
     .argument("[volume]", "the volume (default: all that the key opens)")
-    .argument("[vault]", "a folder, or a node with the role vault (default: those of this node)")
+    .argument(
+      "[vault]",
+      "a folder, s3://BUCKET/PREFIX, or a node with the role vault (default: those of this node)",
+    )
     .option("--key <file>", KEY_HELP)
     .option("--json", "as JSON")
     .details(`
@@ -65,7 +69,7 @@ async function restore(
   const command = {
     do: where.dryRun ? "preview" : "restore",
     volume,
-    vault: vaultArgument(name),
+    vault: vaultWithSettings(name, where),
     as,
     paperKey,
   };
@@ -110,7 +114,7 @@ async function check(
     const wanted = own.length > 0 ? own : [{ volume: second && first, vault: second ?? first! }];
     const rows: RestoreRow[] = [];
     for (const { volume, vault } of wanted) {
-      const command = { do: "check", volume, vault: vaultArgument(vault), paperKey };
+      const command = { do: "check", volume, vault: vaultWithSettings(vault, where), paperKey };
       rows.push(
         ...await askVaults<RestoreRow[]>(tree, command).catch((thrown) => {
           // The other vaults are still checked.

@@ -7,7 +7,7 @@ import { defineCheck, defineRestore } from "./restore.ts";
 
 export function define(command: Command): void {
   command.details(`
-A vault stores volumes and can read neither names nor contents. It is a folder, as on a USB disk, or a node that was
+A vault stores volumes and can read neither names nor contents. It is a folder, as on a USB disk, a bucket of S3, or a node that was
 invited with --role vault. Nodes that are never online together exchange their changes through it. The vault and the
 paper key are enough to get a volume back.
 
@@ -17,7 +17,7 @@ Examples:
   lux9 vault check /media/usb/backup
   lux9 vault restore /media/usb/backup`);
   addSubcommands(command, [
-    ["add", "keep an encrypted copy of a volume in a folder or on a node", defineAdd],
+    ["add", "keep an encrypted copy of a volume in a folder, a bucket or a node", defineAdd],
     ["ls", "list the vaults, and whether they are up to date", defineList],
     ["sync", "exchange with the vaults now", defineSync],
     ["check", "rehearse a restore, and read everything in the vault", defineCheck],

@@ -14,9 +14,11 @@ import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
-const POLL_MS = { path: 10_000, node: 60_000 };
+const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
 /** Changes gather for this long. Each update then costs a rest of a multiple of its time, of which some may be owed. */
 const GATHER_MS = 2000;
+/** A provider bills each request. */
+const BUCKET_GATHER_MS = 15_000;
 const REST_FACTOR = 10;
 const REST_OWED_MS = 2 * 60_000;
 const REST_MS_MAX = 5 * 60_000;
@@ -139,6 +141,7 @@ export class Backup {
         : this.#trouble ?? failure ??
           { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
       ...head?.checkpoint && { time: date(head.time) },
+      ..."bucket" in place && { requests: this.host.buckets.requestsOf(place) },
       ...head && { paperKey: paperName(head.paper) },
       ...incident && { incident: { time: date(incident.time), text: incident.text } },
     };
@@ -167,13 +170,21 @@ export class Backup {
 
   async #loop(): Promise<void> {
     const { signal } = this.#stop;
+    const { place } = this.file;
+    const isBucket = "bucket" in place;
     for (let failures = 0; !signal.aborted;) {
       this.#wake = new AbortController();
-      failures = await this.#run().then(() => 0, () => this.#trouble?.state === "failed" ? failures + 1 : 0);
-      const pollMs = "path" in this.file.place ? POLL_MS.path : POLL_MS.node;
+      failures = await this.#run().then(
+        () => 0,
+        () => isBucket || this.#trouble?.state === "failed" ? failures + 1 : 0,
+      );
+      const pollMs = "path" in place ? POLL_MS.path : isBucket ? POLL_MS.bucket : POLL_MS.node;
       if (failures > 0) await pause(backOffMs(RETRY, failures), signal);
       else await pause(pollMs, AbortSignal.any([signal, this.#wake.signal]));
-      await pause(Math.max(GATHER_MS, this.#restMs - performance.now()), signal);
+      await pause(
+        Math.max(isBucket ? BUCKET_GATHER_MS : GATHER_MS, this.#restMs - performance.now()),
+        signal,
+      );
     }
   }
 

@@ -8,7 +8,11 @@ const BACKUP = z.object({
   /** The volume's name here, and its id. */
   volume: z.string(),
   id: z.string(),
-  place: z.union([z.object({ path: z.string() }), z.object({ node: z.string() })]),
+  place: z.union([
+    z.object({ path: z.string() }),
+    z.object({ node: z.string() }),
+    z.object({ bucket: z.string() }),
+  ]),
   /** The volume's folder in the vault. */
   folder: z.string().regex(FOLDER),
   /** Removed by the user. The file stays, so that the node does not find the vault again by itself. */

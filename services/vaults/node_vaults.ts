@@ -25,8 +25,12 @@ const WEEK_MS = 7 * 86_400_000;
 /** How long a report waits for a vault's disk. */
 const LOOK_MS = 1000;
 
-/** As typed, and as an absolute path in case it is a folder. */
-const VAULT = z.object({ name: z.string(), path: z.string().startsWith("/") });
+/** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
+const VAULT = z.object({
+  name: z.string(),
+  path: z.string().startsWith("/").optional(),
+  settings: z.record(z.string(), z.unknown()).optional(),
+});
 const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
 
 /** A line of `/vaults.ctl`. */
@@ -135,6 +139,15 @@ export class NodeVaults {
     // The line is not quoted, as it may have a paper key.
     if (command === undefined) throw new NineError("EINVAL", "That is no command of lux9 vault");
     const signal = AbortSignal.any([by, this.#stop.signal]);
+    if ("vault" in command && command.vault.settings) {
+      const { name: bucket, settings } = command.vault;
+      const use = command.do === "plan" ? "add" : command.do === "restore" ? "restore" : "check";
+      await this.host.buckets.learn(bucket, settings, {
+        use,
+        isUsed: this.#uses(this.#active, { bucket }),
+        signal,
+      });
+    }
     switch (command.do) {
       case "plan":
         return await this.#plan(command, signal);
@@ -166,6 +179,11 @@ export class NodeVaults {
     this.#stop.abort(new NineError("EINTR", "The node stops"));
     await this.#turn.idle;
     await Promise.all([this.restores.idle, ...this.#active.map((backup) => backup.stop(true))]);
+    await this.host.buckets.released;
+  }
+
+  #uses(backups: Iterable<Backup>, place: Place): boolean {
+    return [...backups].some(({ file }) => isSamePlace(file.place, place));
   }
 
   get #active(): Backup[] {
@@ -251,7 +269,7 @@ export class NodeVaults {
     return this.#turn.run(async () => {
       const backups = [...this.#backups.values()].filter(({ file }) =>
         file.volume === volume && (drops || !file.isRemoved) &&
-        (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path }))
+        (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))
       );
       if (backups.length === 0) {
         throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
@@ -278,6 +296,10 @@ export class NodeVaults {
       store.close();
     }
     await this.#forget(backup);
+    const { place } = backup.file;
+    if ("bucket" in place && !this.#uses(this.#backups.values(), place)) {
+      await this.host.buckets.forget(place);
+    }
   }
 
   async #forget(backup: Backup): Promise<void> {
@@ -329,6 +351,7 @@ export class NodeVaults {
   }
 
   #placeOf({ name, path }: z.infer<typeof VAULT>): Place {
+    if (path === undefined) return { bucket: name };
     const mesh = this.host.mesh();
     const member = mesh?.kept.members.find((one) => one.name === name);
     if (member === undefined) {

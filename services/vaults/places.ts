@@ -9,16 +9,15 @@ import type { VaultsHost } from "./vaults_host.ts";
 const READERS_MAX = 256;
 const CONNECT_MS = 15_000;
 
-/** Where a vault is: a folder of this machine, or a member. */
-export type Place = { readonly path: string } | { readonly node: Key };
+/** Where a vault is: a folder of this machine, a member, or a bucket. */
+export type Place = { readonly path: string } | { readonly node: Key } | { readonly bucket: string };
 
 export function isSamePlace(one: Place, other: Place): boolean {
-  return "path" in one
-    ? "path" in other && one.path === other.path
-    : "node" in other && one.node === other.node;
+  return JSON.stringify(one) === JSON.stringify(other);
 }
 
 export function nameOf(host: VaultsHost, place: Place): string {
+  if ("bucket" in place) return place.bucket;
   return "path" in place ? place.path : host.mesh()?.nameOf(place.node) ?? place.node;
 }
 
@@ -33,6 +32,7 @@ export function vaultsThere(mesh: RunningMesh | undefined): Key[] {
 /** Throws EHOSTUNREACH while a node is away. */
 export async function connect(host: VaultsHost, place: Place, signal: AbortSignal): Promise<VaultStore> {
   if ("path" in place) return new FolderStore(place.path);
+  if ("bucket" in place) return await host.buckets.connect(place, signal);
   const [mesh, name] = [host.mesh(), nameOf(host, place)];
   if (!mesh?.kept.members.some(({ key, isVault }) => key === place.node && isVault)) {
     throw new NineError(

@@ -31,12 +31,13 @@ export const vaults = declareService({
     const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
     const loaded = new AtFirstUse(async () => {
-      const { NodeVaults, volumeHost } = await loadVaults();
+      const { Buckets, NodeVaults, volumeHost } = await loadVaults();
       const { volumes } = needs.volumes;
       return await NodeVaults.open({
         folder,
         onTrouble,
         volumes: volumeHost(node, needs.volumes),
+        buckets: new Buckets(`${folder}/buckets`),
         isAttested: needs.mesh.isAttested,
 
         isLasting: node.launch?.onlySocket === undefined,

@@ -3,7 +3,7 @@ import type { Gap } from "../../lib/stages/mod.ts";
 /** A line of `lux9 vault ls`. */
 export interface VaultRow {
   readonly volume: string;
-  /** A folder, or a node's name. */
+  /** A folder, a node's name, or a bucket. */
   readonly vault: string;
   /** `current`: at the last contact the vault had all that the volume and its folders have now. */
   readonly state: "current" | "behind" | "working" | "away" | "paused" | "failed";
@@ -18,6 +18,8 @@ export interface VaultRow {
   readonly paperKey?: string;
   /** Sent and received by the update that runs. */
   readonly bytes?: number;
+  /** To a bucket since the node's start, for all of its volumes. */
+  readonly requests?: number;
   readonly incident?: { readonly time: string; readonly text: string };
 }
 

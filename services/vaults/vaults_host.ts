@@ -1,12 +1,14 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { VolumeHost } from "../../mesh/volumes/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
+import type { Buckets } from "./buckets.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {
   /** The folder `vaults` of the home. */
   readonly folder: string;
   readonly volumes: VolumeHost;
+  readonly buckets: Buckets;
   /** False for a node that runs for one command, which does nothing unasked. */
   readonly isLasting: boolean;
   mesh(): RunningMesh | undefined;

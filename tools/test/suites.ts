@@ -15,6 +15,7 @@ const FEATURES: readonly string[] = [
   "tests/scenarios/translator_commands_test.ts",
   "tests/stages/one_node_test.ts",
   "tests/terminal/",
+  "tests/vaults/bucket_test.ts",
   "tests/ways_in/ways_in_test.ts",
   "tests/update/one_node_test.ts",
   "tests/webdav/webdav_test.ts",

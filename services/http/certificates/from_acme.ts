@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { getCACertificates } from "node:tls";
 import { z } from "zod";
 import {
   AcmeError,
@@ -12,6 +11,7 @@ import { httpClient } from "../../../lib/io/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";
+import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
 
 type Acme = HttpTls & { by: "acme" };
 
@@ -121,20 +121,6 @@ async function order(tls: Acme, names: readonly string[], accountFile: string): 
   await using _server = serveChallenges(tls.challenge, answers);
   using client = httpClient({ caCerts: await trustedRoots() });
   return await orderCertificate({ ...tls, accountKey, names, answers, client });
-}
-
-/** The roots that Deno would trust by its settings. The process itself trusts none, for the sake of the mesh. */
-async function trustedRoots(): Promise<string[]> {
-  const stores = (Deno.env.get("DENO_TLS_CA_STORE") ?? "mozilla").split(",").map((store) => store.trim());
-  const own = Deno.env.get("DENO_CERT");
-  const extra = Deno.env.get("NODE_EXTRA_CA_CERTS");
-  return [
-    ...stores.includes("mozilla") ? getCACertificates("bundled") : [],
-    ...stores.includes("system") ? getCACertificates("system") : [],
-    ...own ? [await Deno.readTextFile(own)] : [],
-    // Deno goes on without this file if it cannot be read.
-    ...extra ? await Deno.readTextFile(extra).then((pem) => [pem], () => []) : [],
-  ];
 }
 
 function serveChallenges(at: Acme["challenge"], answers: ReadonlyMap<string, string>): AsyncDisposable {

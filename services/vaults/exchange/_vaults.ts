@@ -7,7 +7,7 @@ import { VolumeStore, type VolumeStoreOptions } from "../../../state/volume/mod.
 import { newPaperKey, paperRecipient } from "../format/mod.ts";
 import type { Memory } from "../head/mod.ts";
 import { volumeFacts } from "../job/mod.ts";
-import { folderName, FolderStore, type LockMode } from "../store/mod.ts";
+import { folderName, FolderStore, type LockMode, type VaultStore } from "../store/mod.ts";
 import { replicaOf } from "./conversation.ts";
 import { restore, type Restored } from "./restore.ts";
 import { update, type UpdateJob } from "./update.ts";
@@ -21,6 +21,7 @@ export class World implements AsyncDisposable {
   paperKey = "";
   /** As in a mesh, if set. */
   members: UpdateJob["members"];
+  connect: () => VaultStore = () => new FolderStore(`${this.root}/vault`);
   #count = 0;
 
   /** A new volume, or the replica in that folder. */
@@ -35,8 +36,8 @@ export class World implements AsyncDisposable {
     return `${this.root}/copy-${++this.#count}`;
   }
 
-  async locked<T>(mode: LockMode, act: (store: FolderStore) => Promise<T>): Promise<T> {
-    const store = new FolderStore(`${this.root}/vault`);
+  async locked<T>(mode: LockMode, act: (store: VaultStore) => Promise<T>): Promise<T> {
+    const store = this.connect();
     try {
       await store.lock(FOLDER, mode);
       return await act(store);
@@ -82,7 +83,7 @@ export class Copy {
     return signingKey(this.secret).publicKey.toHex();
   }
 
-  async update(more: Partial<UpdateJob> = {}, wrap = (store: FolderStore) => store): Promise<void> {
+  async update(more: Partial<UpdateJob> = {}, wrap = (store: VaultStore) => store): Promise<void> {
     const { world, store } = this;
     await store.caughtUp();
     const job: UpdateJob = {

@@ -7,7 +7,7 @@ import type { VaultStore } from "../store/mod.ts";
 export const FULL_BYTES = 4 * 1024 * 1024;
 
 /** The calls that reach the vault. */
-export type LockedStore = Pick<VaultStore, "list" | "get" | "put" | "remove">;
+export type LockedStore = Pick<VaultStore, "list" | "get" | "put" | "remove" | "sweep">;
 
 /** An object that is needed is missing or damaged. */
 export class Damaged extends NineError {

@@ -9,6 +9,7 @@ import { mergeState } from "./merge_state.ts";
 import { Damaged, type LockedStore, Objects } from "./objects.ts";
 import { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
 import { type Outcome, runSession } from "./session.ts";
+import { sweep } from "../store/mod.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;
@@ -109,10 +110,10 @@ class Update {
     // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
     if (this.#isRebuilt) await this.#remember({ damaged: this.#memory.damaged ?? [] });
     const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
-    const unused = audit === undefined ? [] : await vault.audit(audit, new Set(this.#memory.damaged));
+    const unused = audit === undefined ? undefined : await vault.audit(audit, new Set(this.#memory.damaged));
     // A rebuild may fail, and the objects of the head that is still in force are not known here.
-    if (this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
-      for (const name of unused) await this.host.store.remove(name);
+    if (unused && this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
+      await sweep(this.host.store, unused);
     }
     const by = found.opened?.by;
     const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&

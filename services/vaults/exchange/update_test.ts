@@ -6,7 +6,7 @@ import { NineError } from "../../../os/mod.ts";
 import { call, mkdir, put } from "../../../servers/volume/_fixture.ts";
 import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod.ts";
 import { volumeFacts } from "../job/mod.ts";
-import type { FolderStore } from "../store/mod.ts";
+import type { VaultStore } from "../store/mod.ts";
 import { type Copy, World } from "./_vaults.ts";
 import { Objects } from "./objects.ts";
 import { OpenVault } from "./open_vault.ts";
@@ -103,7 +103,7 @@ Deno.test("every flipped or dropped file is noticed, and the next update repairs
         assert.match(found, /changed|damaged/, kind);
       }
       // A repair that fails is taken up by the next update, without an audit.
-      const full = (store: FolderStore) =>
+      const full = (store: VaultStore) =>
         Object.assign(store, { put: () => Promise.reject(new NineError("ENOSPC", "full")) });
       await assert.rejects(alpha.update({ audit: harm === flip ? Infinity : 0 }, full), /full/);
       await alpha.update();

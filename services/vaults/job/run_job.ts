@@ -4,6 +4,7 @@ import type { ExchangePort } from "../../../state/volume/mod.ts";
 import type { LockedStore } from "../exchange/mod.ts";
 import type { Calls, FromWorker, Jobs, Result, ToWorker } from "./messages.ts";
 import { resultOf, valueOf } from "./result.ts";
+import { sweep } from "../store/mod.ts";
 
 /** After an abort, a job has this long to close its files before its Worker is ended. */
 const UNWIND_MS = 3000;
@@ -35,6 +36,7 @@ export async function runJob<Kind extends keyof Jobs>(
     },
     put: (name, bytes) => store.put(name, bytes).then(() => onBytes?.(bytes.length)),
     remove: (name) => store.remove(name),
+    sweep: (unused) => sweep(store, unused),
     remember: (memory) => host.remember!(memory),
     notice: (text) => host.notice!(text),
     async openPort() {

@@ -3,7 +3,19 @@
  *
  * @module
  */
+export { BUCKET, type BucketSettings } from "./bucket_settings.ts";
 export { FolderStore } from "./folder_store.ts";
 export { RemoteStore } from "./remote_store.ts";
 export { serveStore } from "./serve_store.ts";
-export { FOLDER, folderName, GROUPS, HEAD, HEADS, type LockMode, type VaultStore } from "./vault_store.ts";
+export {
+  FOLDER,
+  folderName,
+  GROUPS,
+  HEAD,
+  HEADS,
+  type LockMode,
+  OBJECT,
+  OBJECT_BYTES_MAX,
+  sweep,
+  type VaultStore,
+} from "./vault_store.ts";

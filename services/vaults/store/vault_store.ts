@@ -12,9 +12,11 @@ export interface VaultStore {
   list(group: string): Promise<string[]>;
   /** Undefined if it is missing. */
   get(name: string): Promise<Uint8Array | undefined>;
-  /** Atomic, and durable when it resolves. */
+  /** Atomic. When that of a head resolves, it and all earlier ones are durable. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   remove(name: string): Promise<void>;
+  /** Takes all objects that the head does not use, in a store that deletes them late. */
+  sweep?(unused: readonly string[]): Promise<void>;
   /** Deletes the locked folder. */
   drop(): Promise<void>;
   close(): void;
@@ -35,4 +37,12 @@ export const OBJECT_BYTES_MAX = 16 * 1024 * 1024;
 /** The folder for a volume, from a hash that identifies it. */
 export function folderName(hex: string): string {
   return `lux9-${hex.slice(0, 32)}`;
+}
+
+export async function sweep(
+  store: Pick<VaultStore, "sweep" | "remove">,
+  unused: readonly string[],
+): Promise<void> {
+  if (store.sweep) return await store.sweep(unused);
+  for (const name of unused) await store.remove(name);
 }

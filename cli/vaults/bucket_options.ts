@@ -1,0 +1,45 @@
+import type { Command } from "../command_line/command.ts";
+import { Exit } from "../exit.ts";
+import { vaultArgument } from "./client.ts";
+
+export interface BucketOptions {
+  endpoint?: string;
+  region?: string;
+  virtualHost?: boolean;
+  singleWriter?: boolean;
+}
+
+export function withBucket(command: Command): Command {
+  return command
+    .option("--endpoint <url>", "the provider of a bucket, as https://s3.eu-west-1.amazonaws.com")
+    .option("--region <name>", "the bucket's region (default: as the endpoint says)")
+    .option("--virtual-host", "address the bucket as BUCKET.HOST, and not as HOST/BUCKET");
+}
+
+/** The vault, and for a bucket its settings with the keys of the environment. */
+export function vaultWithSettings(
+  name: string,
+  { endpoint, region, virtualHost, singleWriter }: BucketOptions,
+): object {
+  if (!name.startsWith("s3://")) {
+    if ((endpoint ?? region ?? virtualHost ?? singleWriter) === undefined) return vaultArgument(name);
+    throw new Exit(
+      "usage",
+      "--endpoint, --region, --virtual-host and --single-writer are for a vault named s3://BUCKET/PREFIX",
+    );
+  }
+  const [id, secret] = [Deno.env.get("AWS_ACCESS_KEY_ID"), Deno.env.get("AWS_SECRET_ACCESS_KEY")];
+  if (!id !== !secret) {
+    throw new Exit("usage", "Only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set: set both");
+  }
+  const settings = {
+    endpoint: endpoint && (URL.parse(endpoint)?.href.replace(/\/$/, "") ?? endpoint),
+    ...{
+      region,
+      isVirtualHost: virtualHost,
+      isSingleWriter: singleWriter,
+      keys: id ? { id, secret } : undefined,
+    },
+  };
+  return { ...vaultArgument(name), settings };
+}

@@ -1,0 +1,196 @@
+import { mapConcurrently } from "../../../lib/async/slots.ts";
+import { NineError } from "../../../os/mod.ts";
+import {
+  FOLDER,
+  HEAD,
+  HEADS,
+  type LockMode,
+  OBJECT,
+  OBJECT_BYTES_MAX,
+  type VaultStore,
+} from "../store/mod.ts";
+import { Lease } from "./lease.ts";
+import type { S3 } from "./s3.ts";
+import { type Found, packState, readState } from "./state.ts";
+
+const UPLOADS_MAX = 4;
+const DELETES_MAX = 8;
+/** Readers take no lock. They have this long for the objects of their head. */
+const TRASH_MS = 86_400_000;
+const TRASH_KEYS_MAX = 200_000;
+const SWEPT = /^([0-9a-f]\/[0-9a-f]{32}|trash-[0-9a-f-]{36})$/;
+/** Stands for a head of which only damaged copies are left. */
+const UNREADABLE = `${"0".repeat(12)}-${"0".repeat(32)}`;
+
+/** A vault in a bucket. Putting a head is the commit, and only `sweep` deletes objects that a head has named (decision 84). */
+export class BucketStore implements VaultStore {
+  readonly #closing = new AbortController();
+  readonly #signal: AbortSignal;
+  #folder: string | undefined;
+  #found: Found = { isDamaged: false };
+  #lease: Lease | undefined;
+  /** A failed one stays, so that no head can follow it. */
+  readonly #uploads = new Map<string, Promise<unknown>>();
+  /** The objects that were put since the last head. */
+  readonly #unnamed = new Set<string>();
+  #listing: { readonly keys: readonly string[]; readonly trash: ReadonlySet<string> } | undefined;
+
+  /** `onClose` gets the release of the lease. */
+  constructor(readonly s3: S3, signal: AbortSignal, readonly onClose: (released: Promise<void>) => void) {
+    this.#signal = AbortSignal.any([signal, this.#closing.signal]);
+  }
+
+  async folders(): Promise<string[]> {
+    const names = await this.s3.list("", this.#signal, { folders: true });
+    return names.map((name) => name.slice(0, -1)).filter((name) => FOLDER.test(name));
+  }
+
+  async heads(folder: string): Promise<string[]> {
+    return headsOf(folder === this.#folder ? this.#found : await this.#find(folder, false));
+  }
+
+  async lock(folder: string, mode: LockMode): Promise<void> {
+    const found = this.#found = await this.#find(folder, mode === "create");
+    if (mode === "write" && found.state?.isSingleWriter && found.state.writer !== this.s3.settings.writer) {
+      throw new NineError(
+        "EACCES",
+        "Another node is this vault's single writer now: run lux9 vault rm on one of the two",
+      );
+    }
+    if (mode !== "read") this.#lease = await Lease.take(this.s3, folder, found, this.#signal);
+    this.#folder = folder;
+    if (this.#signal.aborted) this.close();
+  }
+
+  /** A writer does not see the trash, so no later head names an object that another node may be deleting. */
+  async list(group: string): Promise<string[]> {
+    if (group === HEADS) return headsOf(this.#found);
+    const { keys, trash } = await this.#listed();
+    return keys.filter((key) => key.startsWith(`${group}/`) && !trash.has(key)).map((key) => key.slice(2));
+  }
+
+  async get(name: string): Promise<Uint8Array | undefined> {
+    if (HEAD.test(name)) {
+      return this.#found.isDamaged && name.endsWith(".head") ? undefined : this.#found.state?.head;
+    }
+    await this.#uploads.get(name);
+    return (await this.s3.get(this.#pathOf(keyOf(name)), this.#signal))?.bytes;
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    const lease = this.#held();
+    if (bytes.length > OBJECT_BYTES_MAX - 1024) {
+      throw new NineError(
+        "EFBIG",
+        `An object has ${bytes.length} bytes; the limit is ${OBJECT_BYTES_MAX - 1024}`,
+      );
+    }
+    if (!HEAD.test(name)) return await this.#upload(name, bytes);
+    if (name.endsWith(".spare")) {
+      return void await this.s3.put(this.#pathOf("spare"), packState(lease.state), this.#signal);
+    }
+    await Promise.all(this.#uploads.values()).catch(async (thrown) => {
+      // The caller must assume that the head is in force. In a full bucket, each attempt would leave less room.
+      await Promise.allSettled([...this.#unnamed].map((name) => this.remove(name)));
+      throw thrown;
+    });
+    this.#unnamed.clear();
+    await lease.change({ name: name.slice(0, -".head".length), head: bytes });
+    this.#found = { state: lease.state, isDamaged: false };
+  }
+
+  async remove(name: string): Promise<void> {
+    if (!this.#unnamed.delete(name)) return;
+    await this.#uploads.get(name)?.catch(() => {});
+    await this.#delete([keyOf(name)]);
+  }
+
+  /** Empties a trash that is old enough, and makes the unused objects the next one. */
+  async sweep(unused: readonly string[]): Promise<void> {
+    const [lease, { keys, trash }] = [this.#held(), await this.#listed()];
+    const before = lease.state.trash;
+    if (before && Math.abs(this.s3.nowMs - before.sinceMs) < TRASH_MS) return;
+    if (before) {
+      await this.#delete(keys.filter((key) => trash.has(key)));
+      await this.#delete([before.key]);
+    }
+    const strayLists = keys.filter((key) =>
+      key.startsWith("trash-") && key !== before?.key && !trash.has(key)
+    );
+    const next = [...strayLists, ...unused.map(keyOf)].slice(0, TRASH_KEYS_MAX);
+    this.#listing = undefined;
+    if (next.length === 0) return before && await lease.change({ trash: undefined });
+    const key = `trash-${crypto.randomUUID()}`;
+    await this.s3.put(this.#pathOf(key), new TextEncoder().encode(next.join("\n")), this.#signal);
+    await lease.change({ trash: { key, sinceMs: this.s3.nowMs } });
+  }
+
+  async drop(): Promise<void> {
+    const [lease, { keys }] = [this.#held(), await this.#listed()];
+    // First, so that a drop that is interrupted leaves no head without its objects.
+    await lease.change({ name: undefined, head: new Uint8Array() });
+    await this.#delete(["spare", ...keys]);
+    await lease.change({});
+    await lease.abandon();
+    this.#lease = undefined;
+    await this.#delete(["state"]);
+  }
+
+  close(): void {
+    this.#closing.abort(new NineError("EPIPE", "The vault is closed"));
+    if (this.#lease) this.onClose(this.#lease.release());
+    this.#lease = undefined;
+  }
+
+  async #find(folder: string, mayBeNew: boolean): Promise<Found> {
+    const found = await readState(this.s3, folder, this.#signal);
+    if (found.state || found.isDamaged || mayBeNew) return found;
+    throw new NineError("ENOENT", `The bucket has no state of ${folder}`);
+  }
+
+  async #upload(name: string, bytes: Uint8Array): Promise<void> {
+    while (this.#uploads.size >= UPLOADS_MAX) await Promise.race(this.#uploads.values());
+    const upload = this.s3.put(this.#pathOf(keyOf(name)), bytes, this.#signal).then(() =>
+      this.#uploads.delete(name)
+    );
+    upload.catch(() => {});
+    this.#uploads.set(name, upload);
+    this.#unnamed.add(name);
+    this.#listing = undefined;
+  }
+
+  async #listed(): Promise<{ readonly keys: readonly string[]; readonly trash: ReadonlySet<string> }> {
+    if (this.#listing) return this.#listing;
+    await Promise.all(this.#uploads.values());
+    const { key } = this.#lease?.state.trash ?? {};
+    const trash = key === undefined ? undefined : await this.s3.get(this.#pathOf(key), this.#signal);
+    return this.#listing = {
+      keys: (await this.s3.list(this.#pathOf(""), this.#signal)).filter((key) => SWEPT.test(key)),
+      trash: new Set(new TextDecoder().decode(trash?.bytes).split("\n", TRASH_KEYS_MAX)),
+    };
+  }
+
+  async #delete(keys: readonly string[]): Promise<void> {
+    await mapConcurrently(keys, DELETES_MAX, (key) => this.s3.delete(this.#pathOf(key), this.#signal));
+  }
+
+  #held(): Lease {
+    if (this.#lease === undefined) throw new NineError("EACCES", "The vault is not locked to write");
+    return this.#lease;
+  }
+
+  #pathOf(key: string): string {
+    if (this.#folder === undefined) throw new NineError("EACCES", "The vault is not locked to read");
+    return `${this.#folder}/${key}`;
+  }
+}
+
+function keyOf(name: string): string {
+  if (!OBJECT.test(name)) throw new NineError("EINVAL", `${JSON.stringify(name)} is no name of an object`);
+  return `${name[0]}/${name}`;
+}
+
+function headsOf({ state, isDamaged }: Found): string[] {
+  const name = state?.name ?? (isDamaged ? UNREADABLE : undefined);
+  return name === undefined ? [] : [`${name}.head`, `${name}.spare`];
+}

@@ -1,0 +1,91 @@
+/** The replies of S3: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html */
+import { SaxesParser } from "saxes";
+import { NineError } from "../../../os/mod.ts";
+import type { BucketSettings } from "../store/mod.ts";
+
+/** Above a page of 1,000 keys of the greatest length. */
+export const XML_BYTES_MAX = 2 * 1024 * 1024;
+const DEPTH_MAX = 8;
+const FULL = /quota|storage.?full|insufficient.?storage|cap.?exceeded|no (free|writable) volumes/i;
+
+export interface Reply {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly bytes: Uint8Array;
+  /** Of an error: `Code`, `Message` and the like. */
+  field(name: string): string | undefined;
+}
+
+export function replyOf({ status, headers }: Response, bytes: Uint8Array): Reply {
+  const texts = status >= 300 ? textsOf(bytes) : undefined;
+  return { status, headers, bytes, field: (name) => texts?.get(`Error/${name}`)?.[0].slice(0, 200) };
+}
+
+/** The texts of a document by the paths of their elements; undefined if it is malformed. */
+export function textsOf(bytes: Uint8Array): Map<string, string[]> | undefined {
+  const [parser, path, texts] = [new SaxesParser(), [] as string[], new Map<string, string[]>()];
+  parser.on(
+    "opentag",
+    ({ name }) => void ((path.push(name) > DEPTH_MAX || name.length > 100) && parser.fail("too large")),
+  );
+  parser.on("closetag", () => void path.pop());
+  parser.on("text", (text) => void texts.getOrInsert(path.join("/"), []).push(text));
+  try {
+    parser.write(new TextDecoder().decode(bytes.subarray(0, XML_BYTES_MAX)).trimStart()).close();
+    return texts;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether the same request may succeed a moment later. */
+export function isTransient(reply: Reply): boolean {
+  return !isFull(reply) &&
+    ([408, 409, 429, 500, 502, 503, 504].includes(reply.status) || reply.field("Code") === "RequestTimeout");
+}
+
+/** S3 itself is never full, so each provider has its own words. */
+function isFull({ status, field }: Reply): boolean {
+  return status === 507 || FULL.test(`${field("Code")} ${field("Message")}`);
+}
+
+export function failureOf(reply: Reply, { endpoint, keys }: BucketSettings): NineError {
+  const { status, headers, field } = reply;
+  // Some providers quote the key.
+  const said = [status, field("Code"), field("Message")].filter(Boolean).join(" ").replaceAll(keys.id, "…")
+    .replaceAll(keys.secret, "…");
+  if (isFull(reply)) {
+    return new NineError("ENOSPC", `The bucket is full (${said}): make room, or raise its quota`);
+  }
+  if (field("Code") === "NoSuchBucket") {
+    return new NineError("ENXIO", `${endpoint} has no such bucket: check its name, or create it there`);
+  }
+  if (field("Code") === "InvalidObjectState") {
+    return new NineError(
+      "EIO",
+      "The provider has archived objects of the vault: restore them there, and end that lifecycle rule",
+    );
+  }
+  if (status === 401 || status === 403) {
+    return new NineError(
+      "EACCES",
+      `${endpoint} refuses the keys (${said}): they must list, read, write and delete. ` +
+        "lux9 vault add and restore take others from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+    );
+  }
+  if (status >= 300 && status < 400) {
+    const other = field("Endpoint") ?? headers.get("x-amz-bucket-region") ?? headers.get("location") ??
+      "another address";
+    return new NineError(
+      "EINVAL",
+      `${endpoint} points to ${other.slice(0, 200)}: give the bucket's own --endpoint`,
+    );
+  }
+  if (status === 501) {
+    return new NineError("EOPNOTSUPP", `${endpoint} does not support the request (${said})`);
+  }
+  const advice = field("Code") === undefined && status < 500
+    ? ": is it an S3 server? Check --endpoint and --virtual-host"
+    : "";
+  return new NineError("EIO", `${endpoint} answered ${said}${advice}`);
+}

@@ -1,0 +1,207 @@
+import { AwsV4Signer } from "aws4fetch";
+import { pause } from "../../../lib/async/pause.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
+import { httpClient } from "../../../lib/io/http_client.ts";
+import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
+import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
+import { type BucketSettings, OBJECT_BYTES_MAX } from "../store/mod.ts";
+import { failureOf, isTransient, type Reply, replyOf, textsOf, XML_BYTES_MAX } from "./replies.ts";
+
+const TRIES = 6;
+const RETRY = { firstMs: 200, lastMs: 5000 };
+const SILENT_MS = 10_000;
+const SILENT_TRIES = 3;
+/** `fetch` shows no progress of an upload, so it gets time by its size. Each time-out halves the rate that is expected. */
+const UPLOAD_BYTES_PER_MS = { first: 100, least: 2 };
+/** S3 refuses a signature that is 15 minutes off. */
+const SKEW_MS = 60_000;
+/** Of 1,000 keys each: 16 TiB in packs. */
+const PAGES_MAX = 4096;
+
+interface Request {
+  readonly method: "GET" | "PUT" | "DELETE";
+  /** Absent for the bucket itself. */
+  readonly key?: string;
+  readonly query?: Record<string, string>;
+  readonly headers?: Record<string, string>;
+  readonly body?: Uint8Array;
+}
+
+export type Condition = { "if-match": string } | { "if-none-match": "*" };
+
+let client: Promise<Deno.HttpClient> | undefined;
+
+/** The objects below one prefix. Calls retry, and throw EHOSTUNREACH if the provider cannot be reached. */
+export class S3 {
+  /** The requests so far, retries included. */
+  requests = 0;
+  readonly #base: string;
+  readonly #prefix: string;
+  readonly #signingKeys = new Map<string, ArrayBuffer>();
+  #region: string;
+  #skewMs = 0;
+  #uploadBytesPerMs = UPLOAD_BYTES_PER_MS.first;
+
+  constructor(readonly settings: BucketSettings, readonly silentMs = SILENT_MS) {
+    const { endpoint, region, isVirtualHost } = settings;
+    const [bucket, ...names] = settings.bucket.slice("s3://".length).split("/");
+    this.#base = isVirtualHost ? endpoint.replace("://", `://${bucket}.`) : `${endpoint}/${bucket}`;
+    this.#prefix = names.map((name) => `${name}/`).join("");
+    this.#region = region ?? /\/\/s3[.-](?:dualstack\.)?([a-z]+-[a-z\d-]+)\./.exec(endpoint)?.[1] ??
+      "us-east-1";
+  }
+
+  /** The provider's time, on which all writers agree. */
+  get nowMs(): number {
+    return Date.now() + this.#skewMs;
+  }
+
+  /** Undefined if the bucket lacks the object. */
+  async get(key: string, signal: AbortSignal): Promise<{ bytes: Uint8Array; etag: string } | undefined> {
+    const reply = await this.#send({ method: "GET", key }, signal);
+    return isMissing(reply) ? undefined : { bytes: this.#checked(reply).bytes, etag: etagOf(reply) };
+  }
+
+  /** Returns the ETag, or undefined if the condition does not hold. That may be due to an attempt whose reply was lost. */
+  async put(
+    key: string,
+    body: Uint8Array,
+    signal: AbortSignal,
+    condition?: Condition,
+  ): Promise<string | undefined> {
+    const reply = await this.#send({ method: "PUT", key, body, headers: condition }, signal);
+    return condition && (reply.status === 412 || isMissing(reply)) ? undefined : etagOf(this.#checked(reply));
+  }
+
+  async delete(key: string, signal: AbortSignal): Promise<void> {
+    const reply = await this.#send({ method: "DELETE", key }, signal);
+    if (!isMissing(reply)) this.#checked(reply);
+  }
+
+  /** The keys that begin with `start`, without it; or the folders there. */
+  async list(start: string, signal: AbortSignal, { folders = false } = {}): Promise<string[]> {
+    const prefix = this.#prefix + start;
+    const query: Record<string, string> = { "list-type": "2", prefix, ...folders && { delimiter: "/" } };
+    const names: string[] = [];
+    for (let page = 0; page < PAGES_MAX && names.length <= PAGES_MAX * 1000; page++) {
+      const texts = textsOf(this.#checked(await this.#send({ method: "GET", query }, signal)).bytes);
+      const all = (path: string) => texts?.get(`ListBucketResult/${path}`) ?? [];
+      for (const key of all(folders ? "CommonPrefixes/Prefix" : "Contents/Key")) {
+        names.push(key.slice(prefix.length));
+      }
+      // A page may be short, or empty, and not be the last.
+      if (all("IsTruncated")[0] === "false") return names;
+      const [token] = all("NextContinuationToken");
+      if (token === undefined || token === query["continuation-token"]) break;
+      query["continuation-token"] = token;
+    }
+    throw new NineError(
+      "EPROTO",
+      `${this.settings.endpoint} sent no whole listing of at most ${PAGES_MAX} pages: check --endpoint and --virtual-host`,
+    );
+  }
+
+  #checked(reply: Reply): Reply {
+    if (reply.status === 200 || reply.status === 204) return reply;
+    throw failureOf(reply, this.settings);
+  }
+
+  async #send(request: Request, signal: AbortSignal): Promise<Reply> {
+    for (let [tries, silences] = [1, 0];; tries++) {
+      const [region, skewMs] = [this.#region, this.#skewMs];
+      try {
+        const reply = await this.#attempt(request, signal);
+        const isCorrected = reply.status >= 300 &&
+          (region !== this.#region || Math.abs(skewMs - this.#skewMs) > SKEW_MS);
+        if (tries === TRIES || !isCorrected && !isTransient(reply)) return reply;
+      } catch (thrown) {
+        signal.throwIfAborted();
+        if (thrown instanceof NineError) throw thrown;
+        const reason = reasonOf((thrown as Error).cause ?? thrown).replace(
+          /^error sending request .*?\): /,
+          "",
+        );
+        const text = `${this.settings.endpoint} cannot be reached: ${reason}`;
+        if (/certificate/i.test(reason)) {
+          throw new NineError("EACCES", `${text}. The system's authorities must have signed its certificate`);
+        }
+        if (thrown instanceof DOMException) silences++;
+        if (tries === TRIES || silences === SILENT_TRIES) throw new NineError("EHOSTUNREACH", text);
+      }
+      await pause(backOffMs(RETRY, tries, Math.random()), signal);
+    }
+  }
+
+  async #attempt(request: Request, by: AbortSignal): Promise<Reply> {
+    const [{ url, method, headers }, body] = [
+      await this.#sign(request),
+      request.body as Uint8Array<ArrayBuffer> | undefined,
+    ];
+    const uploadMs = (body?.length ?? 0) / this.#uploadBytesPerMs;
+    const silent = new AbortController();
+    using timer = setTimeout(() => {
+      if (uploadMs > this.silentMs) {
+        this.#uploadBytesPerMs = Math.max(UPLOAD_BYTES_PER_MS.least, this.#uploadBytesPerMs / 2);
+      }
+      silent.abort(new DOMException("it does not answer", "TimeoutError"));
+    }, this.silentMs + uploadMs);
+    client ??= trustedRoots("system,mozilla").then((caCerts) => httpClient({ caCerts }));
+    const signal = AbortSignal.any([by, silent.signal]);
+    this.requests++;
+    const response = await fetch(url, {
+      method,
+      headers,
+      body,
+      signal,
+      redirect: "manual",
+      client: await client,
+    });
+    const dateMs = Date.parse(response.headers.get("date") ?? "");
+    if (dateMs > 0) this.#skewMs = dateMs - Date.now();
+    const bytesMax = response.ok && request.key !== undefined ? OBJECT_BYTES_MAX : XML_BYTES_MAX;
+    let [parts, length] = [[] as Uint8Array[], 0];
+    for await (const part of response.body ?? []) {
+      timer.refresh();
+      parts.push(part);
+      if ((length += part.length) <= bytesMax) continue;
+      // Nothing that large was written, so it counts as damaged.
+      parts = [];
+      break;
+    }
+    const reply = replyOf(response, concatenate(parts));
+    const region = response.ok
+      ? undefined
+      : response.headers.get("x-amz-bucket-region") ?? reply.field("Region");
+    if (region && /^[\w-]{1,64}$/.test(region)) this.#region = region;
+    return reply;
+  }
+
+  async #sign(
+    { method, key, query, headers, body = new Uint8Array() }: Request,
+  ): ReturnType<AwsV4Signer["sign"]> {
+    const { id: accessKeyId, secret: secretAccessKey } = this.settings.keys;
+    const url = new URL(`${this.#base}/${key === undefined ? "" : this.#prefix + key}`);
+    url.search = Object.entries(query ?? {}).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+      .join("&");
+    // The provider then refuses a body that was damaged on its way.
+    const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", body as Uint8Array<ArrayBuffer>))
+      .toHex();
+    const signed = await new AwsV4Signer({
+      ...{ method, url: url.href, headers: { ...headers, "x-amz-content-sha256": hash } },
+      ...{ accessKeyId, secretAccessKey, service: "s3", region: this.#region, cache: this.#signingKeys },
+      datetime: new Date(this.nowMs).toISOString().replace(/[:-]|\.\d+/g, ""),
+    }).sign();
+    // A compressed reply has a weak ETag, which no condition accepts.
+    signed.headers.set("accept-encoding", "identity");
+    return signed;
+  }
+}
+
+/** A bare 404 may come from a proxy, and must not look like lost data. */
+function isMissing({ status, field }: Reply): boolean {
+  return status === 404 && field("Code") === "NoSuchKey";
+}
+
+function etagOf({ headers }: Reply): string {
+  return headers.get("etag") ?? "";
+}
