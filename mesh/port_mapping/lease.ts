@@ -1,8 +1,14 @@
 import { reasonOf } from "../../os/mod.ts";
 import type { Endpoint, Mapping } from "./messages.ts";
-import type { Router } from "./router.ts";
 
-export type LeasingRouter = Pick<Router, "host" | "map" | "leadsTo" | "unmap" | "externalHost">;
+export interface LeasingRouter {
+  readonly host: string;
+  /** Makes or renews a mapping, and returns its external port. */
+  map(endpoint: Endpoint, wanted: number): Promise<number>;
+  leadsTo(externalPort: number, endpoint: Endpoint): Promise<boolean>;
+  unmap(externalPort: number): Promise<void>;
+  externalHost(): Promise<string | undefined>;
+}
 
 export interface LeaseOptions {
   find(isWanted: (host: string) => boolean): Promise<LeasingRouter | undefined>;
@@ -49,10 +55,13 @@ export class Lease {
     const router = await find((host) => beside(host) !== undefined);
     const endpoint = router && beside(router.host);
     if (router === undefined || endpoint === undefined) {
-      return { trouble: "No router answers by UPnP (IGD version 2): turn that on in its settings" };
+      return { trouble: "No router answers by UPnP, PCP or NAT-PMP: turn one of them on in its settings" };
     }
     try {
       const externalPort = await router.map(endpoint, this.#held?.externalPort ?? endpoint.port);
+      if (!Number.isInteger(externalPort) || externalPort < 1 || externalPort > 65535) {
+        throw new Error("Its reply names no port");
+      }
       this.#held = { router, endpoint, externalPort, sinceMs: nowMs() };
       return await mappingAt(router, externalPort);
     } catch (thrown) {

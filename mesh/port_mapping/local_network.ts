@@ -13,3 +13,9 @@ export function addressesBeside(
     return subnet.check(host);
   }).map(({ address }) => address);
 }
+
+/** The gateways of the default routes, from the text of /proc/net/route, which has addresses in little-endian hex. */
+export function gatewaysIn(routes: string): string[] {
+  const found = routes.matchAll(/^\S+\t00000000\t(?!0{8})([\dA-F]{8})\t/gm);
+  return [...new Set(found.map(([, hex]) => Uint8Array.fromHex(hex).reverse().join(".")))];
+}

@@ -1,5 +1,5 @@
 /**
- * Asks the home router, by UPnP, to forward the mesh's port. Only a node with `mesh.upnp` loads it.
+ * Asks the home router, by UPnP, PCP or NAT-PMP, to forward the mesh's port. Only a node with `mesh.upnp` loads it.
  *
  * @module
  */

@@ -27,13 +27,23 @@ import { createSocket } from "node:dgram";
 const socket = createSocket("udp4", (_, { port, address }) => socket.send("HTTP/1.1 200 OK\\r\\nEXT:\\r\\n\\r\\n", port, address));
 socket.bind(1900, () => socket.addMembership("239.255.255.250"));`;
 
+/** Settings and a firewall rule that leave one protocol. The first byte of a request is 0 for NAT-PMP, and 2 for PCP. */
+const ONLY = {
+  "IGD 2": ["enable_upnp=yes\nenable_natpmp=no", ""],
+  "IGD 1": ["enable_upnp=yes\nenable_natpmp=no\nforce_igd_desc_v1=yes", ""],
+  "PCP": ["enable_upnp=no\nenable_natpmp=yes", "udp dport 5351 @th,64,8 0 drop;"],
+  "NAT-PMP": ["enable_upnp=no\nenable_natpmp=yes", "udp dport 5351 @th,64,8 2 drop;"],
+};
+
 /** Starts the router afresh, without mappings. */
-async function boot(network: Network, permission: "allow" | "deny") {
-  await shellOn(network, "router", 'printf %s "$0" | nft -f -', RULES);
+async function boot(network: Network, permission: "allow" | "deny", protocol: keyof typeof ONLY = "IGD 2") {
+  const [settings, rule] = ONLY[protocol];
+  const input = `table inet only { chain input { type filter hook input priority 0; ${rule} }; }`;
+  await shellOn(network, "router", 'printf %s "$0" | nft -f -', `${RULES}\n${input}`);
   const file = `${network.folder}/miniupnpd.conf`;
   await Deno.writeTextFile(
     file,
-    `ext_ifname=wan\nlistening_ip=eth0\nenable_upnp=yes\nenable_natpmp=no\nsecure_mode=yes\nipv6_disable=yes
+    `ext_ifname=wan\nlistening_ip=eth0\n${settings}\nsecure_mode=yes\nipv6_disable=yes
 uuid=3d3cec3a-8cf0-11e0-98ee-001a6bd2d07b\n${permission} 0-65535 0.0.0.0/0 0-65535\n`,
   );
   const pid = `${network.folder}/${crypto.randomUUID()}.pid`;
@@ -108,6 +118,15 @@ interopTest(
     await apply(false);
     await until("turning it off removes the mapping", isRemoved);
     assert.equal(await isMapped(), false);
+    for (const protocol of ["IGD 1", "PCP", "NAT-PMP"] as const) {
+      await router.kill();
+      router = await boot(network, "allow", protocol);
+      await apply(true);
+      await until(`the port is mapped by ${protocol}`, isMapped, 60_000);
+      assert.ok((await home.run("mesh", "netcheck")).includes(reached), protocol);
+      await apply(false);
+      await until(`the mapping is removed by ${protocol}`, isRemoved);
+    }
     await apply(true);
     await until("it is back", isMapped, 30_000);
     await home.stop();
