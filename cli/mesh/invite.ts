@@ -2,6 +2,7 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
 import { numberWithin, secondsOf } from "../command_line/option_values.ts";
+import { forwardAdvice } from "./forward_advice.ts";
 import { meshStatusOf } from "./order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { momentText } from "../text/field_text.ts";
@@ -63,7 +64,7 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     const line = await createInvitation(tree, inviter, { role, until, uses, replace });
     if (forward !== undefined) {
       note(
-        `No node has a public address. To join from another network, forward TCP port ${forward} to this machine${
+        `No node has a public address. To join from another network, ${forwardAdvice(forward)}${
           inviter.yggdrasil === undefined ? "" : ", or run Yggdrasil on the new one too"
         }`,
       );

@@ -70,7 +70,7 @@ export class Admission {
     if (kind.startsWith(BACK)) return callBacks.answer(key, kind.slice(BACK.length), stream);
     // These end with their link, and are no sign that a direct stream works.
     if (kind === "records") return void comparisons.serve(key, stream);
-    if (kind === "call" || kind === "check") {
+    if (kind === "call" || kind === "check" || kind === "punch") {
       return void requests.serve(key, kind, stream)
         .catch((thrown) => isMisdeed(thrown) && report({ message: reasonOf(thrown), key }));
     }

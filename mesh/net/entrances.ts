@@ -1,7 +1,7 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { isKey, type TcpAddress } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
-import { isIPv6, isPublic } from "./own_addresses.ts";
+import { isIPv6, isPublic, isPublicName } from "./own_addresses.ts";
 import type { Key } from "./types.ts";
 
 /** A relay through which a new node can join if it cannot reach its inviter. */
@@ -21,7 +21,9 @@ const ENTRANCES_MAX = 2;
 /** The publicly reachable relays, as invitations name them: `tcp!HOST!PORT!KEY`. */
 export function entrancesBy(offers: Iterable<readonly [Key, Offer | undefined]>): string[] {
   return [...offers].flatMap(([key, offer]) => {
-    const open = tcpAddresses(offer?.relays ? offer.addresses : []).filter(({ host }) => isPublic(host));
+    const open = tcpAddresses(offer?.relays ? offer.addresses : []).filter(({ host }) =>
+      isPublic(host) || isPublicName(host)
+    );
     const address = open.find(({ host }) => !isIPv6(host)) ?? open.at(0);
     return address ? [{ key, address }] : [];
   })

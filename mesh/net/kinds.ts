@@ -6,7 +6,7 @@ import type { Kind, NetOptions } from "./types.ts";
  * - `sync ID`: an exchange of the shared volume with that id.
  * - `resume ID KIND`, `resume ID`: the first and the later connections of a resumable stream (mesh/resumable).
  * - `records`: compares presence records (comparisons.ts).
- * - `call`, `check`: requests on a link (requests.ts).
+ * - `call`, `check`, `punch`: requests on a link (requests.ts).
  * - `hold`, `libp2p`: the held link with an old member, and libp2p carried for it (mesh/legacy/net).
  * - `try`: tests whether a member is reachable at an address.
  * - `back ID`: dials back for a member that cannot dial (call_back.ts).
@@ -15,7 +15,7 @@ import type { Kind, NetOptions } from "./types.ts";
  *   signs it with the invitation.
  */
 const OWN_KINDS =
-  /^(?:9p|member|join|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/;
+  /^(?:9p|member|join|records|call|check|punch|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/;
 
 /** Whether this is one of the mesh's own kinds, or a declared word with an argument of its form. */
 export function isKnownKind(kind: Kind, declared: NetOptions["streams"]): boolean {

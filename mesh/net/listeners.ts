@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import type { Listener, TcpAddress } from "../tls/mod.ts";
-import { addressesOf } from "./own_addresses.ts";
+import { addressesOf, isLoopback } from "./own_addresses.ts";
 
 export interface ListenersOptions {
   /** Dial strings. Undefined for all addresses of both families. */
@@ -38,6 +38,11 @@ export class Listeners {
 
   get ports(): number[] {
     return [...new Set(this.#all.map(({ port }) => port))];
+  }
+
+  /** The widest place at which other machines can connect. The UDP socket takes the same. */
+  get shared(): { readonly host: string; readonly port: number } | undefined {
+    return this.#all.find(({ host }) => host === "::") ?? this.#all.find(({ host }) => !isLoopback(host));
   }
 
   /** The port that was chosen for port 0. */

@@ -12,6 +12,7 @@ import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entran
 import { LinkRoutes } from "./link_routes.ts";
 import { Listeners } from "./listeners.ts";
 import { Presence } from "./presence/presence.ts";
+import { PunchedPaths } from "./punch/punched_paths.ts";
 import { Reachability, type ReachabilityOptions, type Witness } from "./reachability.ts";
 import { Requests } from "./requests.ts";
 import { Routes } from "./routes.ts";
@@ -67,6 +68,7 @@ export class Net implements AsyncDisposable {
   readonly #presence: Presence;
   readonly #requests: Requests;
   readonly #admission: Admission;
+  readonly #punched: PunchedPaths;
   readonly #routes: Routes;
   readonly #reachability: Reachability;
   readonly #checks: WayChecks;
@@ -107,7 +109,9 @@ export class Net implements AsyncDisposable {
       onLink: (link) => {
         const replaces = this.#contacts.get(link.key)?.link !== undefined;
         this.#presence.linked(link);
+        this.#punched.retry(link.key);
         if (replaces) this.relinked.emit(link.key);
+        if (replaces && link.relay === undefined) this.betterRoute.emit(link.key);
       },
       onUnlink: (key, reason, isSilent) => this.#presence.unlinked(key, reason, isSilent),
       onFound: (key, addresses) => this.#find(key, addresses),
@@ -116,7 +120,8 @@ export class Net implements AsyncDisposable {
     const gossip = this.gossip = gossipOn(p2p, mesh);
     const onTry = (key: Key, addresses: readonly string[]) => this.#reachability.try(key, addresses);
     const onCall = (key: Key, id: string, kind: string) => this.#admission.callBack(key, id, kind);
-    const requests = this.#requests = new Requests({ p2p, onCheck: onTry, onCall });
+    const onPunch = (key: Key, request: Uint8Array) => this.#punched.answer(key, request);
+    const requests = this.#requests = new Requests({ p2p, onCheck: onTry, onCall, onPunch });
     const old = this.#old = new OldMembers({
       ...{ own: identity.key, run, beatMs, relays, p2p, addresses, onTry, onCall },
       linked: () => this.#presence.members.direct.map(({ key }) => key),
@@ -138,6 +143,10 @@ export class Net implements AsyncDisposable {
     const probe = (key: Key, signal?: AbortSignal) => this.#routes.probe(key, signal);
     this.#presence = new Presence({
       ...{ ...options, signer: identity, run, relays, beatMs, p2p, gossip, old, book, addresses, report },
+      onAddresses: (key, addresses) => {
+        this.#punched.retry(key);
+        options.onAddresses?.(key, addresses);
+      },
       ways: (key) => ({
         dial: (signal, onlyDirect) => links.dial(key, signal, onlyDirect),
         probe: () => probe(key),
@@ -150,8 +159,14 @@ export class Net implements AsyncDisposable {
       isThere: (key) => members.contacts.get(key)?.isThere ?? false,
       onUse: (key) => members.use(key),
     });
+    const punched = this.#punched = new PunchedPaths({
+      ...{ identity, incoming, requests, closing, addresses },
+      presence: this.#presence,
+      listeners: this.#listeners,
+      onPath: (key) => this.betterRoute.emit(key),
+    });
     this.#routes = new Routes({
-      ...{ identity, book, callBacks, closing, p2p, old, links, requests, members },
+      ...{ identity, book, callBacks, closing, p2p, old, links, requests, members, punched },
       lookAround: mdns ? () => this.#lookAround() : undefined,
       entrances: (key) => this.#entrances?.key === key ? this.#entrances.entrances : [],
     });
@@ -238,11 +253,12 @@ export class Net implements AsyncDisposable {
 
   /** The members that are allowed, without this node. */
   peers(): Peer[] {
-    return [...this.#contacts.values()].map(({ peer }) => peer);
+    return [...this.#contacts.values()].map((contact) => this.#punched.peerOf(contact));
   }
 
   peer(key: Key): Peer | undefined {
-    return this.#contacts.get(key)?.peer;
+    const contact = this.#contacts.get(key);
+    return contact && this.#punched.peerOf(contact);
   }
 
   /** The time since a byte came on any stream with the member. */
@@ -292,10 +308,10 @@ export class Net implements AsyncDisposable {
   }
 
   async netcheck(): Promise<NetCheck> {
-    const checked = await this.#reachability.check();
+    const [checked, relayed] = await Promise.all([this.#reachability.check(), this.#punched.check()]);
     this.#announce();
     const relays = [...this.#p2p.links.values()].flatMap(({ relay }) => relay ?? []);
-    return { ...checked, relays: [...new Set(relays)] };
+    return { ...checked, relays: [...new Set(relays)], relayed };
   }
 
   /** Ends all connections, timers and Workers. */
@@ -354,6 +370,7 @@ export class Net implements AsyncDisposable {
       if (hasMoved) { for (const { redialler } of contacts) redialler.retry(); }
       this.#old.beat();
       this.#presence.beat();
+      this.#punched.beat();
       const there = contacts.filter(({ isThere }) => isThere).length;
       const isDue =
         this.#beats - this.#askedBeat >= stretched(ASK_BEATS) * Math.ceil((there + 1) / ASK_MEMBERS) ** 2;

@@ -31,6 +31,16 @@ export function isYggdrasil(host: string): boolean {
   return /^0?[23][0-9a-f]{2}:/i.test(host);
 }
 
+/** Whether a host is a name that other networks may resolve: it has a dot, and no ending of local networks. */
+export function isPublicName(host: string): boolean {
+  return /\.[a-z][\w-]*\.?$/i.test(host) &&
+    !/\.(?:local|localhost|localdomain|lan|internal|home\.arpa)\.?$/i.test(host);
+}
+
+export function isLoopback(host: string): boolean {
+  return /^(?:127\.[\d.]+|::1|localhost)$/.test(host);
+}
+
 export function isIPv6(host: string): boolean {
   return host.includes(":");
 }

@@ -3,7 +3,7 @@ import { dialDirect, type Identity } from "../tls/mod.ts";
 import { hostOf, tcpAddresses } from "./address_book.ts";
 import { isOpen, isOpenToAll } from "./entrances.ts";
 import type { Listeners } from "./listeners.ts";
-import { isIPv6, isPublic, isYggdrasil } from "./own_addresses.ts";
+import { isIPv6, isPublic, isPublicName, isYggdrasil } from "./own_addresses.ts";
 import type { Key, NetCheck } from "./types.ts";
 
 export interface ReachabilityOptions {
@@ -50,7 +50,7 @@ export class Reachability {
   }
 
   /** Asks members to try the addresses of this node. */
-  async check(): Promise<Omit<NetCheck, "relays">> {
+  async check(): Promise<Omit<NetCheck, "relays" | "relayed">> {
     const seen = this.#seen();
     const asked = [...new Set([...seen, ...this.addresses])].slice(0, TRIED_MAX);
     const witnesses = this.options.witnesses().slice(0, ASKED_MAX);
@@ -60,7 +60,8 @@ export class Reachability {
     for (const address of await this.#askInYggdrasil(missed)) reached.add(address);
     this.#found = seen.filter((address) => reached.has(address));
     // A member in the same network reaches an IPv6 address that the router blocks for all others.
-    const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]);
+    const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]) ||
+      [...reached].map(hostOf).some(isPublicName);
     const needsNoRouter = this.addresses.length > 0 &&
       tcpAddresses(this.addresses).every(({ host }) => isYggdrasil(host));
     return {

@@ -9,6 +9,8 @@ export interface RequestsOptions {
   readonly p2p: Pick<P2p, "open">;
   /** Returns those of the member's addresses at which this node reaches it. */
   onCheck(key: Key, addresses: readonly string[]): Promise<string[]>;
+  /** Answers an offer to punch a hole. */
+  onPunch(key: Key, request: Uint8Array): Promise<unknown>;
   /** Dials back for the member. */
   onCall(key: Key, id: string, kind: string): Promise<void>;
 }
@@ -19,13 +21,14 @@ const declined = z.string().max(200).nullable();
 const BYTES_MAX = 8 * 1024;
 const REQUEST_MS = 15_000;
 /** The most requests that one member may have open here, which bounds how much it can make this node dial. */
-const OPEN_MAX = { call: 32, check: 1 } as const;
+const OPEN_MAX = { call: 32, check: 1, punch: 32 } as const;
 
 /**
  * Requests on a libp2p link, each a stream with one message and one answer:
  *
  *     call   {id, kind}: the other end is to open a direct stream `back ID`    null, or why it cannot
  *     check  addresses: can the other end reach this node there?               those where it can
+ *     punch  an offer of UDP addresses (punch/offer.ts)                        the other end's offer
  */
 export class Requests {
   /** By kind and key. */
@@ -44,9 +47,13 @@ export class Requests {
     return reached.filter((address) => asked.includes(address));
   }
 
+  punch<T>(key: Key, offer: T, schema: z.ZodType<T>): Promise<T> {
+    return this.#ask(key, "punch", offer, schema, REQUEST_MS);
+  }
+
   /** Throws EPROTO for a malformed request. */
   async serve(key: Key, kind: keyof typeof OPEN_MAX, stream: MemberStream): Promise<void> {
-    const { onCall, onCheck } = this.options;
+    const { onCall, onCheck, onPunch } = this.options;
     const name = `${kind} ${key}`;
     const count = this.#open.get(name) ?? 0;
     if (count >= OPEN_MAX[kind]) return stream.close();
@@ -55,6 +62,7 @@ export class Requests {
     try {
       const bytes = await readParcel(stream, BYTES_MAX);
       if (kind === "check") return await writeJson(stream, await onCheck(key, parseJson(addresses, bytes)));
+      if (kind === "punch") return await writeJson(stream, await onPunch(key, bytes));
       const asked = parseJson(call, bytes);
       const answer = await onCall(key, asked.id, asked.kind).then(() => null, (thrown) => reasonOf(thrown));
       await writeJson(stream, answer && answer.slice(0, 200));

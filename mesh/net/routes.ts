@@ -10,6 +10,7 @@ import type { CallBacks } from "./call_back.ts";
 import type { Entrance } from "./entrances.ts";
 import { DIAL_MS, type LinkRoutes, OTHER_WAY_MS } from "./link_routes.ts";
 import type { Members } from "./presence/members.ts";
+import type { PunchedPaths } from "./punch/punched_paths.ts";
 import type { Requests } from "./requests.ts";
 import type { ConnectOptions, Key, Kind } from "./types.ts";
 
@@ -19,6 +20,7 @@ export interface RouteOptions {
   readonly members: Members;
   readonly p2p: Pick<P2p, "open" | "links">;
   readonly links: LinkRoutes;
+  readonly punched: PunchedPaths;
   readonly old: OldMembers;
   readonly callBacks: CallBacks;
   readonly requests: Requests;
@@ -38,7 +40,7 @@ const LOOK_MS = 100;
 
 type Attempt = (signal: AbortSignal) => Promise<MemberStream>;
 
-/** Finds a route for a stream to a member: direct, by a call-back, or on a libp2p link. */
+/** Finds a route for a stream to a member: direct, by a call-back, on a punched path, or on a libp2p link. */
 export class Routes {
   readonly #calledBack = new WeakSet<MemberStream>();
   /** The members for which a direct route is being tried beside a relayed one. */
@@ -50,9 +52,12 @@ export class Routes {
   async open(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
     this.#check(key, kind);
     if (kind === "join") return await this.#join(key, signal);
-    const { members, old, links } = this.options;
+    const { members, old, links, punched } = this.options;
     const contact = members.contacts.get(key)!;
+    const isCopy = kind.startsWith("sync ") && !options?.overLibp2p;
+    if (isCopy && contact.route?.way === "relayed") await punched.awaitFirst(contact);
     const { link, route } = contact;
+    const path = route?.way === "direct" ? undefined : punched.to(key);
     const direct: Attempt = (signal) => this.openDirect(key, kind, signal);
     const back: Attempt = (signal) => this.#callBack(key, kind, signal);
     const onLink: Attempt = (signal) => this.#openOnLink(key, kind, signal);
@@ -66,12 +71,24 @@ export class Routes {
     const isBehind = route?.isCalledBack || (hasDialled && !members.isDialable(key));
     let ways: Attempt[];
     if (options?.overLibp2p && contact.isEdge) ways = [onLink];
-    else if (route?.way === "relayed") ways = [onLink, direct];
+    else if (path) {
+      ways = [
+        async (signal) =>
+          this.#checked(
+            key,
+            kind,
+            await path.open(kind, this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)))),
+          ),
+        onLink,
+        direct,
+      ];
+    } else if (route?.way === "relayed") ways = [onLink, direct];
     else if (link || old.link(key)) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
     else ways = isBehind ? [linkFirst, direct] : [direct, linkFirst];
     const stream = await this.#race(key, ways, signal);
+    if (isCopy && stream.isRelayed) punched.moveCopy(contact, stream);
     // A neighbour's link looks for a direct route by itself.
-    if (stream.isRelayed && !contact.isWanted) this.#lookForDirect(key);
+    if (!isOverTcp(stream) && !contact.isWanted) this.#lookForDirect(key);
     return stream;
   }
 
@@ -104,7 +121,7 @@ export class Routes {
   async #race(key: Key, ways: readonly Attempt[], signal?: AbortSignal): Promise<MemberStream> {
     const stream = await firstOf(ways, stretched(OTHER_WAY_MS), this.#within(signal));
     this.options.members.contacts.get(key)?.reached({
-      way: stream.isRelayed ? "relayed" : "direct",
+      way: isOverTcp(stream) ? "direct" : "relayed",
       address: stream.address,
       isCalledBack: this.#calledBack.has(stream),
     });
@@ -218,4 +235,9 @@ export class Routes {
   #within(...signals: (AbortSignal | undefined)[]): AbortSignal {
     return AbortSignal.any([this.options.closing, ...signals.filter((signal) => signal !== undefined)]);
   }
+}
+
+/** A punched path leaves a contact's route `relayed`, so that the search for the cheaper route over TCP goes on. */
+function isOverTcp({ isRelayed, address }: MemberStream): boolean {
+  return !isRelayed && !address.startsWith("udp!");
 }

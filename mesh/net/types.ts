@@ -68,7 +68,7 @@ export interface Peer {
   readonly way: "direct" | "relayed" | "away";
   /** It is there, but this node knows that from other members only, and has no route of its own. `way` is `relayed`. */
   readonly isUnchecked?: boolean;
-  /** The address in use, or the last one: `tcp!host!port`. */
+  /** The address in use, or the last one: `tcp!host!port`, or `udp!host!port` for a punched path. */
   readonly address?: string;
   /** The round-trip time of a heartbeat. Only members with a link have one. */
   readonly latencyMs?: number;
@@ -112,4 +112,6 @@ export interface NetCheck {
   readonly forward?: number;
   /** Members that relay for this node now. */
   readonly relays: readonly Key[];
+  /** The members that this node reaches through a relay only, and why. */
+  readonly relayed: readonly { readonly key: Key; readonly reason: string }[];
 }

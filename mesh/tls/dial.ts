@@ -1,5 +1,5 @@
 import { stretched } from "../../lib/time/slowdown.ts";
-import { type Address, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Address, type Duplex, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";
 import type { Identity } from "./identity.ts";
@@ -75,7 +75,8 @@ async function startTls(
   );
 }
 
-async function proveTo(stream: TlsStream, identity: Identity, key: Key, kind: string): Promise<void> {
+/** The client's part of the proof. Throws a refusal. */
+export async function proveTo(stream: Duplex, identity: Identity, key: Key, kind: string): Promise<void> {
   const hello = readGreeting(await readExactly(stream, GREETING_BYTES));
   if (!hello) throw new NineError("EPROTO", "What answers there is no node of a mesh");
   if (hello.version !== VERSION) {

@@ -144,10 +144,10 @@ export class Lab implements AsyncDisposable {
   }
 
   /** A node on a host that is there. */
-  async add(name: string, options: LabOptions = {}): Promise<LabNode> {
+  async add(name: string, options: LabOptions = {}, program: readonly string[] = []): Promise<LabNode> {
     const node = new LabNode(this, name, options);
     this.#nodes.set(name, node);
-    await node.start();
+    await node.start(program);
     return node;
   }
 

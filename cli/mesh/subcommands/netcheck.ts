@@ -1,4 +1,5 @@
 import type { Command } from "../../command_line/command.ts";
+import { forwardAdvice } from "../forward_advice.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
@@ -9,6 +10,7 @@ interface NetCheck {
   readonly unreachable: readonly string[];
   readonly forward?: number;
   readonly relays: readonly string[];
+  readonly relayed?: readonly { readonly key: string; readonly reason: string }[];
   readonly upnp?: { readonly address?: string; readonly router?: string; readonly trouble?: string };
 }
 
@@ -29,7 +31,7 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));
-    const { reachable, unreachable, forward, relays, upnp }: NetCheck = JSON.parse(text);
+    const { reachable, unreachable, forward, relays, relayed = [], upnp }: NetCheck = JSON.parse(text);
     const { yggdrasil, members } = await meshStatusOf(tree);
     const kindOf = (address: string) =>
       address === upnp?.address
@@ -41,15 +43,17 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
     for (const address of unreachable) {
       print(visible(`${address}  no other node reaches it${kindOf(address)}`));
     }
-    for (const relay of relays) {
-      print(visible(`${members.find(({ key }) => key === relay)?.name ?? relay} relays for this node`));
+    const nameOf = (member: string) => members.find(({ key }) => key === member)?.name ?? member;
+    for (const relay of relays) print(visible(`${nameOf(relay)} relays for this node`));
+    for (const { key, reason } of relayed) {
+      print(visible(`${nameOf(key)} is not reached directly: ${reason}`));
     }
     if (reachable.length === 0 && unreachable.length === 0) {
       print("No other node is connected that could try");
     }
     if (upnp?.trouble !== undefined) print(visible(upnp.trouble));
     if (forward !== undefined && upnp?.address === undefined) {
-      print(`For nodes in other networks, forward TCP port ${forward} to this machine on your router`);
+      print(`For nodes in other networks, ${forwardAdvice(forward)}`);
     }
   });
 }

@@ -233,6 +233,7 @@ export class Presence {
       addresses: addresses().slice(0, RECORD_MAX.addresses),
       links: [...members.edges].sort().slice(0, RECORD_MAX.links),
       relays,
+      punches: true,
       through: [...old.relays.carried, ...through].slice(0, RECORD_MAX.through),
       twins: this.twinsSeen,
       old: [...old.direct.keys()].filter((key) => book.has(key)).sort().slice(0, RECORD_MAX.old)

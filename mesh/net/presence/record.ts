@@ -30,6 +30,8 @@ const body = z.object({
   links: z.array(key).max(RECORD_MAX.links),
   /** Whether it relays. */
   relays: z.boolean(),
+  /** Whether it knows the request `punch`. */
+  punches: z.boolean().optional(),
   /** The relays through which it can be reached. */
   through: z.array(key).max(RECORD_MAX.through),
   /** The keys that it sees two processes use. */

@@ -9,6 +9,8 @@ import type { PeerConnection } from "./peer_connection.ts";
 export interface ReservationStore {
   addRelay(relay: PeerId, type: "configured"): Promise<unknown>;
   hasReservation(relay: PeerId): boolean;
+  /** Private in libp2p: the relays that have failed once, which it never asks again. */
+  relayFilter: { has(id: Uint8Array): boolean; add(id: Uint8Array): void };
 }
 
 const RESERVE_MS = 10_000;
@@ -49,6 +51,8 @@ export class Reservations {
   async #ask(relay: PeerConnection): Promise<void> {
     const { remotePeer } = relay.connection;
     this.#isAsking = true;
+    // A member may turn relaying on again. `REST_MS` limits the requests instead.
+    this.store.relayFilter = { has: () => false, add() {} };
     try {
       await within(RESERVE_MS, this.store.addRelay(remotePeer, "configured"));
     } catch (thrown) {

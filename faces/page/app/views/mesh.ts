@@ -14,6 +14,7 @@ interface Member {
   readonly name: string;
   readonly role: string;
   readonly way: string;
+  readonly address?: string;
   readonly latencyMs?: number;
   readonly since?: string;
   readonly trouble?: string;
@@ -105,10 +106,11 @@ export const view: View = async ({ isOwner, signal }) => {
 };
 
 function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
-  const { name, role, way, latencyMs, since, trouble } = member;
+  const { name, role, way, address, latencyMs, since, trouble } = member;
+  const route = way === "direct" && address?.startsWith("udp!") ? "direct through NAT" : way;
   const how = way === "away"
     ? since && `not seen since ${timeText(since)}`
-    : way !== "self" && `${way}${latencyMs === undefined ? "" : `, ${Math.ceil(latencyMs)} ms`}`;
+    : way !== "self" && `${route}${latencyMs === undefined ? "" : `, ${Math.ceil(latencyMs)} ms`}`;
   return h(
     "section",
     { class: "card padded stack", "aria-label": name },
@@ -214,7 +216,7 @@ async function invite({ forward }: Mesh): Promise<void> {
       "p",
       { class: "muted" },
       `Whoever has it can add one node until ${timeText(made.expires)}.`,
-      forward !== undefined && ` From another network, forward TCP port ${forward} to this machine first.`,
+      forward !== undefined && ` From another network, forward TCP port ${forward} to this machine first, add mesh: {announce: ["tcp!HOST!${forward}"]} to lux9.yaml ` + "with the router's public address or name as HOST, run lux9 apply, and invite again.",
       role.value === "vault" &&
         [" When it has joined, ", h("code", {}, "lux9 vault add VOLUME NODE"), " stores a volume there."],
     ),

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { newSecretKey } from "../member/mod.ts";
+import { Identity, readExactly } from "../tls/mod.ts";
+import type { QuicPath } from "./quic_path.ts";
+import { QuicPort } from "./quic_port.ts";
+
+Deno.test("QUIC: both ends prove their keys, and each stream is judged", async () => {
+  const [server, member, stranger] = [0, 1, 2].map(() => new Identity(newSecretKey()));
+  const paths = new Map<Identity, QuicPath>();
+  using ports = new DisposableStack();
+  const open = (identity: Identity) =>
+    ports.adopt(
+      new QuicPort({ host: "127.0.0.1", port: 0 }, {
+        identity,
+        isMember: (key) => key === member.key,
+        onPath: (path) => paths.set(identity, path),
+        incoming: {
+          judge: (_key, kind) => kind === "9p" ? undefined : "no such kind",
+          take: (_key, _kind, stream) => void stream.write(Uint8Array.of(7)).then(() => stream.close()),
+          report() {},
+        },
+      }),
+      (port) => port.close(),
+    );
+  const at = { host: "127.0.0.1", port: open(server).port };
+  const { signal } = new AbortController();
+  const own = open(member);
+
+  await assert.rejects(own.dial(stranger.key, [at], signal), /UnknownIssuer/);
+  await assert.rejects(open(stranger).dial(server.key, [at], signal), /hung up/);
+  await assert.rejects(open({ ...stranger, key: member.key }).dial(server.key, [at], signal), /hung up/);
+  assert.deepEqual(await own.reflect(server.key, at, signal), { ...at, port: own.port });
+  assert.equal(paths.size, 0);
+
+  await own.dial(server.key, [at], signal);
+  const path = paths.get(member)!;
+  await assert.rejects(path.open("other", signal), /no such kind/);
+  const stream = await path.open("9p", signal);
+  assert.deepEqual([...await readExactly(stream, 1)], [7]);
+  assert.equal(await stream.read(new Uint8Array(1)), null);
+  assert.equal(paths.get(server)?.key, member.key);
+  path.close();
+  await Promise.all([...paths.values()].map(({ ended }) => ended));
+});

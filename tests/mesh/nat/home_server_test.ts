@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { interopTest } from "../../interop/interop_test_case.ts";
+import { releaseMissing, unpackRelease } from "../../released/program.ts";
+import { LAUNCHER } from "../../scenarios/lux9_command.ts";
+import { until } from "../../slowness.ts";
+import { shellOn } from "../daemons.ts";
+import { Lab } from "../lab.ts";
+import { networkMissing } from "../network.ts";
+import { makePublic, moveBehind, route } from "./internet.ts";
+
+/** The last release that does not punch holes. */
+const RELEASE = "16372cea";
+const WAIT_MS = 60_000;
+const FORWARD = `nft 'add chain nat pre { type nat hook prerouting priority -100; }'
+  nft add rule nat pre iifname eth0 tcp dport "$0" dnat to 192.168.1.2`;
+
+interopTest(
+  "a home server that follows the advice of invite brings nodes in by its name, and relays for old and new ones",
+  await releaseMissing(RELEASE) ?? await networkMissing(),
+  async () => {
+    await using lab = await Lab.start([]);
+    const { network } = lab;
+    const hosts = `${network.folder}/hosts`;
+    await Deno.writeTextFile(hosts, "127.0.0.1 localhost\n11.0.0.1 home.example.org\n");
+    const named = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', hosts];
+    for (const [i, name] of ["server", "laptop", "guest"].entries()) {
+      for (const host of [name, `r${name}`]) await network.add(host);
+      await makePublic(network, `r${name}`, i + 1);
+      await moveBehind(network, name, `r${name}`, i + 1);
+      await route(network, `r${name}`);
+      await lab.add(
+        name,
+        name === "guest" ? { launcher: await unpackRelease(RELEASE, network.folder) } : {},
+        named,
+      );
+    }
+    const [server, laptop, guest] = lab.nodes;
+    const apply = async (yaml: string) => {
+      await Deno.writeTextFile(`${server.home}/lux9.yaml`, yaml.replace("HOST", "home.example.org"));
+      await server.run("apply");
+    };
+    const expect = (way: string) =>
+      until(`guest is ${way}`, async () => await laptop.wayTo("guest") === way, WAIT_MS);
+    const ping = () =>
+      until("guest answers", async () => (await laptop.try("mesh", "ping", "guest")).code === 0, WAIT_MS);
+
+    await server.run("mesh", "init", "lab", "--name", "server");
+    const [, port, yaml] = /forward TCP port (\d+) .* add (.*) to lux9.yaml/.exec(
+      (await server.try("invite")).err,
+    )!;
+    await shellOn(network, "rserver", FORWARD, port);
+    await apply(yaml);
+    await laptop.run("join", (await server.run("invite", "--role", "admin")).trim(), "--name", "laptop");
+    await until(
+      "the server is an entrance",
+      async () => (await laptop.status()).entrances.length > 0,
+      WAIT_MS,
+    );
+    await guest.run("join", (await laptop.run("invite")).trim(), "--name", "guest");
+    await ping();
+    assert.match(await laptop.run("mesh", "netcheck"), /guest is not reached directly: its release/);
+    assert.doesNotMatch(await shellOn(network, "laptop", "ss -uan"), /:5641 /, "no punch, no UDP port");
+
+    // The server's router forwards no UDP, so the two have to guess their outer ports.
+    await guest.stop();
+    guest.launcher = LAUNCHER;
+    await guest.start(named);
+    await expect("direct");
+
+    await apply(yaml.replace("{", "{relay: false, "));
+    await expect("away");
+    await until("the server is back", async () => await guest.wayTo("server") === "direct", WAIT_MS);
+    await apply(yaml);
+    await expect("direct");
+    await ping();
+
+    // A pause closes the UDP port, and the next net needs one again.
+    await guest.run("mesh", "pause");
+    await expect("away");
+    await guest.run("mesh", "resume");
+    await expect("direct");
+    await ping();
+  },
+);
