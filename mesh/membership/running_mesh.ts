@@ -105,6 +105,7 @@ export class RunningMesh {
   readonly #held: HeldStreams;
   readonly #resumable = new ResumableStreams({
     connect: (key, kind, signal) => this.#connectPlain(key, kind, signal),
+    isRelayed: (key) => this.peer(key)?.way === "relayed" && !this.peer(key)?.isUnchecked,
     silentMs: (key) => this.#net?.silentMs(key) ?? Infinity,
   });
   readonly #parts: MeshPart[] = [];

@@ -9,6 +9,8 @@ import { FRAME, ResumableStream } from "./resumable_stream.ts";
 export interface ResumableStreamsOptions {
   /** Opens a plain stream by the best route. */
   connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex>;
+  /** Whether the member is known to be reached through a relay. */
+  isRelayed(key: Key): boolean;
   /** The time since a byte came from the member on any stream. */
   silentMs(key: Key): number;
 }
@@ -21,7 +23,10 @@ const VOUCHED_TIMES = 4;
 /** A minute without a network, and time to find the member again. */
 export const PATIENCE_MS = 100_000;
 /** The kinds that are resumable, and the silence that ends each. A detached job waits for a laptop that is closed. */
-const KINDS = new Map([["9p", PATIENCE_MS], ["net", PATIENCE_MS], ["cpu", 7 * 24 * 3600_000]]);
+const KINDS = new Map([["9p", PATIENCE_MS], ["net", PATIENCE_MS], ["cpu", 7 * 24 * 3600_000], [
+  "sync",
+  15_000,
+]]);
 /** The patience after the other machine has closed the carrier for a process that died. A proxy's restart looks the same. */
 const ORPHANED_MS = 1500;
 const REDIAL_MS_MAX = 30_000;
@@ -55,7 +60,11 @@ export class ResumableStreams {
   /** Gives a plain stream if the kind is not resumable, or the member's release resumes none. */
   async open(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
     const { connect } = this.options;
-    if (!KINDS.has(kind.split(" ")[0])) return await connect(key, kind, signal);
+    const [word] = kind.split(" ");
+    // A sync resumes by itself. It needs this layer's pace where it shares one connection with votes and pings.
+    if (!KINDS.has(word) || word === "sync" && !this.options.isRelayed(key)) {
+      return await connect(key, kind, signal);
+    }
     const id = this.#run + randomDigits();
     try {
       return this.#add(key, id, kind, true, await connect(key, `resume ${id} ${kind}`, signal));
@@ -93,7 +102,12 @@ export class ResumableStreams {
 
   /** Ends the streams of all other keys at once. */
   allow(keys: ReadonlySet<Key>): void {
-    for (const { key, stream } of this.#entries) if (!keys.has(key)) stream.destroy();
+    for (const { key, stream } of this.#entries) {
+      if (keys.has(key)) continue;
+      stream.destroy();
+      // Drops the bytes that have arrived.
+      stream.close();
+    }
   }
 
   /** Ends all streams, and tells their other ends. */

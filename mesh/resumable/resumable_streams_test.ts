@@ -17,6 +17,7 @@ class Pair implements Disposable {
 
   node(): ResumableStreams {
     return new ResumableStreams({
+      isRelayed: () => this.isRelayed,
       silentMs: () => Infinity,
       connect: (key, kind) =>
         Promise.try(() => {
@@ -91,6 +92,13 @@ Deno.test("a stream leaves the relay, and ends when its other end has restarted"
   pair.there = pair.node();
   await pair.pass(2000);
   assert.ok(stream.hasEnded);
+});
+
+Deno.test("a sync is paced only on a relay", async () => {
+  using pair = new Pair();
+  for (pair.isRelayed of [false, true]) {
+    assert.equal(await pair.open("sync 1") instanceof ResumableStream, pair.isRelayed);
+  }
 });
 
 Deno.test("an older node gets a plain stream", async () => {

@@ -17,6 +17,9 @@ const DESCRIPTORS_MAX = 4096;
 /** sun_path of unix(7), bytes. */
 const UNIX_PATH_BYTES_MAX = 108;
 
+const NEARBY = 128;
+let lastFound = 0;
+
 const sockaddr = new Uint8Array(new ArrayBuffer(128));
 const length = new Uint32Array(new ArrayBuffer(4));
 
@@ -40,7 +43,10 @@ export function duplicateSocket(local: Deno.Addr, remote?: Deno.Addr): number | 
 export function descriptorOf(local: Deno.Addr, remote: Deno.Addr): number | undefined {
   const [here, there] = [endpointOf(local), endpointOf(remote)];
   if (!here || !there) return undefined;
-  for (let fd = 0; fd < DESCRIPTORS_MAX; fd++) if (isBetween(fd, here, there)) return fd;
+  // Sockets that come in a burst have neighbouring numbers.
+  const first = Math.max(0, lastFound - NEARBY);
+  for (let fd = first; fd < lastFound + NEARBY; fd++) if (isBetween(fd, here, there)) return lastFound = fd;
+  for (let fd = 0; fd < DESCRIPTORS_MAX; fd++) if (isBetween(fd, here, there)) return lastFound = fd;
   for (const fd of descriptors()) if (fd >= DESCRIPTORS_MAX && isBetween(fd, here, there)) return fd;
 }
 
