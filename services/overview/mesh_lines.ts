@@ -76,8 +76,9 @@ function nodeLine(
   const texts = copies.length > 0 ? copies.map(({ text }) => text) : ["no volume in common"];
   const bytes = copies.flatMap(({ here }) => here.transfers ?? []).filter(({ node }) => node === name)
     .reduce((sum, { sent, received }) => sum + (sent.bytesSoFar ?? 0) + (received.bytesSoFar ?? 0), 0);
+  // `equalAt` covers only the records.
   const times = copies.map(({ copy, level }) =>
-    level === "ok" && way !== "away" ? now.toISOString() : copy.equalAt ?? ""
+    level === "ok" && way !== "away" ? now.toISOString() : awaitedContents(copy) ? "" : copy.equalAt ?? ""
   );
   return {
     ...{ kind: "node", name, level, succeeded: times.sort()[0] || undefined },
@@ -144,6 +145,14 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
   };
 }
 
-function lackingText({ lacks }: Copy): string | undefined {
-  return lacks?.files ? `${counted(lacks.files, "file")} (${bytesText(lacks.bytes)})` : undefined;
+function lackingText(copy: Copy): string | undefined {
+  const [files, contents] = [copy.lacks, awaitedContents(copy)].map((some) =>
+    some?.files && `${counted(some.files, "file")} (${bytesText(some.bytes)})`
+  );
+  return [files, contents && `the contents of ${contents}`].filter(Boolean).join(" and ") || undefined;
+}
+
+/** The files whose names have arrived before their contents. */
+function awaitedContents({ contents, missing }: Copy): Copy["missing"] {
+  return contents === "whole" && missing?.files ? missing : undefined;
 }

@@ -1,7 +1,6 @@
 import { folderGap, type Gap, gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
-import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import { backupLines, remedyText } from "./backup_lines.ts";
@@ -19,7 +18,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const { health, folders = [], vaults = [], links = [], mesh } = facts;
   const gaps = health?.volumes.flatMap(({ gaps = [] }) => gaps).filter(({ stage }) => stage === "folder") ??
     [];
-  const vaultLines = vaults.map((row) => vaultLine(row, health, now));
+  const vaultLines = vaults.map((row) => vaultLine(row, facts, now));
   const backedUp = vaults.filter((_, i) => vaultLines[i].level === "ok").map(({ volume }) => volume);
   const backups = backupLines(facts);
   const stages = [
@@ -125,10 +124,13 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
   return { ...line, text: stateText(gap), command: commandOf("folder", "scan", name) };
 }
 
-function vaultLine(row: VaultRow, health: Health | undefined, now: Date): Line {
+function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const { volume, vault, state, reason, time, bytes, incident, gaps = [] } = row;
+  // The vault's time also advances with an update that stores names without their contents.
+  const isPartial = state === "failed" &&
+    mesh?.volumes.some(({ here }) => here?.name === volume && here.missing?.files);
   const line = (level: Level, text: string): Line => ({
-    ...{ kind: "vault", name: `${volume} in ${vault}`, level, text, succeeded: time },
+    ...{ kind: "vault", name: `${volume} in ${vault}`, level, text, succeeded: isPartial ? undefined : time },
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });
@@ -155,7 +157,8 @@ function vaultLine(row: VaultRow, health: Health | undefined, now: Date): Line {
   if (state === "away" || state === "paused") {
     return line("ok", `${state}, and nothing has changed since its last backup`);
   }
-  return reason ? line("attention", reason) : line("ok", "backed up");
+  // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
+  return line("ok", reason ? `backed up. ${reason}` : "backed up");
 }
 
 function stateText({ state, reason }: Gap): string {

@@ -78,3 +78,27 @@ Deno.test("overviewOf: a repaired vault warns, but has been sent everything", ()
   const [{ level, isSent, command }] = overviewOf({ failures: [], ...vault({ incident }) }).lines;
   assert.deepEqual([level, isSent, command], ["attention", true, "lux9 vault check data /usb"]);
 });
+
+Deno.test("overviewOf: a vault that lacks only history is no alarm", () => {
+  const reason = "The vault lacks contents of earlier versions";
+  const [{ level, text }] = overviewOf({ failures: [], ...vault({ reason }) }).lines;
+  assert.deepEqual([level, text], ["ok", `backed up. ${reason}`]);
+});
+
+Deno.test("overviewOf: a name that has arrived without its contents is no success", () => {
+  const missing = { files: 2, bytes: 40e6 };
+  const lacks = { files: 1, bytes: 12 };
+  const facts = copy({
+    state: "differs",
+    contents: "whole",
+    equalAt: "2026-01-01T00:00:00Z",
+    lacks,
+    missing,
+  });
+  Object.assign(facts.mesh!.volumes[0].here!, { missing });
+  const [, node, stored] = overviewOf({ failures: [], ...facts, ...vault({ state: "failed" }) }).lines;
+  assert.deepEqual(
+    [node.text, node.succeeded, stored.succeeded],
+    ["data lacks 1 file (12 B) and the contents of 2 files (40.0 MB)", undefined, undefined],
+  );
+});
