@@ -9,6 +9,35 @@ import type { Where } from "../reach.ts";
 import { type Past, pathAt } from "./past.ts";
 import type { Change, Source } from "./plan.ts";
 
+const PIECE_BYTES = 1 << 20;
+
+/**
+ * History may list a version whose contents never arrived, and the node restores without reading. This reads, and so
+ * fetches, the named file and each version that would replace a file.
+ */
+export async function checkContents(files: Files, past: Past, changes: readonly Change[]): Promise<void> {
+  for (const { action, below, source } of changes) {
+    if (action === "remove" || action === "create" && below !== "") continue;
+    const version = await files.find(source.path + below, { follow: false });
+    if (version?.type !== "file") continue;
+    try {
+      await using file = await files.tree.open(version.path);
+      for (let at = 0;;) {
+        const { length } = await file.readBytes(at, PIECE_BYTES);
+        if (length === 0) break;
+        at += length;
+      }
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO) throw thrown;
+      const path = visible(past.path + below);
+      throw new Exit(
+        "failed",
+        `Nothing was restored, as that version of ${path} cannot be read: ${reasonOf(thrown)}`,
+      );
+    }
+  }
+}
+
 /** A database whose journal holds changes may be open. */
 export async function checkDatabases(
   files: Files,

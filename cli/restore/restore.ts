@@ -17,7 +17,7 @@ import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { applyChanges } from "./apply.ts";
 import { awaitFolders, scanLinks } from "./await_folders.ts";
-import { checkDatabases, checkLinkTarget } from "./checks.ts";
+import { checkContents, checkDatabases, checkLinkTarget } from "./checks.ts";
 import { type Past, pastOf } from "./past.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
@@ -127,14 +127,15 @@ async function inPlace(
   await checkDatabases(files, past, planned, options);
   if (source && when && changes.length === 0) await checkLinkTarget(files, past, source, when, options);
   if (options.dryRun || changes.length === 0) return { path, changes };
+  await checkContents(files, past, planned);
   if (lost.length > 1) {
     const effect = `${isExact ? "replaces or removes" : "replaces"} ${plural(lost.length, "file")} in ${
       visible(path)
     }`;
     confirmed(`This ${effect}. Go on?`, options.yes, `Nothing was restored, as it ${effect}`);
-    // The user may have saved a file while the question was open.
-    if (!options.yes) await awaitFolders(files.tree, path, "Nothing was restored");
   }
+  // The user may have saved a file during the check or the question.
+  if (lost.length > 0) await awaitFolders(files.tree, path, "Nothing was restored");
   const before = `before-restore-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   await order(files.tree, ["snapshot", "create", volume, before], "/ctl");
   const isClear = await treePath(path, options, USE).then((found) => found === path, () => false);

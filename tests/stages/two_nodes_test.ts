@@ -52,6 +52,23 @@ interopTest("from a folder to another node and its vault", await networkMissing(
     await beta.run("vault", "sync");
   });
 
+  await t.step("restore keeps a file whose earlier contents never arrived", async () => {
+    for (const size of [300_001, 7]) {
+      Deno.writeFileSync(`${a}/photo`, randomBytes(size));
+      await alpha.run("put", `${a}/photo`, "/data/photo");
+      const hasArrived = async () => (await beta.run("ls", "-l", "/data/photo")).includes(` ${size} `);
+      await until("beta has the version", hasArrived, 30_000);
+    }
+    await beta.run("get", "/data/photo", `${b}/photo`);
+    await beta.run("mesh", "pause", "data");
+    try {
+      await refuses(beta, 1, /Nothing was restored/, "restore", "/data/photo");
+      await beta.run("get", "/data/photo", `${b}/photo`);
+    } finally {
+      await beta.run("mesh", "resume", "data");
+    }
+  });
+
   await t.step("advice remembers that a copy is on demand", async () => {
     await Promise.all([alpha.stop(), beta.stop()]);
     await alpha.start();
