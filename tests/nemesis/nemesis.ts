@@ -144,7 +144,13 @@ class Nemesis {
     // With logs and databases still open. The round before is checked again, now that its files are closed.
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
     await this.server.check();
-    await this.folders.check();
+    await this.folders.check(async () => {
+      // A folder of 16372cea can miss a change of its volume until a restart (docs/how-to/upgrading.md).
+      const old = this.machines.find(({ node }) => node.options.launcher !== undefined);
+      if (old) console.log(`${old.name} is restarted, as the folders differ`);
+      await old?.stop("SIGTERM");
+      await old?.start();
+    });
     await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
     await this.projects.check();
     this.#mustHaveNoTrouble();
