@@ -1,5 +1,7 @@
 const LOOPBACK = "localhost,127.0.0.0/8,::1";
 let shared: Deno.HttpClient | undefined;
+/** Undefined until this isolate first uses TLS. */
+let trustsNone: boolean | undefined;
 
 /** `fetch` by the proxy of the environment, except for loopback: Deno would hand those requests to the proxy too. */
 export function webFetch(url: string | URL, init: RequestInit = {}): Promise<Response> {
@@ -15,11 +17,24 @@ export function httpClient(options: Deno.CreateHttpClientOptions = {}, direct = 
   );
 }
 
+/**
+ * Empties this process's trust store, to which `caCerts` only adds. Deno reads the settings once, when TLS is first used, so every
+ * part of a node calls this before it makes a client, and brings its own roots. False if that came too late.
+ */
+export function trustNoAuthority(): boolean {
+  if (trustsNone !== undefined) return trustsNone;
+  // A comma is an empty list of stores.
+  clientWithSettings({ DENO_TLS_CA_STORE: ",", DENO_CERT: undefined, NODE_EXTRA_CA_CERTS: undefined })
+    .close();
+  return trustsNone = true;
+}
+
 /** Deno takes some settings only from the environment. It is put back for the programs that this process starts. */
-export function clientWithSettings(
+function clientWithSettings(
   settings: Readonly<Record<string, string | undefined>>,
   options: Deno.CreateHttpClientOptions = {},
 ): Deno.HttpClient {
+  trustsNone ??= false;
   const set = (name: string, value?: string) =>
     value === undefined ? Deno.env.delete(name) : Deno.env.set(name, value);
   const before = Object.keys(settings).map((name) => [name, Deno.env.get(name)] as const);

@@ -6,6 +6,7 @@ import { backOffMs } from "../../os/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { isPublic } from "../net/mod.ts";
 import type { Endpoint, Mapping, ToWorker } from "./messages.ts";
+import { trustNoAuthority } from "../../lib/io/http_client.ts";
 
 export interface PortMappingOptions {
   /** This node's addresses now, `tcp!host!port`. */
@@ -99,6 +100,8 @@ export class PortMapping {
   }
 
   #spawn(run: Run): Instance {
+    // The Worker's HTTP client would load the trust store of the whole process.
+    trustNoAuthority();
     const thread = this.#thread = new WorkerThread(new URL("./worker.ts", import.meta.url), {
       name: "mesh upnp",
       onMessage: (mapping: Mapping) => this.#answer?.(mapping),

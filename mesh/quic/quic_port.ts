@@ -18,11 +18,12 @@ import {
   readKind,
   readProofHead,
   SERVER_NAME,
-  trustNoAuthority,
   writeAll,
 } from "../tls/mod.ts";
 import { QuicPath } from "./quic_path.ts";
 import { QuicStream } from "./quic_stream.ts";
+import { NineError } from "../../os/mod.ts";
+import { trustNoAuthority } from "../../lib/io/http_client.ts";
 
 /** `host` is numeric, as Deno would resolve a name on the main thread. */
 export interface UdpAddress {
@@ -68,7 +69,10 @@ export class QuicPort {
 
   /** Takes another port if the wanted one is in use. */
   constructor({ host, port }: UdpAddress, readonly options: QuicPortOptions) {
-    trustNoAuthority();
+    // Deno hides a QUIC server's certificate, so any authority could stand in for a member.
+    if (!trustNoAuthority()) {
+      throw new NineError("EPERM", "This process trusts certificate authorities, so QUIC cannot prove a key");
+    }
     try {
       this.#endpoint = new Deno.QuicEndpoint({ hostname: host, port });
     } catch {

@@ -42,3 +42,33 @@ Deno.test("QUIC: both ends prove their keys, and each stream is judged", async (
   path.close();
   await Promise.all([...paths.values()].map(({ ended }) => ended));
 });
+
+for (
+  const [first, expected] of [["", /UnknownIssuer/], [
+    "httpClient().close();",
+    /trusts certificate authorities/,
+  ]] as const
+) {
+  Deno.test(`QUIC: an authority cannot stand in for a member${first && ", also after an earlier client"}`, async () => {
+    const [secret, authority] = [newSecretKey(), await Deno.makeTempFile()];
+    await Deno.writeTextFile(authority, new Identity(secret).certificate);
+    const script = `
+      import { httpClient } from "../../lib/io/http_client.ts";
+      import { Identity } from "../tls/mod.ts";
+      import { QuicPort } from "./quic_port.ts";
+      ${first}
+      const open = () => new QuicPort({ host: "127.0.0.1", port: 0 }, { identity: new Identity(${
+      JSON.stringify(secret)
+    }) });
+      await open().dial("${
+      new Identity(newSecretKey()).key
+    }", [{ host: "127.0.0.1", port: open().port }], AbortSignal.timeout(20_000));`;
+    const { stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", script],
+      cwd: import.meta.dirname,
+      env: { DENO_CERT: authority },
+    }).output();
+    await Deno.remove(authority);
+    assert.match(new TextDecoder().decode(stderr), expected);
+  });
+}

@@ -7,9 +7,9 @@ import { readAnswer } from "./kind_request.ts";
 import { GREETING_BYTES, proof, readGreeting, VERSION } from "./proof.ts";
 import { serverKey } from "./server_key.ts";
 import { tuneSocket } from "./sockets.ts";
-import { trustNoAuthority } from "./tls_roots.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
+import { trustNoAuthority } from "../../lib/io/http_client.ts";
 
 export type TcpAddress = Address & { net: "tcp" };
 

@@ -20,5 +20,4 @@ export {
 } from "./proof.ts";
 export { splice } from "./splice.ts";
 export type { MemberStream } from "./stream.ts";
-export { trustNoAuthority } from "./tls_roots.ts";
 export { readExactly, writeAll } from "./tls_stream.ts";

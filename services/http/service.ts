@@ -37,13 +37,7 @@ export const http = declareService({
       await running?.stop();
       [running, served] = [undefined, { texts: [], users: known }];
       if (listens.length === 0) return;
-      if (listens.some(({ tls }) => tls.by === "acme")) {
-        // The first use of TLS settles whom the whole process trusts, and a mesh must trust no authority. ACME brings its own roots.
-        const { trustNoAuthority }: typeof import("../../mesh/tls/mod.ts") = await import(
-          import.meta.resolve("../../mesh/tls/mod.ts")
-        );
-        trustNoAuthority();
-      }
+
       running = await startHttp({
         ...{ listens, home, socket: socketOf(home), folder: httpFolder(home), version: launch!.version },
         users: { users: known.users, groups: known.groups },

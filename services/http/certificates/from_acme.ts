@@ -7,7 +7,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../../faces/certificates/mod.ts";
-import { httpClient } from "../../../lib/io/http_client.ts";
+import { httpClient, trustNoAuthority } from "../../../lib/io/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";
@@ -119,6 +119,7 @@ async function order(tls: Acme, names: readonly string[], accountFile: string): 
   const accountKey = await kept<string>(accountFile) ?? await keep(accountFile, newKey());
   const answers = new Map<string, string>();
   await using _server = serveChallenges(tls.challenge, answers);
+  trustNoAuthority();
   using client = httpClient({ caCerts: await trustedRoots() });
   return await orderCertificate({ ...tls, accountKey, names, answers, client });
 }

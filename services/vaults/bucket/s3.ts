@@ -1,7 +1,7 @@
 import { AwsV4Signer } from "aws4fetch";
 import { pause } from "../../../lib/async/pause.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { httpClient } from "../../../lib/io/http_client.ts";
+import { httpClient, trustNoAuthority } from "../../../lib/io/http_client.ts";
 import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 import { type BucketSettings, OBJECT_BYTES_MAX } from "../store/mod.ts";
@@ -145,6 +145,7 @@ export class S3 {
       }
       silent.abort(new DOMException("it does not answer", "TimeoutError"));
     }, this.silentMs + uploadMs);
+    trustNoAuthority();
     client ??= trustedRoots("system,mozilla").then((caCerts) => httpClient({ caCerts }));
     const signal = AbortSignal.any([by, silent.signal]);
     this.requests++;
