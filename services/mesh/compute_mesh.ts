@@ -35,6 +35,7 @@ export function computeMesh(
         return mayAnswer ? [member.name] : [];
       });
     },
+    isAway: (node) => mesh.peers.some(({ key, way }) => way === "away" && mesh.nameOf(key) === node),
     memberOf: (label) =>
       label.startsWith("node:") ? kept.membership.members.get(label.slice("node:".length))?.name : undefined,
   };

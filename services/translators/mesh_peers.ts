@@ -21,12 +21,14 @@ export interface ComputeMesh {
   placesOf(share: string): readonly string[];
   /** The other reachable nodes that have a copy, and may write it. */
   writersOf(share: string): readonly string[];
+  isAway(node: string): boolean;
   /** The member whose tree a mount of this label shows. */
   memberOf(label: string): string | undefined;
 }
 
 type Backing = ReturnType<typeof backingOf>;
 
+const AWAY_CHECK_MS = 1000;
 const utf8 = new TextDecoder();
 
 /** Finds the origins of files in the namespace, and reaches other nodes through `/n`. */
@@ -99,7 +101,8 @@ export class MeshPeers implements Peers {
   }
 
   async openJob(node: string, signal: AbortSignal): Promise<JobFile> {
-    const call = { user: this.call.user, signal };
+    const away = new AbortController();
+    const call = { user: this.call.user, signal: AbortSignal.any([signal, away.signal]) };
     const { mount, inner } = backingOf(await this.namespace.walkPath(`/n/${node}`, call));
     if (!mount || this.mesh()?.memberOf(mount.label) !== node) {
       throw new NineError("EHOSTUNREACH", `Another mount hides /n/${node}`);
@@ -121,12 +124,18 @@ export class MeshPeers implements Peers {
       held.adopt(file, (file) => server.drop?.(file));
     }
     const handle = await server.open!(file, O.RDWR, call);
+    // An open file would wait long for its node, and another node can run the job.
+    held.use(setInterval(() => {
+      if (this.mesh()?.isAway(node)) away.abort(new NineError("EIO", `${node} went away during the job`));
+    }, AWAY_CHECK_MS));
+    const fail = (thrown: unknown) => Promise.reject(away.signal.reason ?? thrown);
     const kept = held.move();
     return {
-      write: async (offset, data) => await server.write!(file, handle, offset, data, call),
+      write: (offset, data) => Promise.try(() => server.write!(file, handle, offset, data, call)).catch(fail),
       async read(offset, count) {
         const into = new Uint8Array(count);
-        const read = await server.read!(file, handle, offset, into, call);
+        const read = await Promise.try(async () => await server.read!(file, handle, offset, into, call))
+          .catch(fail);
         return typeof read === "number" ? into.subarray(0, read) : read;
       },
       [Symbol.dispose]: () =>
