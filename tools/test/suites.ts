@@ -90,6 +90,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   ],
   "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/sharing/placements/"],
+  "tests/net/": ["mesh/resumable/", "services/forward/"],
   "tests/mcp/": ["faces/files/"],
   "tests/page/": ["faces/api/", "translators/wasi/", "translators/pipeline/", "state/text/"],
   "tests/policies/": ["namespace/", "node/audit/"],

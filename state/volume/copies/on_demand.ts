@@ -8,7 +8,7 @@ const FETCH_BYTES = 2 * 1024 * 1024;
 const WAIT_MS = 30_000;
 const WAITING_MAX = 256;
 const HOW =
-  "lux9 sync OTHER --watch fetches contents when they are read, lux9 sync OTHER --contents whole fetches all";
+  "in a mesh, start a node that lux9 mesh status lists as a copy. Otherwise lux9 sync OTHER --watch fetches contents when they are read, lux9 sync OTHER --contents whole fetches all";
 
 interface Waiting {
   readonly key: string;
@@ -83,7 +83,7 @@ export class OnDemand {
   took({ id, unmet }: Extract<FromWorker, { kind: "demanded" }>): void {
     const reason = unmet === "nobody"
       ? `The contents are on another copy, and none is connected: ${HOW}`
-      : "No connected copy has the contents: run lux9 sync with a copy that has them";
+      : "No connected copy has the contents: start a node of the mesh that has them, or run lux9 sync with such a copy";
     this.#end(id, unmet && new NotFound("EIO", reason));
   }
 
