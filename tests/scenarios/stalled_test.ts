@@ -1,7 +1,11 @@
 /** Clients that stop: what they hold is bounded, and after the stall time they are closed. */
 import assert from "node:assert/strict";
 import type { Call, FileServer } from "../../9p/mod.ts";
+import { NOTAG } from "../../9p/wire/codec.ts";
+import { duplexPair } from "../../lib/io/duplex_pair.ts";
+import { Subscribers } from "../../os/mod.ts";
 import type { Client } from "../conformance/client.ts";
+import { frameOf } from "../conformance/wire.ts";
 import { connect } from "./connect.ts";
 import { type Served, type ServedOptions, serveHere } from "./in_process.ts";
 import { type ErrorLine, jsonLines } from "./node.ts";
@@ -273,4 +277,29 @@ Deno.test("a client that waits for memory for too long is closed, and it says so
     (await errorsOf(owner)).at(-1)!.reason,
     /^A client waited 800 ms for memory and was disconnected$/,
   );
+});
+
+Deno.test("the stall time does not run while a resumable stream has no network", async () => {
+  await using served = await serveHere({ stallMs: STALL_MS });
+  async function stalledClient() {
+    const [near, far] = duplexPair();
+    const client = { absence: new Subscribers<[isAbsent: boolean]>(), isClosed: false };
+    // Fills the stream, so that the first reply waits.
+    await far.write(new Uint8Array(MIB));
+    served.service.serve(
+      { ...far, absence: client.absence, close: () => (client.isClosed = true, far.close()) },
+      { address: "mesh!beta", strict: false, identify: () => assert.fail("nobody attaches") },
+    );
+    await near.write(frameOf("9P2000.L", "Tversion", NOTAG, { msize: MSIZE, version: "9P2000.L" }));
+    return client;
+  }
+  const cut = await stalledClient();
+  cut.absence.emit(true);
+  const present = await stalledClient();
+  await until("the present client is closed", () => present.isClosed, 10 * STALL_MS);
+  assert.ok(!cut.isClosed, "the absent client stays");
+  const backMs = performance.now();
+  cut.absence.emit(false);
+  await until("the client that is back is closed", () => cut.isClosed, 10 * STALL_MS);
+  assert.ok(performance.now() - backMs >= STALL_MS, "its stall time begins anew");
 });

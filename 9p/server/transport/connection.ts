@@ -92,10 +92,15 @@ export class Connection implements Outlet {
   readonly #ahead: Ahead;
   /** When a byte last moved while something was waiting to. */
   #movedAt = performance.now();
+  #isAbsent = false;
 
   constructor(readonly engine: Engine, listener: Listener, readonly duplex: Duplex) {
     this.session = new Session(engine, listener, this);
     this.#ahead = new Ahead(duplex);
+    duplex.absence?.subscribe((isAbsent) => {
+      this.#isAbsent = isAbsent;
+      if (!isAbsent) this.#movedAt = performance.now();
+    });
   }
 
   /** Serves until the client goes or breaks the protocol; then its resources are released. */
@@ -449,6 +454,8 @@ export class Connection implements Outlet {
     const receives = this.#inTaken > 0 && !this.#parked && (!this.#isPaused || budget.isShort);
     if (!this.#writing && !receives) return;
     const isInTheWay = budget.isShort && (receives || this.#leavingTaken > 0);
+    // A resumable stream has its own limit for the time without a network.
+    if (this.#isAbsent && !isInTheWay) return;
     const limitMs = isInTheWay ? stallMs * SHORT_STALL : stallMs;
     if (restedMs < limitMs) return;
     const what = this.#writing ? "did not read its replies" : "did not complete its frame";
