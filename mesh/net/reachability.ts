@@ -59,14 +59,17 @@ export class Reachability {
     const missed = asked.filter((address) => !reached.has(address));
     for (const address of await this.#askInYggdrasil(missed)) reached.add(address);
     this.#found = seen.filter((address) => reached.has(address));
+    const isUntried = witnesses.length === 0 && reached.size === 0;
+    const usable = isUntried ? this.addresses : [...reached];
     // A member in the same network reaches an IPv6 address that the router blocks for all others.
-    const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]) ||
-      [...reached].map(hostOf).some(isPublicName);
+    const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)(usable) ||
+      usable.map(hostOf).some(isPublicName);
     const needsNoRouter = this.addresses.length > 0 &&
       tcpAddresses(this.addresses).every(({ host }) => isYggdrasil(host));
     return {
       reachable: asked.filter((address) => reached.has(address)),
       unreachable: this.addresses.filter((address) => !reached.has(address)),
+      ...isUntried && { untried: true },
       forward: isReached || needsNoRouter ? undefined : this.options.listeners.ports[0],
     };
   }

@@ -78,3 +78,9 @@ Deno.test("connect: a node whose inviter cannot be dialled joins through a relay
   stranger.net.learn("ab".repeat(32), [`${address}!${relay.net.key}`]);
   await assert.rejects(stranger.net.connect("ab".repeat(32), "join"), /no member/);
 });
+
+Deno.test("netcheck: without a member to try, a public address needs no forwarded port", async () => {
+  await using a = await testNet({ announce: ["tcp!vps.example.org!5641"] });
+  const { forward, untried } = await a.net.netcheck();
+  assert.deepEqual([forward, untried], [undefined, true]);
+});

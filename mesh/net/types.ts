@@ -108,6 +108,8 @@ export interface NetCheck {
   readonly reachable: readonly string[];
   /** Addresses of this node at which no member could reach it. */
   readonly unreachable: readonly string[];
+  /** No member was connected that could try the addresses. */
+  readonly untried?: true;
   /** The TCP port that a router would have to forward to this machine; undefined if none is needed. */
   readonly forward?: number;
   /** Members that relay for this node now. */

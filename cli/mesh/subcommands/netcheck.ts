@@ -8,6 +8,7 @@ import { type WhereAndJson, withWhere } from "../../reach.ts";
 interface NetCheck {
   readonly reachable: readonly string[];
   readonly unreachable: readonly string[];
+  readonly untried?: true;
   readonly forward?: number;
   readonly relays: readonly string[];
   readonly relayed?: readonly { readonly key: string; readonly reason: string }[];
@@ -31,7 +32,9 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));
-    const { reachable, unreachable, forward, relays, relayed = [], upnp }: NetCheck = JSON.parse(text);
+    const { reachable, unreachable, untried, forward, relays, relayed = [], upnp }: NetCheck = JSON.parse(
+      text,
+    );
     const { yggdrasil, members } = await meshStatusOf(tree);
     const kindOf = (address: string) =>
       address === upnp?.address
@@ -41,14 +44,14 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
         : "";
     for (const address of reachable) print(visible(`${address}  other nodes reach it${kindOf(address)}`));
     for (const address of unreachable) {
-      print(visible(`${address}  no other node reaches it${kindOf(address)}`));
+      print(visible(`${address}  ${untried ? "not tried" : "no other node reaches it"}${kindOf(address)}`));
     }
     const nameOf = (member: string) => members.find(({ key }) => key === member)?.name ?? member;
     for (const relay of relays) print(visible(`${nameOf(relay)} relays for this node`));
     for (const { key, reason } of relayed) {
       print(visible(`${nameOf(key)} is not reached directly: ${reason}`));
     }
-    if (reachable.length === 0 && unreachable.length === 0) {
+    if (untried || reachable.length === 0 && unreachable.length === 0) {
       print("No other node is connected that could try");
     }
     if (upnp?.trouble !== undefined) print(visible(upnp.trouble));
