@@ -1,9 +1,13 @@
-/** Input that is compressed, or another kind of archive: gzip is read, and the others are named. */
+/** Input that is compressed, or another kind of archive: gzip and zstd are read, and the others are named. */
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { NineError, reasonOf, type Source } from "../../9p/mod.ts";
+import { unzstd } from "./unzstd.ts";
 
-const GZIP = "1f8b";
+const GZIP = /^1f8b/;
+/** A frame, or a skippable frame. */
+const ZSTD = /^(28b52ffd|5.2a4d18)/;
+const MAGIC_BYTES = 4;
 /** Deflate expands a thousandfold at most, so one piece never becomes more than some 64 MiB. */
 const PIECE_BYTES = 64 * 1024;
 
@@ -13,12 +17,12 @@ const archive = (kind: string) =>
 
 /** The first bytes in hexadecimal, and what they mean. */
 const FORMATS: readonly (readonly [RegExp, string])[] = [
-  [/^1f8b/, compressed("gzip")],
+  [GZIP, compressed("gzip")],
   [/^1f9d/, compressed("compress")],
   [/^425a683.314159/, compressed("bzip2")],
   [/^fd377a585a00/, compressed("xz")],
   [/^5d0000/, compressed("lzma")],
-  [/^(28b52ffd|502a4d18)/, compressed("zstd")],
+  [ZSTD, compressed("zstd")],
   [/^04224d18/, compressed("lz4")],
   [/^4c5a495001/, compressed("lzip")],
   [/^504b(0304|0506|0708)/, archive("zip")],
@@ -34,9 +38,9 @@ export function otherFormat(start: Uint8Array): NineError | undefined {
   return found && new NineError("EINVAL", `The input ${found[1]}`);
 }
 
-/** The source, decompressed if it is gzip data. Reads fail with EIO where that is damaged or truncated. */
+/** The source, decompressed if it is gzip or zstd data. Reads fail with EIO where that is damaged or truncated. */
 export async function decompressed(source: Source): Promise<Source> {
-  const magic = new Uint8Array(GZIP.length / 2);
+  const magic = new Uint8Array(MAGIC_BYTES);
   let filled = 0;
   for (let count; filled < magic.length && (count = await source.read(magic.subarray(filled))) !== null;) {
     filled += count;
@@ -51,13 +55,14 @@ export async function decompressed(source: Source): Promise<Source> {
       return Promise.resolve(part.length);
     },
   };
-  return magic.toHex() === GZIP ? gunzipped(whole) : whole;
+  if (GZIP.test(magic.toHex())) return expanded(whole, "gzip");
+  return ZSTD.test(magic.toHex()) ? expanded(whole, "zstd") : whole;
 }
 
 /** By zlib, since DecompressionStream refuses the several members that bgzip and `cat` make. */
-function gunzipped(source: Source): Source {
+function expanded(source: Source, format: "gzip" | "zstd"): Source {
   // Errors arrive through the iterator.
-  const output = pipeline(
+  const output = format === "zstd" ? unzstd(source) : pipeline(
     Readable.from(piecesOf(source)),
     createGunzip({ chunkSize: PIECE_BYTES }),
     () => {},
@@ -68,7 +73,7 @@ function gunzipped(source: Source): Source {
     async read(into) {
       if (unread.length === 0) {
         const { done, value } = await pieces.next().catch((thrown) => {
-          throw new NineError("EIO", `The gzip data is damaged or truncated: ${reasonOf(thrown)}`);
+          throw new NineError("EIO", `The ${format} data is damaged or truncated: ${reasonOf(thrown)}`);
         });
         if (done) return null;
         unread = value;

@@ -35,7 +35,7 @@ export function defineImport(command: Command): void {
 Reads archives of tar, bsdtar and lux9 volume export, with times, modes, owners, extended attributes, hard links and
 all types of files. Paths that are absolute or contain .. are skipped, and symbolic links are not followed. If the
 import is stopped, the files imported so far are kept. To complete it, run it again with --over.
-An archive may be compressed with gzip. Sparse files keep their holes.
+An archive may be compressed with gzip or zstd. Sparse files keep their holes.
 
 Examples:
   lux9 volume import notes < notes.tar

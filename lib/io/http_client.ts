@@ -1,11 +1,17 @@
 const LOOPBACK = "localhost,127.0.0.0/8,::1";
-let shared: Deno.HttpClient | undefined;
+let shared: Promise<Deno.HttpClient> | undefined;
 /** Undefined until this isolate first uses TLS. */
 let trustsNone: boolean | undefined;
 
 /** `fetch` by the proxy of the environment, except for loopback: Deno would hand those requests to the proxy too. */
-export function webFetch(url: string | URL, init: RequestInit = {}): Promise<Response> {
-  return fetch(url, { ...init, client: shared ??= httpClient() });
+export async function webFetch(url: string | URL, init: RequestInit = {}): Promise<Response> {
+  return await fetch(url, { ...init, client: await (shared ??= systemClient()) });
+}
+
+/** Trusts the system's authorities too, as curl does. */
+async function systemClient(): Promise<Deno.HttpClient> {
+  const { trustedRoots } = await import("./trusted_roots.ts");
+  return httpClient({ caCerts: await trustedRoots("system,mozilla") });
 }
 
 /** A client that uses no proxy for the hosts in `direct`, a list as in NO_PROXY, also after a redirect. */

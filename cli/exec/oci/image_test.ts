@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { zstdCompressSync } from "node:zlib";
+import { repositoryUrl } from "./registry.ts";
 import { exists } from "../../../os/mod.ts";
 import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
 import { type TarKind, TarWriter } from "../../tar/mod.ts";
@@ -31,8 +33,8 @@ async function layerOf(members: readonly Member[]): Promise<Uint8Array> {
   return Buffer.concat(parts);
 }
 
-/** Writes a layout with an index into the folder, and returns the index's digest. */
-async function writeLayout(folder: string, ...layers: Member[][]): Promise<string> {
+/** Writes a layout with nested indexes into the folder, and returns the outer one's digest. */
+async function writeLayout(folder: string, ...layers: (Member[] | Uint8Array)[]): Promise<string> {
   Deno.mkdirSync(`${folder}/blobs/sha256`, { recursive: true });
   const put = (value: object) => {
     const bytes = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));
@@ -42,9 +44,13 @@ async function writeLayout(folder: string, ...layers: Member[][]): Promise<strin
   };
   const architecture = Deno.build.arch === "x86_64" ? "amd64" : "arm64";
   const config = put({ architecture, config: { Env: ["A=b=c"] } });
-  const manifest = put({ config, layers: (await Promise.all(layers.map(layerOf))).map(put) });
+  const manifest = put({
+    config,
+    layers: (await Promise.all(layers.map((one) => Array.isArray(one) ? layerOf(one) : one))).map(put),
+  });
   const other = { ...config, platform: { os: "linux", architecture: "s390x" } };
-  return put({ manifests: [other, { ...manifest, platform: { os: "linux", architecture } }] }).digest;
+  const nested = put({ manifests: [other, { ...manifest, platform: { os: "linux", architecture } }] });
+  return put({ manifests: [{ ...config, mediaType: "application/xml" }, nested] }).digest;
 }
 
 async function unpack(folder: string, ...layers: Member[][]): Promise<Image> {
@@ -132,3 +138,49 @@ Deno.test("a registry's token is fetched, and a blob with other bytes is refused
     );
     assert.throws(() => parseReference("docker://example.org/debian:12"), /A tag can change/);
   }));
+
+Deno.test("a pull asks again, resumes in the next run, and reads zstd of several frames", () =>
+  inFolder(async (folder) => {
+    const text = "x".repeat(300_000);
+    const tar = await layerOf([["file", "x", text]]);
+    const skippable = Buffer.from("502a4d180100000000", "hex");
+    const layer = Buffer.concat([
+      zstdCompressSync(tar.subarray(0, 512)),
+      skippable,
+      zstdCompressSync(tar.subarray(512)),
+      skippable,
+    ]);
+    const digest = await writeLayout(folder, layer);
+    const busy = (seconds: string) =>
+      Response.json({ errors: [{ message: "slow down" }] }, {
+        status: 429,
+        headers: { "retry-after": seconds },
+      });
+    const answers = [
+      busy("0"),
+      new Response(ReadableStream.from([layer.subarray(0, 20)]), {
+        headers: { "content-length": `${layer.length}`, connection: "close" },
+      }),
+      busy("3600"),
+      new Response(layer.subarray(20), { status: 206 }),
+    ];
+    let ranges: (string | null)[] = [];
+    await using registry = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      ({ url, headers }) => {
+        ranges.push(headers.get("range"));
+        const blob = Deno.readFileSync(`${folder}/blobs/sha256/${url.slice(-64)}`);
+        return layer.equals(blob) ? answers.shift()! : new Response(blob);
+      },
+    );
+    const reference = parseReference(`docker://127.0.0.1:${registry.addr.port}/a@${digest}`);
+    await assert.rejects(unpackedImage(reference, folder, folder), /429, "slow down"/);
+    ranges = [];
+    assert.equal(Deno.readTextFileSync(`${(await unpackedImage(reference, folder, folder)).root}/x`), text);
+    assert.deepEqual([ranges, namesIn(`${folder}/images`)], [["bytes=20-"], [digest.slice(-64)]]);
+  }));
+
+Deno.test("a short name gets the default host", () => {
+  assert.match(repositoryUrl("debian"), /\.io\/v2\/library\/debian$/);
+  assert.match(repositoryUrl("ann/tools"), /\.io\/v2\/ann\/tools$/);
+});

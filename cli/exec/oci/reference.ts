@@ -10,7 +10,7 @@ export interface Reference {
 }
 
 const REFERENCE =
-  /^(?:(oci|oci-archive):(.+)|docker:\/\/([\w.:[\]-]+(?:\/[a-z0-9][a-z0-9._-]*)+))@(sha256:[0-9a-f]{64})$/;
+  /^(?:(oci|oci-archive):(.+)|docker:\/\/([\w.:[\]-]+(?:\/[a-z0-9][a-z0-9._-]*)*))@(sha256:[0-9a-f]{64})$/;
 
 export function parseReference(text: string): Reference {
   const [, transport = "docker", path, repository, digest] = REFERENCE.exec(text) ?? [];
