@@ -47,6 +47,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["status", "show the state of the node", "./node/status.ts"],
     ["mesh", "found and manage a mesh of nodes", "./mesh/mesh.ts"],
     ["invite", "invite a node into the mesh", "./mesh/invite.ts"],
+    ["deploy", "set up nodes of this mesh by ssh", "./deploy/deploy.ts"],
     ["join", "join a mesh by an invitation", "./mesh/join.ts"],
     ["share", "share a volume with the mesh", "./sharing/share.ts"],
     ["unshare", "stop sharing a volume", "./sharing/unshare.ts"],

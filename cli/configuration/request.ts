@@ -64,7 +64,7 @@ async function ask(
   return JSON.parse(await answer());
 }
 
-async function contentsOf(file: string): Promise<Uint8Array> {
+export async function contentsOf(file: string): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let length = 0;
   try {

@@ -3,56 +3,101 @@ import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, isHome, USUAL_HOME } from "../home.ts";
 import { agrees, askAtTerminal, wishesOf } from "./questions.ts";
+import { secondsOf } from "../command_line/option_values.ts";
+import { standingIn } from "../mesh/joining.ts";
+import { declarationOf, declaredWishes, type Flags } from "./declaration.ts";
 import { shortPath } from "./short_path.ts";
-import { type Step, stepsFor } from "./steps.ts";
+import { type Report, type Step, stepsFor } from "./steps.ts";
 import { type Survey, survey } from "./survey.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
-import { print, printLines, printTable, shellWord, visible } from "../output.ts";
+import { print, printJson, printLines, printTable, shellWord, visible } from "../output.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { wrapped } from "../terminal/wrap.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+
+interface Options extends Flags {
+  home?: string;
+  yes?: boolean;
+  json?: boolean;
+}
 
 export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option("-y, --yes", "take the defaults, and ask nothing")
+    .option("--found <mesh>", "found this mesh, unless the node is in it")
+    .option("--join <file>", "join by the invitation in this file; - is the standard input")
+    .option("--name <node>", "the name of this node in the mesh (default: the name of this machine)")
+    .option("--config <file>", "apply this file as lux9.yaml")
+    .option("--wait <time>", "how long to wait for the inviting node (default: 10m)", secondsOf)
+    .option("--json", "as JSON, which says whether anything changed")
     .details(`
 Looks at the machine, asks a few questions, shows its plan and applies it.
 The defaults serve Documents, Pictures and Music, serve the web page to this
-machine, and start the node now and at each login. Run it again to add more.
+machine, and start the node now and at boot. Run it again to add more.
+With --found, --join or --config it adds no folder and no page.
 
 Examples:
   lux9 init
-  lux9 init --yes`)
+  lux9 init --yes
+  lux9 init --yes --name pi --join invitation.txt --config pi.yaml --json`)
     .action(init);
 }
 
-async function init({ home: option, yes }: { home?: string; yes?: boolean }): Promise<void> {
+const UNCONFIRMED = "Nothing was changed: pass --yes, or run the command in a terminal";
+
+async function init({ home: option, yes, json, ...flags }: Options): Promise<void> {
   const home = homeOf(option);
-  const found = await survey(home);
+  const declaration = await declarationOf(flags);
+  const found = await survey(home, declaration?.yaml);
   progress.end();
-  printSurvey(found);
-  const isAsking = !yes && Deno.stdin.isTerminal();
-  if (isAsking) {
+  if (!json) printSurvey(found);
+  const isAsking = !yes && !json && Deno.stdin.isTerminal();
+  if (isAsking && !declaration) {
     print("serve: the tree shows a folder as it is. sync: the node also keeps a copy with");
     print("history, which a mesh shares. Enter takes the answer in brackets.\n");
   }
-  const wishes = wishesOf(found, isAsking ? askAtTerminal : () => "");
-  const steps = stepsFor(found, wishes);
+  const report: Report = { steps: [], notes: [] };
+  const wishes = declaration
+    ? declaredWishes(found, declaration, report)
+    : wishesOf(found, isAsking ? askAtTerminal : () => "");
+  const steps = stepsFor(found, wishes, report, json);
+  if (json) return await applyForJson(found, steps, report, yes);
+  const printNotes = () => printLines(report.notes.splice(0).map((line) => visible(line)));
+  printNotes();
   if (steps.length === 0) return print("There is nothing to do: the node runs");
   print(`${isAsking ? "\n" : ""}The plan:`);
   printLines(steps.flatMap(({ text }, i) => numbered(`${i + 1}.`, text)));
   print("");
-  if (!yes && !isAsking) {
-    throw new Exit("usage", "Nothing was changed: pass --yes, or run the command in a terminal");
-  }
+  if (!yes && !isAsking) throw new Exit("usage", UNCONFIRMED);
   if (isAsking && !agrees(askAtTerminal, "Apply it?", true)) throw new Exit("failed", "Nothing was changed");
   for (const [i, step] of steps.entries()) {
     if (wishes.phone && i === steps.length - 1) printNext(home, wishes.page || found.listeners.length > 0);
     await apply(step, i, steps.length);
+    printNotes();
     if (isAsking && step.pause) prompt(step.pause);
   }
   if (!wishes.phone) printNext(home, wishes.page || found.listeners.length > 0);
+}
+
+/** Prints the report after a failure too, since it may hold the only copy of the recovery key. */
+async function applyForJson(
+  found: Survey,
+  steps: readonly Step[],
+  report: Report,
+  yes?: boolean,
+): Promise<void> {
+  const pending = steps.map(({ text }) => text);
+  try {
+    if (!yes && steps.length > 0) throw new Exit("usage", UNCONFIRMED);
+    for (const { text, run } of steps) {
+      if (await run() !== false) report.steps.push(text);
+      pending.shift();
+    }
+  } finally {
+    const changed = report.steps.length > 0;
+    printJson({ changed, ...report, pending, ...changed ? await standingIn(found.home) : found.standing });
+  }
 }
 
 function printSurvey({ home, isRunning, isInMesh, freeBytes, address, unit }: Survey): void {
@@ -64,7 +109,7 @@ function printSurvey({ home, isRunning, isInMesh, freeBytes, address, unit }: Su
     ["disk", `${bytesText(freeBytes)} free`],
     ["network", address ?? "no private address, so no phone can be linked"],
     [
-      "at login",
+      "at boot",
       unit ? unit.isEnabled ? `${unit.name} starts it` : "systemd can start it" : "no systemd for this user",
     ],
     ["mounting", fuseMissing() === undefined ? "FUSE is ready" : "FUSE is not ready: see lux9 doctor"],

@@ -12,7 +12,9 @@ export interface Wishes {
   readonly sync: readonly string[];
   readonly mesh?:
     | { readonly found: string; readonly node: string }
-    | { readonly invitation: string; readonly node: string };
+    | { readonly invitation: string; readonly node: string; readonly waitSec?: number };
+  /** The next text of `lux9.yaml`. */
+  readonly config?: string;
   readonly page: boolean;
   readonly phone: boolean;
   readonly login: boolean;
@@ -21,7 +23,7 @@ export interface Wishes {
 /** Returns the typed line; "" takes the default. */
 export type Ask = (question: string) => string;
 
-const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+export const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 
 export function askAtTerminal(question: string): string {
   const answer = prompt(question);
@@ -38,7 +40,7 @@ export function wishesOf(found: Survey, ask: Ask): Wishes {
     ...{ ...folders, mesh },
     page: !hasPage && agrees(ask, "Serve the web page to this machine?", true),
     login: found.unit !== undefined && !(found.unit.isEnabled && found.unit.text === undefined) &&
-      agrees(ask, "Start the node at each login?", true),
+      agrees(ask, "Start the node at boot?", true),
     phone: found.address !== undefined && agrees(ask, "Link a phone in this network by a QR code?", false),
   };
 }

@@ -2,36 +2,65 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
 import { httpAddedIn } from "../../node/config/mod.ts";
-import { exists, LAUNCHER } from "../../os/mod.ts";
+import { errnoName, errnoOf, exists, LAUNCHER, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { freePath, meshSyncWords } from "../folders/default_place.ts";
-import { writeOutput } from "../output.ts";
+import { parseInvitation } from "../../mesh/member/mod.ts";
+import { joinMesh, otherNameText } from "../mesh/joining.ts";
+import { note, print } from "../output.ts";
+import type { Answer } from "../../services/configuration/requests.ts";
+import { startUnit } from "./start_unit.ts";
 import { reach } from "../reach.ts";
 import { printPhoneLink } from "./phone.ts";
 import type { Wishes } from "./questions.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
-import { commandSystemd, installUnit } from "./unit.ts";
+import { enableLinger, installUnit } from "./unit.ts";
 
 /** A line of the plan. */
 export interface Step {
   readonly text: string;
-  run(): Promise<void>;
+  /** Resolves to false if it changed nothing. */
+  run(): Promise<unknown>;
   /** At a terminal, the next step waits for Enter after this line. */
   readonly pause?: string;
 }
 
+/** The outcome, as `--json` prints it. */
+export interface Report {
+  readonly steps: string[];
+  readonly notes: string[];
+  invitation?: "used" | "unused";
+  recovery?: string;
+  /** Absent if nothing starts the node again. */
+  startsAt?: "boot" | "login";
+}
+
 const [PAGE_PORT, PHONE_PORT] = [8090, 8443];
-const START_MS = 60_000;
-const LOOK_MS = 100;
+const RETRY_MS = 2000;
+/** Waiting for the inviter does not mend these. */
+const FINAL_ERRORS = ["EACCES", "EBUSY", "EEXIST", "EINVAL", "ENOSPC", "EROFS"];
 
 /** The steps that work on a home without a node come first. Most run the command that a user would. */
-export function stepsFor(found: Survey, wishes: Wishes): Step[] {
+export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson = false): Step[] {
   const { home, listeners, address, unit } = found;
   const steps: Step[] = [];
   const add = (text: string, run: Step["run"]) => steps.push({ text, run });
   const paths = [...found.takenPaths];
+  const starter = wishes.login || unit?.isEnabled ? unit : undefined;
+  const start = () => starter ? startUnit(home, starter) : lux9(home, ["up", "--detach"]);
+  if (starter) report.startsAt = found.needsLinger ? "login" : "boot";
 
+  if (wishes.config !== undefined) {
+    add("Apply the configuration", async () => {
+      const { changes, warnings }: Answer = JSON.parse(
+        await lux9(home, ["apply", "-", "--json"], { input: wishes.config }),
+      );
+      report.notes.push(...warnings);
+      if (!changes.some(({ needsRestart }) => needsRestart)) return;
+      report.notes.push("A change needs a restart of the node: see lux9 plan");
+    });
+  }
   for (const folder of wishes.serve) {
     const at = freePath(`/files/${basename(folder)}`, paths);
     add(`Serve ${shortPath(folder)} at ${at}`, () => lux9(home, ["serve", folder, at]));
@@ -55,14 +84,27 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
     const words = ["mesh", "init", mesh.found, "--name", mesh.node];
     steps.push({
       text: `Found the mesh ${mesh.found} as ${mesh.node}`,
-      run: () => lux9(home, words, { isShown: true }),
+      async run() {
+        if (isJson) report.recovery = JSON.parse(await lux9(home, [...words, "--json"])).recovery;
+        else print((await lux9(home, words)).trimEnd());
+      },
       // Later output would push the key off the screen.
       pause: "Press Enter when you have written the key down.",
     });
   } else if (mesh) {
-    // Other users can read a program's arguments.
-    const input = mesh.invitation;
-    add(`Join the mesh as ${mesh.node}`, () => lux9(home, ["join", "-", "--name", mesh.node], { input }));
+    add(`Join the mesh as ${mesh.node}`, async () => {
+      const join = () => joinWithin(mesh.waitSec ?? 0, home, mesh.invitation, mesh.node);
+      const node = await join().catch(async (thrown) => {
+        // The volumes of a cloned disk get their new keys while no node runs.
+        if (errnoName(errnoOf(thrown)) !== "EBUSY" || !found.standing?.isCopy || !found.isRunning) {
+          throw thrown;
+        }
+        await lux9(home, ["down"]);
+        return await join().finally(start);
+      });
+      report.invitation = "used";
+      if (node !== mesh.node) report.notes.push(`Joined as ${node}. ${otherNameText(mesh.node, node)}`);
+    });
   }
   if (wishes.login && unit) {
     add(
@@ -72,9 +114,19 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
       () => installUnit(unit),
     );
   }
-  if (!found.isRunning && unit && (wishes.login || unit.isEnabled)) {
-    add("Start the node by systemd", () => startUnit(home, unit.name));
-  } else if (!found.isRunning) add("Start the node in the background", () => lux9(home, ["up", "--detach"]));
+  if (starter && found.needsLinger) {
+    add("Turn lingering on, so that the node outlasts a logout", async () => {
+      if (await enableLinger()) return report.startsAt = "boot";
+      report.notes.push(
+        `Lingering was refused, so the node stops at logout: run sudo loginctl enable-linger ${Deno.uid()}`,
+      );
+      return false;
+    });
+  }
+  if (!found.isRunning) add(`Start the node ${starter ? "by systemd" : "in the background"}`, start);
+  else if (wishes.login) {
+    report.notes.push("The unit takes effect at the next start: lux9 down, then lux9 up --detach");
+  }
   for (const folder of wishes.sync) {
     const name = basename(folder);
     if (found.isInMesh || mesh) {
@@ -104,26 +156,27 @@ function freePort(hostname: string, first: number): number {
   }
 }
 
-function addListener(home: string, listener: string): Promise<void> {
+function addListener(home: string, listener: string): Promise<string> {
   const file = join(home, "lux9.yaml");
   return lux9(home, ["apply", "-"], {
     input: httpAddedIn(exists(file) ? readFileSync(file, "utf8") : "", listener),
   });
 }
 
-async function startUnit(home: string, name: string): Promise<void> {
-  await commandSystemd("start", name);
-  for (const untilMs = performance.now() + START_MS; performance.now() < untilMs; await pause(LOOK_MS)) {
-    await using tree = await reach({ home }).catch(() => undefined);
-    // The socket opens before the HTTP listeners, which make the authority.
-    if (tree && await isStarted(tree)) return;
+/** Waits for an inviter that is not up yet. Returns the node's name. */
+async function joinWithin(seconds: number, home: string, invitation: string, name: string): Promise<string> {
+  const untilMs = performance.now() + seconds * 1000;
+  for (let isFirst = true;; isFirst = false) {
+    // Throws once it has expired.
+    parseInvitation(invitation, Date.now() / 1000);
+    try {
+      return (await joinMesh({ home }, invitation, name)).node;
+    } catch (thrown) {
+      if (FINAL_ERRORS.includes(errnoName(errnoOf(thrown))) || performance.now() >= untilMs) throw thrown;
+      if (isFirst) note(`Waiting up to ${seconds} s. ${reasonOf(thrown)}`);
+      await pause(RETRY_MS);
+    }
   }
-  throw new Exit("failed", `The node has not started: see journalctl --user -u ${name}`);
-}
-
-async function isStarted(tree: Awaited<ReturnType<typeof reach>>): Promise<boolean> {
-  const rows: { kind: string; state: string }[] = JSON.parse(await tree.readText("/proc.json"));
-  return rows.every(({ kind, state }) => kind !== "service" || state === "running");
 }
 
 async function syncInMesh(home: string, folder: string): Promise<void> {
@@ -131,12 +184,12 @@ async function syncInMesh(home: string, folder: string): Promise<void> {
   await lux9(home, await meshSyncWords(tree, folder));
 }
 
-/** Its errors and its progress line go to the terminal. */
+/** Returns its output. Its errors and its progress line go to the terminal. */
 async function lux9(
   home: string,
   words: readonly string[],
-  { input, isShown }: { input?: string; isShown?: boolean } = {},
-): Promise<void> {
+  { input }: { input?: string } = {},
+): Promise<string> {
   const child = new Deno.Command("/bin/sh", {
     args: [LAUNCHER, ...words, "--home", home],
     stdin: input === undefined ? "null" : "piped",
@@ -144,7 +197,7 @@ async function lux9(
   }).spawn();
   // A command that ends without reading has printed why.
   if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
-  const output = await new Response(child.stdout).bytes();
-  if (isShown) writeOutput(output);
+  const output = await new Response(child.stdout).text();
   if (!(await child.status).success) throw new Exit("failed", `lux9 ${words[0]} failed`);
+  return output;
 }

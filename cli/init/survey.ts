@@ -3,7 +3,8 @@ import { dirname, join, resolve } from "node:path";
 import { localAddress } from "../../lib/io/reachable.ts";
 import { isPermitted } from "../../faces/certificates/mod.ts";
 import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
-import { isInMesh } from "../../node/home/mod.ts";
+import type { Standing } from "../../mesh/membership/mod.ts";
+import { standingIn } from "../mesh/joining.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import { exists, statIfThere } from "../../os/mod.ts";
@@ -11,13 +12,18 @@ import { roomAt } from "../../state/disk/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
 import { reach } from "../reach.ts";
-import { type Unit, unitFor } from "./unit.ts";
+import { lingers, type Unit, unitFor } from "./unit.ts";
 
 /** The machine and the home, as `lux9 init` finds them. */
 export interface Survey {
   readonly home: string;
   readonly isRunning: boolean;
   readonly isInMesh: boolean;
+  readonly standing?: Standing;
+  /** `lux9.yaml` differs from the running configuration. */
+  readonly isEdited: boolean;
+  /** The unit would end at logout. */
+  readonly needsLinger: boolean;
   readonly freeBytes: number;
   /** The text of `lux9.yaml`. */
   readonly yaml: string;
@@ -36,29 +42,34 @@ export interface Survey {
 /** The keys of `user-dirs.dirs`, with their usual names. */
 const USER_FOLDERS = { DOCUMENTS: "Documents", PICTURES: "Pictures", MUSIC: "Music" };
 
-/** Changes nothing. */
-export async function survey(home: string): Promise<Survey> {
+/** Changes nothing. `next` is the text that will replace `lux9.yaml`. */
+export async function survey(home: string, next?: string): Promise<Survey> {
   const yaml = textOf(join(home, "lux9.yaml"));
-  const config = parseConfig(yaml, join(home, "lux9.yaml"), SERVICE_KEYS);
+  const config = parseConfig(next ?? yaml, join(home, "lux9.yaml"), SERVICE_KEYS);
   await using tree = await reach({ home }).catch(() => undefined);
   const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
   // Applying the plan would bring those edits along, unseen.
-  if (trouble) throw new Exit("failed", `${trouble}. Run lux9 init again after lux9 apply`);
+  if (trouble && next === undefined) {
+    throw new Exit("failed", `${trouble}. Run lux9 init again after lux9 apply`);
+  }
   const synced = (config as { folders?: readonly { folder: string; path: string }[] }).folders ?? [];
   const knownFolders = [
     ...config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : []),
     ...synced.map(({ folder }) => folder),
   ].map((folder) => resolve(home, withUserFolder(folder)));
+  const [standing, unit] = [await standingIn(home, tree), await unitFor(home)];
   let above = home;
   while (!exists(above)) above = dirname(above);
   return {
-    ...{ home, yaml, knownFolders, isRunning: tree !== undefined, isInMesh: isInMesh(home) },
+    ...{ home, yaml, knownFolders, isRunning: tree !== undefined, standing, unit },
+    isInMesh: standing?.isExpelled === false,
+    isEdited: Boolean(trouble),
     freeBytes: roomAt(above).available,
     folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),
     takenPaths: [...config.mounts.map(({ at }) => at), ...synced.map(({ path }) => path)],
     listeners: (config.http ?? []).map(parseHttpListen),
     address: localAddress(isPermitted),
-    unit: await unitFor(home),
+    needsLinger: unit !== undefined && !unit.isSystem && !await lingers(),
   };
 }
 

@@ -107,6 +107,9 @@ async function obstaclesTo(home: string, removed: readonly Item[]): Promise<stri
   );
   await using tree = await reach({ home }).catch(() => undefined);
   if (tree) obstacles.push(`A node runs on ${home}: stop it first`);
+  if (PROGRAM_ROOT === "/usr/lib/lux9" && existsSync("/var/lib/dpkg/info/lux9.list")) {
+    obstacles.push("dpkg installed Lux9: run sudo apt-get remove lux9 instead");
+  }
   if (NPM_PREFIX && !findTool("npm")) {
     obstacles.push("npm installed Lux9, and is not on PATH: put it there");
   }

@@ -5,6 +5,7 @@ import { Errno, errnoOf } from "../../os/mod.ts";
 import { commandNamed } from "../command_line/arguments.ts";
 import { Exit } from "../exit.ts";
 import { homePath, USUAL_HOME } from "../home.ts";
+import { managedUnit, systemctl } from "../init/unit.ts";
 import { note, print } from "../output.ts";
 import { reach } from "../reach.ts";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,6 +26,16 @@ export function define(command: Command): void {
 
 async function down(options: { home?: string }): Promise<void> {
   const home = homePath(options.home);
+  try {
+    await stopNode(home);
+  } finally {
+    // systemd would start a node again that has failed.
+    const unit = await managedUnit(home);
+    if (unit) await systemctl(unit, "stop", unit.name);
+  }
+}
+
+async function stopNode(home: string): Promise<void> {
   // Between two versions no node has the home.
   const keeper = keeperOf(home);
   if (keeper !== undefined) return await stop(home, keeper);

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
-import { isInMesh, prepareHome, socketOf } from "../../node/home/mod.ts";
+import { prepareHome, socketOf } from "../../node/home/mod.ts";
 import { type RunningNode, startNode } from "../../services/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
@@ -102,7 +102,7 @@ export async function up(options: UpOptions): Promise<void> {
   });
   try {
     if (demo) console.log(demoText(node.demoFiles));
-    if (options.join !== undefined) await joinMesh(home, options.join, options.name);
+    if (options.join !== undefined && !kept?.isSuccessor) await joinMesh(home, options.join, options.name);
     if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = forPlacements("mountPlacements", home));
     progress.end();
@@ -142,14 +142,13 @@ Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n`;
 }
 
 async function joinMesh(home: string, invitation: string, name: string | undefined): Promise<void> {
-  // A service passes --join at every start.
-  if (isInMesh(home)) return;
   // Loaded here, as most starts do not join.
-  const { usualNodeName } = await import("../mesh/node_name.ts");
-  const { order } = await import("../../faces/client/control/mod.ts");
+  const { joinAtStart }: typeof import("../mesh/joining.ts") = await import(
+    import.meta.resolve("../mesh/joining.ts")
+  );
   // With no time limit: the node is this process, and on a slow machine it may still be loading.
   await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, processClaim());
-  await order(tree, ["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], "/ctl");
+  await joinAtStart(tree, home, invitation, name);
 }
 
 /** Suggests the next commands to try. */

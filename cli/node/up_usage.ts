@@ -59,8 +59,20 @@ async function run(options: UpOptions): Promise<void> {
     );
     await unlockForStart(homePath(options.home));
   }
+  if (maySwitchToUnit(options)) {
+    const { upByUnit }: typeof import("../init/start_unit.ts") = await import(
+      import.meta.resolve("../init/start_unit.ts")
+    );
+    if (await upByUnit(homeOf(options.home))) return;
+  }
   const hasVersions = exists(joinPath(versionsFolder(homeOf(options.home)), "state.json"));
   if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
   const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
   await keep(options);
+}
+
+/** A unit takes no flags, and a script that runs plain `lux9 up` expects the node as its child. */
+function maySwitchToUnit({ home: _, detach, ...flags }: UpOptions): boolean {
+  return (detach || Deno.stdout.isTerminal()) && Object.values(flags).flat().every((value) => !value) &&
+    !Deno.env.has("LUX9_KEEPER") && !Deno.env.has("LUX9_DETACHED");
 }

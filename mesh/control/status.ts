@@ -51,6 +51,10 @@ export interface MeshStatus {
   readonly volumes: readonly VolumeStatus[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
+  /** The same for its shares. */
+  readonly waitingShares?: MeshStatus["waiting"];
+  /** The home was copied or restored, or another home uses its key. */
+  readonly isCopy?: boolean;
   /** The required levels of attestation that members do not meet; absent if there are none. */
   readonly unattested?: readonly Unattested[];
   /** Absent until the mesh uses `/agreed`. */
@@ -133,5 +137,5 @@ function isInYggdrasil(text: string): boolean {
 }
 
 function forkedText(name: string): string {
-  return `Two homes use its key, as after a copy or a restored backup: lux9 invite --replace ${name} on another admin, then lux9 join there`;
+  return `Two homes use its key, as after a copy or a restored backup: run lux9 join with another --name on the copy, or lux9 invite --replace ${name} on another admin to remove both`;
 }

@@ -33,5 +33,11 @@ export function checkInNoMesh(home: string): void {
   // A removed key stays removed, and a forked one is useless. So the node drops it, and goes on with a new identity.
   if (kept.self?.removed || kept.self?.isForked) return folder.remove();
   const { name } = kept.membership;
-  throw new NineError("EEXIST", `This node is in the mesh ${name} already: lux9 mesh leave takes it out`);
+  const copy = folder.copiedAs
+    ? `. It is a copy of ${kept.self?.name}: with another --name it joins ${name} as a new node`
+    : "";
+  throw new NineError(
+    "EEXIST",
+    `This node is in the mesh ${name} already: lux9 mesh leave takes it out${copy}`,
+  );
 }

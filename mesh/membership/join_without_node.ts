@@ -1,5 +1,6 @@
 import { parseInvitation } from "../member/mod.ts";
 import { checkInNoMesh } from "./founding.ts";
+import { standingOf, takesNewIdentity } from "./standing.ts";
 import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import { type MeshConfig, RunningMesh } from "./running_mesh.ts";
@@ -13,8 +14,12 @@ export async function joinWithoutNode(
   config: MeshConfig | undefined,
 ): Promise<{ mesh: string; node: string }> {
   const invitation = parseInvitation(line, Math.floor(Date.now() / 1000));
-  checkInNoMesh(home);
-  const folder = MeshFolder.of(home);
+  const own = MeshFolder.of(home);
+  const before = standingOf(own);
+  if (before && !takesNewIdentity(before, invitation.mesh, name)) checkInNoMesh(home);
+  // The old identity stays until the mesh has admitted the new one.
+  const folder = before ? new MeshFolder(`${own.path}/next`) : own;
+  if (before && (folder.exists || folder.copiedAs)) folder.remove();
   const mesh = new RunningMesh({
     ...{ folder, kept: new StoredMembership(folder, invitation.mesh), config, version },
     onEvent: () => {},
@@ -22,8 +27,9 @@ export async function joinWithoutNode(
   });
   try {
     await mesh.join(invitation, name);
-    return { mesh: mesh.kept.membership.name, node: mesh.kept.self!.name };
   } finally {
     await mesh.close();
   }
+  if (before) own.replaceBy(folder);
+  return { mesh: mesh.kept.membership.name, node: mesh.kept.self!.name };
 }

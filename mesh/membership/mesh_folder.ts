@@ -1,11 +1,12 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { newSecretKey, type Operation } from "../member/mod.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
+import { fileIdentity } from "../../state/guard/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 
 /** The member's secret key, PKCS#8 as PEM. It stays the same as long as the node is in the mesh. */
@@ -14,6 +15,8 @@ const KEY = "key";
 const OPERATIONS = "operations";
 /** This node's `LocalSettings`. */
 const SETTINGS = "settings.json";
+/** Two lines that a clone does not share: the identity of the key's file, and a hash of the machine's id. */
+const PLACE = "place";
 
 /** The first line of the operations file, with its format's version. */
 const HEADER = "lux9 mesh operations 1\n";
@@ -53,7 +56,50 @@ export class MeshFolder {
     if (found !== undefined && found.byteLength > 0) return new TextDecoder().decode(found);
     const secret = newSecretKey();
     this.#write(KEY, new TextEncoder().encode(secret));
+    this.forgetPlace();
+    this.notePlace();
     return secret;
+  }
+
+  /** How the folder came from the place of its key, if it did: as copied files, or with a clone of the whole disk. */
+  get copiedAs(): "files" | "disk" | undefined {
+    const [file, machine] = new TextDecoder().decode(this.#read(PLACE)).split("\n");
+    if (machine === undefined) return undefined;
+    // Without birth times the identity has a device number, which a reboot may change.
+    const stable = (identity: string) => identity.replace(/ on \d+$/, "");
+    if (stable(file) !== stable(fileIdentity(join(this.path, KEY)))) return "files";
+    return machine === "" || machine === machineHash() ? undefined : "disk";
+  }
+
+  /** For a new key, or one of an earlier release. */
+  notePlace(): void {
+    try {
+      if (this.#read(PLACE) === undefined) this.#writePlace();
+    } catch { /* A node has to start on a full disk too. */ }
+  }
+
+  /** For a home that has moved. Its next start notes the new place. */
+  forgetPlace(): void {
+    rmSync(join(this.path, PLACE), { force: true });
+  }
+
+  /** For a clone that kept even the machine's id, and has met its twin. */
+  noteClonedDisk(): void {
+    this.#writePlace("another");
+  }
+
+  #writePlace(machine = machineHash()): void {
+    this.#write(PLACE, Buffer.from(`${fileIdentity(join(this.path, KEY))}\n${machine}`));
+  }
+
+  /** Takes over the identity in another folder, and removes that folder. */
+  replaceBy(next: MeshFolder): void {
+    this.remove();
+    this.#write(KEY, Buffer.from(next.secret()));
+    this.#writePlace();
+    this.saveSettings(next.settings());
+    this.#write(OPERATIONS, next.#read(OPERATIONS)!);
+    rmSync(next.path, { recursive: true });
   }
 
   operations(): StoredOperations {
@@ -121,7 +167,7 @@ export class MeshFolder {
   /** Takes the home out of its mesh. The key is deleted too: in another mesh the node has a new identity. */
   remove(): void {
     // The operations go first: their file marks the home as being in a mesh.
-    for (const name of [OPERATIONS, SETTINGS, KEY]) {
+    for (const name of [OPERATIONS, SETTINGS, PLACE, KEY]) {
       if (this.#disk.list("").includes(name)) this.#disk.remove(name);
     }
     this.#disk.syncFolderBlocking("");
@@ -161,6 +207,16 @@ export class MeshFolder {
     } catch (thrown) {
       throw new NineError(errnoOf(thrown), `${join(this.path, name)} cannot be written: ${reasonOf(thrown)}`);
     }
+  }
+}
+
+/** machine-id(5) asks that the id itself is not passed on. Empty if the machine has none. */
+function machineHash(): string {
+  try {
+    const id = readFileSync("/etc/machine-id", "utf8").trim();
+    return id && sumOf(Buffer.from(`lux9 ${id}`)).toHex();
+  } catch {
+    return "";
   }
 }
 

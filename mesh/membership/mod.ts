@@ -13,3 +13,4 @@ export type { StreamNeeds } from "./held_streams.ts";
 export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
 export { type MeshConfig, type MeshEvent, type MeshPart, pinOf, RunningMesh } from "./running_mesh.ts";
+export { type Standing, standingOf, takesNewIdentity } from "./standing.ts";

@@ -16,6 +16,7 @@ import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";
 import { checkAllEnforce } from "./check_all_enforce.ts";
+import { DeclaredShares } from "./declared_shares.ts";
 import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptions.ts";
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
 import { HeadsGossip } from "./heads_gossip.ts";
@@ -45,6 +46,14 @@ export class MeshVolumes implements MeshPart {
   readonly declared = new DeclaredSubscriptions({
     shareOf: (volume) => this.#named(volume).id,
     fulfil: (subscription) => this.#fulfil(subscription),
+  });
+  readonly shares: DeclaredShares = new DeclaredShares({
+    members: () => this.#mesh.kept.members,
+    shareOf: (volume) => {
+      const id = this.#volumesHere.find(([, own]) => own.name === volume)?.[0];
+      return id && this.#mesh.kept.membership.volumes.get(id) || undefined;
+    },
+    share: (one) => this.share(one.volume, one.with, one.readOnly ?? false, one.require),
   });
   readonly #options: MeshVolumesOptions;
   #gathering: ReturnType<typeof setTimeout> | undefined;
@@ -237,6 +246,7 @@ export class MeshVolumes implements MeshPart {
     for (const copy of this.#open.values()) copy.renew();
     this.#announceTaken();
     this.declared.retry();
+    this.shares.retry();
   }
 
   /** Each arrival moves the tree of holders, and new branches are dialled. So an overloaded node gathers arrivals. */
@@ -300,6 +310,7 @@ export class MeshVolumes implements MeshPart {
     this.#isClosed = true;
     this.#heads[Symbol.dispose]();
     this.declared.set([]);
+    this.shares.set([]);
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) {
       if (this.#accessTo(id) === undefined) this.#detach(id);
       else this.#close(id);

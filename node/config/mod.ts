@@ -28,7 +28,7 @@ export { editedMap } from "./edits/map.ts";
 export { mountedIn, unmountedIn, withMount } from "./edits/mounts.ts";
 export { retentionIn, retentionOf, undeclaredIn } from "./edits/retention.ts";
 export { serverIn, serverRemovedIn } from "./edits/servers.ts";
-export { subscriptionSetIn, unsubscribedIn } from "./edits/subscriptions.ts";
+export { subscriptionSetIn, unsharedIn, unsubscribedIn } from "./edits/subscriptions.ts";
 export { type Generation, Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./schema/http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./schema/listen.ts";

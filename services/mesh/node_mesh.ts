@@ -14,10 +14,13 @@ import { parseInvitation } from "../../mesh/member/mod.ts";
 import {
   checkInNoMesh,
   foundMesh,
+  joinWithoutNode,
   MeshFolder,
   pinOf,
   RunningMesh,
+  standingOf,
   StoredMembership,
+  takesNewIdentity,
 } from "../../mesh/membership/mod.ts";
 import { MountedPeers } from "../../mesh/peers/mod.ts";
 import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
@@ -25,7 +28,7 @@ import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
 import type { ComputedFiles } from "../translators/computed_files.ts";
-import type { Config } from "../../node/config/mod.ts";
+import { type Config, unsharedIn } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
@@ -63,6 +66,7 @@ export class NodeMesh {
   #mesh: RunningMesh | undefined;
   #volumes: MeshVolumes | undefined;
   #attested: AttestedMembers | undefined;
+  #wasCopied = false;
   #admin: RemoteAdmin | undefined;
   #upnp: OptionalPortMapping | undefined;
 
@@ -90,6 +94,7 @@ export class NodeMesh {
     if (!isInMesh(home)) return;
     const folder = MeshFolder.of(home);
     const mesh = this.#running(folder, new StoredMembership(folder));
+    folder.notePlace();
     await this.#serve(mesh);
     mesh.start().catch((thrown) => this.#trouble("mesh", thrown));
   }
@@ -120,14 +125,24 @@ export class NodeMesh {
       case "withdraw":
         if (line.verb === "grant") mesh.kept.named(line.at(0));
         return await runGrantLine(line, this.#node.configuration);
+      case "share":
+      case "unshare":
+        await runCommand(line, mesh, volumes, by);
+        if (!this.#node.config.shares?.some(({ volume }) => volume === line.at(0))) return;
+        // The entry would undo the command at the next start.
+        return void await this.#node.configuration.edit(
+          `${line.verb} ${line.at(0)}`,
+          (text) => unsharedIn(text, line.at(0)),
+        );
       default:
         return await runCommand(line, mesh, volumes, by);
     }
   }
 
-  /** Applies the keys `mesh` and `subscriptions`. Subscribing goes on in the background. */
+  /** Applies the keys `mesh`, `shares` and `subscriptions`. Subscribing goes on in the background. */
   async configure(config: Config): Promise<void> {
     this.#volumes?.declared.set(config.subscriptions ?? []);
+    this.#volumes?.shares.set(config.shares ?? []);
     this.#attested?.changed();
     await this.#mesh?.configure(config.mesh);
     await this.#upnp?.set(config.mesh?.upnp === true);
@@ -151,8 +166,19 @@ export class NodeMesh {
     const { home } = this.#node;
     const invitation = parseInvitation(line.at(0), Math.floor(Date.now() / 1000));
     await this.#closeIfExpelled();
-    checkInNoMesh(home);
     const folder = MeshFolder.of(home);
+    const now = standingOf(folder);
+    if (now && takesNewIdentity({ ...now, isCopy: this.#isCopy }, invitation.mesh, line.at(1))) {
+      if (!now.isExpelled && folder.copiedAs !== "files") {
+        folder.noteClonedDisk();
+        throw new NineError(
+          "EBUSY",
+          `Two homes have the keys of ${now.node} and its volumes, as on a cloned disk. To give this one new keys, run lux9 down, then join again`,
+        );
+      }
+      return await this.#joinAnew(line.at(0), line.at(1));
+    }
+    checkInNoMesh(home);
     const mesh = this.#running(folder, new StoredMembership(folder, invitation.mesh));
     try {
       await mesh.join(invitation, line.at(1));
@@ -161,6 +187,23 @@ export class NodeMesh {
       throw thrown;
     }
     await this.#serve(mesh);
+  }
+
+  async #joinAnew(invitation: string, name: string): Promise<void> {
+    const { home, config } = this.#node;
+    await this.close();
+    try {
+      await joinWithoutNode(home, invitation, name, String(this.#node.status().version), config.mesh);
+    } finally {
+      const folder = MeshFolder.of(home);
+      const mesh = this.#running(folder, new StoredMembership(folder));
+      await this.#serve(mesh);
+      await mesh.start();
+    }
+  }
+
+  get #isCopy(): boolean {
+    return this.#wasCopied || this.#mesh?.twins.has(this.#mesh.kept.key) === true;
   }
 
   /** The home's files decide whether the node may enter a mesh, and a removal that it has just heard of is written only at close. */
@@ -207,6 +250,8 @@ export class NodeMesh {
       meshFiles({
         status: async () => ({
           ...meshStatus(mesh, await volumes.status()),
+          ...this.#isCopy && { isCopy: true },
+          ...volumes.shares.waiting.length > 0 && { waitingShares: volumes.shares.waiting },
           ...upnp.mapping && { upnp: upnp.mapping },
           ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
           ...attested.unmet.length > 0 && { unattested: attested.unmet },
@@ -233,6 +278,7 @@ export class NodeMesh {
     this.#unmount();
     await namespace.mount(files as FileServer<object>, "/mesh", call, { label: "mesh", create: false });
     this.#mesh = mesh;
+    this.#wasCopied = MeshFolder.of(this.#node.home).copiedAs !== undefined;
     this.#volumes = volumes;
     this.#upnp = upnp;
     this.#attested = attested;
@@ -279,7 +325,8 @@ export class NodeMesh {
   }
 
   async #leave(mesh: RunningMesh, volumes: MeshVolumes): Promise<void> {
-    if (!mesh.kept.self!.removed) await mesh.leave(volumes.countsOf(mesh.kept.key));
+    // A copy's farewell would remove the original too.
+    if (!mesh.kept.self!.removed && !this.#isCopy) await mesh.leave(volumes.countsOf(mesh.kept.key));
     await mesh.close();
     this.#unmount();
     MeshFolder.of(this.#node.home).remove();

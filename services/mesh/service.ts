@@ -21,7 +21,7 @@ export const mesh = declareService({
   name: "mesh",
   needs: { volumes, log, exported, agreed, mounts, policyFiles, servers, translators },
   paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
-  keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
+  keys: { mesh: KEYS.mesh, shares: KEYS.shares, subscriptions: KEYS.subscriptions },
   home: ["mesh"],
   streams: { admin: /^$/, attest: /^$/, module: /^$/ },
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
@@ -63,6 +63,7 @@ export const mesh = declareService({
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
       verify: (next) => [
         ...meshChanges(node.config, next, isInMesh(node.home)),
+        ...shareChanges(node.config, next),
         ...subscriptionChanges(node.config, next, isInMesh(node.home)),
       ],
       async apply(config) {
@@ -84,6 +85,29 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
       ? "; other nodes connect again"
       : "";
     return [{ key: "mesh", action: "change", text: text + effect }];
+  });
+}
+
+function shareChanges({ shares: now = [] }: Config, { shares: next = [] }: Config): Change[] {
+  const key = "shares";
+  return [...new Set([...now, ...next].map(({ volume }) => volume))].flatMap((volume): Change[] => {
+    const [before, after] = [now, next].map((shares) => shares.find((one) => one.volume === volume));
+    if (JSON.stringify(before) === JSON.stringify(after)) return [];
+    if (!after) {
+      return [{
+        key,
+        action: "remove",
+        text: `stop declaring ${volume}; it stays shared until lux9 unshare ${volume}`,
+      }];
+    }
+    const terms = `${after.readOnly ? ", read-only" : ""}${
+      after.require ? `, require ${after.require}` : ""
+    }`;
+    return [{
+      key,
+      action: before ? "change" : "add",
+      text: `share ${volume} with ${after.with?.join(", ") ?? "all members"}${terms}`,
+    }];
   });
 }
 

@@ -125,8 +125,8 @@ Deno.test("every dry run is in a table", () => {
   const others = all.filter(([name, { options }]) =>
     options.some(({ long }) => long === "--dry-run") && !lines.some((line) => line.startsWith(`${name} `))
   );
-  // The first two have tests of their own. A fault in the last would remove this program.
-  assert.deepEqual(others.map(([name]) => name), ["mount", "sync", "uninstall"]);
+  // The first three have tests of their own. A fault in the last would remove this program.
+  assert.deepEqual(others.map(([name]) => name), ["mount", "sync", "deploy", "uninstall"]);
 });
 
 Deno.test("a node with one of everything", async (t) => {

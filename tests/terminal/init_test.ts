@@ -28,6 +28,10 @@ case $2 in
 esac
 `;
 
+const LOGINCTL = `#!/bin/sh
+case $* in *enable-linger) echo yes > "$HOME/lingers" ;; *) cat "$HOME/lingers" ;; esac
+`;
+
 async function asUser(act: (terminal: Terminal, user: string) => Promise<void>): Promise<void> {
   await inFolder(async (user) => {
     for (const name of ["bin", "Documents", "Bilder", "notes", ".config"]) {
@@ -36,6 +40,7 @@ async function asUser(act: (terminal: Terminal, user: string) => Promise<void>):
     await Deno.writeTextFile(`${user}/.config/user-dirs.dirs`, 'XDG_PICTURES_DIR="$HOME/Bilder"\n');
     for (const name of ["Documents", "notes"]) await Deno.writeTextFile(`${user}/${name}/plan`, name);
     await Deno.writeTextFile(`${user}/bin/systemctl`, SYSTEMCTL, { mode: 0o755 });
+    await Deno.writeTextFile(`${user}/bin/loginctl`, LOGINCTL, { mode: 0o755 });
     await Deno.symlink(LAUNCHER, `${user}/bin/lux9`);
     const env = {
       ...{ HOME: user, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "", XDG_RUNTIME_DIR: user },
@@ -81,7 +86,7 @@ Deno.test(
         ["name of the mesh", "lab"],
         ["name of this node", "alpha"],
         ["web page", "no"],
-        ["each login", ""],
+        ["at boot\\?", ""],
         ["Link a phone", "y"],
       );
       await terminal.shows(/1\. Serve .*Found the mesh lab.*Write and enable.*QR code.*Apply it\?[^\n]*$/s);
@@ -156,6 +161,10 @@ Deno.test(
           `\nExecStart=${LAUNCHER} up --home ${user}/.local/share/lux9\n`,
         ),
       );
+      assert.ok(existsSync(`${user}/lingers`));
+      await terminal.type('clear; lux9 down && lux9 up && lux9 ls /files; echo "exit $?"');
+      assert.match(await terminal.shows(/exit \d/), /by systemd.*Documents.*exit 0/s);
+      assert.match(await Deno.readTextFile(`${user}/calls`), /stop lux9.*start lux9/s);
       await Deno.writeTextFile(unit, "# The user's own\n");
       await terminal.type('clear; lux9 init --yes; echo "exit $?"');
       assert.match(await terminal.shows(/exit \d/), /nothing to do.*exit 0/s);

@@ -2,7 +2,7 @@ import type { Command } from "../../command_line/command.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print } from "../../output.ts";
+import { note, print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 
@@ -25,7 +25,12 @@ Examples:
 
 async function leave({ yes, ...where }: Options): Promise<void> {
   await withMesh(where, async (tree) => {
-    const { mesh, members } = await meshStatusOf(tree);
+    const { mesh, node, members, isCopy, state } = await meshStatusOf(tree);
+    if (isCopy && state !== "removed") {
+      note(
+        `Two homes may have this key, as after a copy, so the original stays a member. If it is gone, run lux9 mesh revoke ${node} on an admin`,
+      );
+    }
     if (where.dryRun) return would([`take this node out of the mesh ${mesh}`]);
     if (!yes) {
       const last = members.length === 1 ? ", which then has no node left" : "";

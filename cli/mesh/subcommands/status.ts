@@ -25,7 +25,19 @@ async function status({ json, ...where }: WhereAndJson): Promise<void> {
 }
 
 function statusLines(
-  { mesh, node, role, state, members, volumes, waiting = [], unattested = [], agreed, upnp }: MeshStatus,
+  {
+    mesh,
+    node,
+    role,
+    state,
+    members,
+    volumes,
+    waiting = [],
+    waitingShares = [],
+    unattested = [],
+    agreed,
+    upnp,
+  }: MeshStatus,
 ): string[] {
   const others = members.filter(({ way }) => way !== "self");
   const transfers = volumes.flatMap(transferRows);
@@ -46,6 +58,7 @@ function statusLines(
     ...volumes.length === 0
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
+    ...waitingShares.map(({ volume, reason }) => visible(`Waiting to share ${volume}: ${reason}`)),
     ...waiting.map(({ volume, reason }) => visible(`Waiting to subscribe to ${volume}: ${reason}`)),
     ...unattested.map(unattestedText),
     ...transfers.length > 0 ? ["", ...table(transfers)] : [],

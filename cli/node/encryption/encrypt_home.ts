@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { dirname, resolve } from "node:path";
-import { keeperOf, prepareHome, takeHome } from "../../../node/home/mod.ts";
+import { isInMesh, keeperOf, prepareHome, takeHome } from "../../../node/home/mod.ts";
 import { AT, c, errno, failure, SYS } from "../../../os/libc/mod.ts";
 import { exists, isWithin, reasonOf, syncFile, unless } from "../../../os/mod.ts";
 import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
@@ -127,6 +127,11 @@ async function copyChecked(encrypted: EncryptedHome, master: Uint8Array): Promis
   if (before !== after) {
     throw new Error("The copy differs from the home: did a program write there meanwhile?");
   }
+  // The copy replaces the home, so the mesh must not take it for a clone.
+  const { MeshFolder }: typeof import("../../../mesh/membership/mod.ts") = await import(
+    import.meta.resolve("../../../mesh/membership/mod.ts")
+  );
+  if (isInMesh(home) && !MeshFolder.of(home).copiedAs) MeshFolder.of(copy).forgetPlace();
 }
 
 /** The home moves deeper, so relative links out of it, such as `lux9.yaml` or a volume on another disk, become absolute. */

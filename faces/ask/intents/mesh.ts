@@ -57,6 +57,11 @@ export const MESH: readonly Intent[] = [{
     get my phone onto the network | let a friend join | pair a new device | give me a code so that another node can join
     my other laptop should be part of this | hook up the computer that I bought | how do I get a second machine in`,
 }, {
+  run: "deploy NAME --dry-run",
+  says: "Show how NAME would be set up by ssh",
+  cues: "=deploy ++",
+  examples: "deploy a node by ssh",
+}, {
   run: "join INVITATION",
   says: "Join a mesh",
   undo: { never: "lux9 mesh leave takes the node out of its mesh" },

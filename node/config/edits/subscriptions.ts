@@ -20,3 +20,8 @@ export function subscriptionSetIn(
   }
   return entry && subscriptions.text();
 }
+
+/** The text without the share of a volume; undefined if it declares none. */
+export function unsharedIn(text: string, volume: string): string | undefined {
+  return without(text, "shares", volume);
+}

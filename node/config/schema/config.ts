@@ -42,6 +42,15 @@ const subscription = z.strictObject({
   receiveOnly: z.boolean().optional(),
 });
 
+/** The options of `lux9 share`. */
+const share = z.strictObject({
+  volume,
+  with: z.array(z.string().regex(VOLUME_NAME, `a node's name ${VOLUME_NAME_PROBLEM}`)).min(1).max(1000)
+    .optional(),
+  readOnly: z.boolean().optional(),
+  require: z.enum(["self-reported", "tpm"]).optional(),
+});
+
 const days = duration("d", z.number().min(0).max(100_000));
 /** `bytesMax: null` lifts the node's bound for one volume. */
 const retention = z.strictObject({
@@ -104,6 +113,10 @@ export const KEYS = {
   servers: SERVERS,
   retention: retention.optional(),
   volumes: z.array(z.strictObject({ volume, retention: retention.optional() })).max(1000).optional(),
+  shares: z.array(share).max(1000).refine(
+    (all) => new Set(all.map(({ volume }) => volume)).size === all.length,
+    "must name each volume once",
+  ).optional(),
   subscriptions: z.array(subscription).max(1000).superRefine((all, context) => {
     for (const [i, one] of all.entries()) {
       const twin = all.slice(0, i).find((other) =>

@@ -1,0 +1,107 @@
+import { Option } from "commander";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { userFolder } from "../../node/users/mod.ts";
+import type { Command } from "../command_line/command.ts";
+import { Exit, EXITS } from "../exit.ts";
+import type { Architecture } from "../machine/architectures.ts";
+import { copyOwnLux9 } from "../machine/lux9_copy.ts";
+import { runTool } from "../machine/tools.ts";
+import { absolute, temporaryFolder } from "../machine_paths.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { withMesh } from "../mesh/with_mesh.ts";
+import { plural, print, printJson, visible } from "../output.ts";
+import { type Where, withWhere } from "../reach.ts";
+import { findTool } from "../system_tools.ts";
+import { progress } from "../terminal/mod.ts";
+import { deployHost, type Outcome } from "./deploy_host.ts";
+import { type Entry, hostsOf, ROLES } from "./fleet.ts";
+
+interface Options extends Where, Omit<Entry, "host"> {
+  json?: boolean;
+}
+
+/** By default sshd drops logins beyond ten at once, and hosts may share a jump host. */
+const HOSTS_AT_ONCE = 8;
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("<host>", "a destination of ssh, or a .yaml file that lists hosts")
+    .option("--name <node>", "its name in the mesh (default: the name of the host)")
+    .addOption(new Option("--role <role>", "its role; a new node is a member without this").choices(ROLES))
+    .option("--config <file>", "its lux9.yaml")
+    .option("--json", "as JSON")
+    .option("--dry-run", "show the plan, and change nothing")
+    .details(`
+Installs Lux9 in ~/.local of the host, starts it at boot, joins it to this
+mesh, and waits until it answers. A second run takes only the missing steps.
+A file of hosts looks like this:
+
+  hosts:
+    - {host: ann@pi, name: pi, role: member, config: pi.yaml}
+
+Examples:
+  lux9 deploy ann@pi --name pi
+  lux9 deploy fleet.yaml --dry-run`)
+    .action(deploy);
+}
+
+async function deploy(target: string, { name, role, config, json, ...where }: Options): Promise<void> {
+  const hosts = await hostsOf(target, { name, role, config });
+  if (!findTool("ssh")) {
+    throw new Exit("failed", "This needs the program ssh (Debian: apt-get install openssh-client)");
+  }
+  const { dryRun } = where;
+  const archives: Partial<Record<Architecture, Promise<string>>> = {};
+  const archiveFor = (arch: Architecture) => archives[arch] ??= pack(arch);
+  const outcomes: Outcome[] = [];
+  await withMesh(where, async (tree) => {
+    const { role } = await meshStatusOf(tree);
+    if (role !== "admin") throw new Exit("failed", `This node is a ${role}: run lux9 deploy on an admin`);
+    // ssh may ask at the terminal.
+    progress.end();
+    const queue = hosts.entries();
+    let printed = 0;
+    await Promise.all(Array.from({ length: HOSTS_AT_ONCE }, async () => {
+      for (const [i, host] of queue) {
+        outcomes[i] = await deployHost(host, { tree, dryRun, archiveFor });
+        while (!json && outcomes[printed]) printOutcome(outcomes[printed++], dryRun);
+      }
+    }));
+  });
+  const changed = !dryRun && outcomes.some(({ steps }) => steps.length > 0);
+  if (json) printJson({ changed, dryRun, hosts: outcomes });
+  const failed = outcomes.filter(({ error }) => error !== undefined).length;
+  if (failed > 0) {
+    throw new Exit("failed", `${failed} of ${plural(hosts.length, "host")} failed. Another run resumes`);
+  }
+  if (!json && !changed) print("Nothing was changed");
+}
+
+function printOutcome({ name, steps, notes, error }: Outcome, dryRun?: boolean): void {
+  const state = steps.length === 0 ? "unchanged" : dryRun ? "would change" : "changed, and answers";
+  print(visible(`${name}: ${error === undefined ? state : `failed: ${error}`}`));
+  for (const line of [...steps, ...notes]) print(`  ${visible(line)}`);
+}
+
+/** A bundle of the running program, which lasts until this process exits. */
+async function pack(arch: Architecture): Promise<string> {
+  const folder = Deno.makeTempDirSync({ dir: temporaryFolder(), prefix: "lux9-deploy-" });
+  addEventListener("unload", () => rmSync(folder, { recursive: true, force: true }));
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    Deno.addSignalListener(signal, () => Deno.exit(EXITS.interrupted.code));
+  }
+  const cache = absolute("XDG_CACHE_HOME") ?? join(userFolder() ?? folder, ".cache");
+  await copyOwnLux9(join(folder, "lux9"), arch, join(cache, "lux9/downloads"));
+  await runTool("tar", [
+    "-I",
+    "gzip -1",
+    "-cf",
+    "bundle",
+    "--owner=0",
+    "--group=0",
+    "--mode=u+w,go-w",
+    "lux9",
+  ], folder);
+  return join(folder, "bundle");
+}

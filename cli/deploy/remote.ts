@@ -1,0 +1,97 @@
+/** The steps on a host, each by one call of the system's ssh. They need sh, tar and gzip there. */
+import { z } from "zod";
+import { shellWord } from "../output.ts";
+import type { Architecture } from "../machine/architectures.ts";
+import type { Host } from "./fleet.ts";
+
+const OUTPUT_LENGTH_MAX = 64 * 1024;
+/** Separates a script's output from that of the user's start files. */
+const BEGIN = "lux9-deploy-begins";
+const PROGRAM = '"$HOME/.local/lib/lux9"';
+
+const REPORT = z.object({
+  steps: z.array(z.string()),
+  pending: z.array(z.string()),
+  notes: z.array(z.string()),
+  startsAt: z.string().optional(),
+  mesh: z.string().optional(),
+  id: z.string().optional(),
+  node: z.string().optional(),
+  key: z.string().optional(),
+  isCopy: z.boolean().optional(),
+});
+
+export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
+  const [system, installed] = (await ssh(host, ["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
+    "\n",
+  );
+  const arch = /^Linux (x86_64|aarch64)$/.exec(system)?.[1] as Architecture | undefined;
+  if (arch === undefined) throw new Error(`Lux9 runs on Linux x86_64 and aarch64, and this is ${system}`);
+  return { arch, isInstalled: installed === "yes" };
+}
+
+/** The program appears whole or not at all. */
+export async function install(host: string, archive: string): Promise<void> {
+  await ssh(host, [
+    `rm -rf ${PROGRAM}.part.*`,
+    `part=${PROGRAM}.part.$$ link="$HOME/.local/bin/lux9"`,
+    `trap 'rm -rf "$part"' EXIT`,
+    'mkdir -p "$part" "$HOME/.local/bin"',
+    'tar -xzf - -C "$part"',
+    '"$part"/lux9/.lux9/deno-[0-9]*/deno --version',
+    'sync -f "$part"',
+    `[ -e "$link" ] || ln -sf ${PROGRAM}/lux9 "$link"`,
+    `mv -T "$part/lux9" ${PROGRAM}`,
+  ], (await Deno.open(archive)).readable);
+}
+
+/** Runs `lux9 init`, which only plans unless `applies`. The invitation passes through pipes alone. */
+export async function init(
+  { host, name, yaml }: Host,
+  applies: boolean,
+  invitation = "",
+): Promise<z.output<typeof REPORT>> {
+  const flags = `${applies ? "--yes" : ""} ${invitation && `--join - --name ${name} --wait 30s`}`;
+  const output = await ssh(host, [
+    "read -r invitation",
+    "config=$(mktemp)",
+    `trap 'rm -f "$config"' EXIT`,
+    // Without --config, init would add the folders and the page of a desktop.
+    'own="${XDG_DATA_HOME:-$HOME/.local/share}/lux9/lux9.yaml"',
+    yaml === undefined ? '[ ! -e "$own" ] || cat "$own" >"$config"' : 'cat >"$config"',
+    'export PATH="$PATH:$HOME/.local/bin"',
+    `echo "$invitation" | ${PROGRAM}/lux9 init --json --config "$config" ${flags}${
+      applies ? "" : " || [ $? = 2 ]"
+    }`,
+  ], new Blob([`${invitation}\n${yaml ?? ""}`]).stream());
+  return REPORT.parse(JSON.parse(output));
+}
+
+async function ssh(
+  host: string,
+  lines: readonly string[],
+  input?: ReadableStream<Uint8Array>,
+): Promise<string> {
+  const script = shellWord([`echo ${BEGIN}`, ...lines].join("; "));
+  const child = new Deno.Command("ssh", {
+    args: ["-T", "-o", "ConnectTimeout=30", "-o", "ServerAliveInterval=15", "--", host, `sh -ec ${script}`],
+    ...{ stdin: input ? "piped" : "null", stdout: "piped", stderr: "piped" },
+  }).spawn();
+  // A script that ends without reading has printed why.
+  const [output, errors, { code }] = await Promise.all([
+    endOf(child.stdout),
+    endOf(child.stderr),
+    child.status,
+    input?.pipeTo(child.stdin).catch(() => {}),
+  ]);
+  if (code === 0) return output.split(`${BEGIN}\n`).at(-1)!;
+  throw new Error(errors.trim().split(/\r?\n/).slice(-3).join(" ") || `ssh exited with ${code}`);
+}
+
+async function endOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {
+  let text = "";
+  for await (const piece of stream.pipeThrough(new TextDecoderStream())) {
+    text = (text + piece).slice(-OUTPUT_LENGTH_MAX);
+  }
+  return text;
+}

@@ -1,0 +1,112 @@
+/** The parts that `join`, `up --join` and `init` have in common. */
+import { existsSync, rmSync } from "node:fs";
+import { parseInvitation } from "../../mesh/member/mod.ts";
+import { MeshFolder, type Standing, standingOf, takesNewIdentity } from "../../mesh/membership/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { note, print, warn } from "../output.ts";
+import { reach, type Where } from "../reach.ts";
+import { VERSION } from "../version.ts";
+import { usualNodeName } from "./node_name.ts";
+import { meshStatusOf } from "./order_mesh.ts";
+import { withHome } from "./take_home.ts";
+
+interface Joined {
+  readonly mesh: string;
+  readonly node: string;
+  readonly isRunning: boolean;
+}
+
+/** Through the node if one runs. */
+export function joinMesh(where: Where, invitation: string, name: string): Promise<Joined> {
+  return withHome(where, async () => {
+    await using tree = await reach(where);
+    return await joinByNode(tree, invitation, name);
+  }, async (home) => {
+    const { loadMesh } = await import("../../services/mod.ts");
+    const { readConfig } = await import("../../node/config/mod.ts");
+    const { joinWithoutNode } = await loadMesh();
+    const folder = MeshFolder.of(home);
+    if (folder.exists && folder.copiedAs === "disk" && usesInvitation(standingOf(folder), invitation, name)) {
+      await renewVolumeKeys(home);
+    }
+    return {
+      ...await joinWithoutNode(home, invitation, name, VERSION, readConfig(home).mesh),
+      isRunning: false,
+    };
+  });
+}
+
+async function joinByNode(tree: Tree, invitation: string, name: string): Promise<Joined> {
+  // Chat programs wrap the line.
+  await order(tree, ["mesh", "join", invitation.replace(/\s+/g, ""), name], "/ctl");
+  return { ...await meshStatusOf(tree), isRunning: true };
+}
+
+/** A volume takes a new key when its database is a new file, which on a cloned disk it is not. */
+async function renewVolumeKeys(home: string): Promise<void> {
+  rmSync(keyFileOf(home), { force: true });
+  for (const name of volumesIn(home)) {
+    const database = `${volumeFolder(home, name)}/index.sqlite`;
+    if (!existsSync(database)) continue;
+    await Deno.copyFile(database, `${database}.new`);
+    using copy = await Deno.open(`${database}.new`);
+    await copy.sync();
+    await Deno.rename(`${database}.new`, database);
+  }
+}
+
+/** A service passes `--join` at every start, so an invitation that a member cannot use does not stop its node. */
+export async function joinAtStart(
+  tree: Tree,
+  home: string,
+  invitation: string,
+  name = usualNodeName(),
+): Promise<void> {
+  const now = await standingIn(home, tree);
+  try {
+    if (now && !usesInvitation(now, invitation, name)) return note(unusedText(now, invitation));
+    const { mesh, node } = await joinByNode(tree, invitation, name);
+    print(`Joined the mesh ${mesh} as ${node}`);
+    if (node !== name) note(otherNameText(name, node));
+  } catch (thrown) {
+    if (now === undefined) throw thrown;
+    warn(
+      `The invitation was not used, and ${now.node} stays ${
+        now.isExpelled ? "removed from" : "in"
+      } the mesh ${now.mesh}: ${reasonOf(thrown)}`,
+    );
+  }
+}
+
+/** A running node knows of a twin, and knows of its removal before the files do. */
+export async function standingIn(home: string, tree?: Tree): Promise<Standing | undefined> {
+  const stored = isInMesh(home) ? standingOf(MeshFolder.of(home)) : undefined;
+  if (!stored || !tree) return stored;
+  const { isCopy = false, state } = await meshStatusOf(tree);
+  return { ...stored, isCopy, isExpelled: stored.isExpelled || state === "removed" };
+}
+
+/** The id of an invitation's mesh, also after it has expired. */
+export function meshOf(invitation: string): string {
+  return parseInvitation(invitation, 0).mesh;
+}
+
+export function usesInvitation(now: Standing | undefined, invitation: string, name: string): boolean {
+  return now === undefined || takesNewIdentity(now, meshOf(invitation), name);
+}
+
+export function unusedText({ id, mesh, node }: Standing, invitation: string): string {
+  const other = id === meshOf(invitation)
+    ? ""
+    : ". The invitation is for another mesh: run lux9 mesh leave first";
+  return `The invitation was not used: this node is in the mesh ${mesh} already, and keeps the name ${node}${other}`;
+}
+
+export function otherNameText(wanted: string, given: string): string {
+  return given.startsWith(`${wanted}-`)
+    ? `The name ${wanted} belongs to another node, or a removed one. lux9 invite --replace ${wanted} passes it on, and removes that node from the mesh`
+    : `The invitation replaces ${given}, so this node has that name instead of ${wanted}`;
+}

@@ -1,0 +1,91 @@
+/** `lux9 deploy` and `lux9 init` through a real sshd. The hosts have no systemd. */
+import assert from "node:assert/strict";
+import { ROOT } from "../docs/page.ts";
+import { matches, sessionsOf } from "../docs/session.ts";
+import { which } from "../interop/command.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { inFolder } from "../scenarios/lux9_command.ts";
+import { MOUNTS } from "../scenarios/privileges.ts";
+import { WASMTIME } from "../scenarios/skip.ts";
+
+const lacking = ["sshd", "ssh", "ip", "ansible-playbook"].find((program) => !which(program));
+const missing = lacking ? `needs ${lacking}` : [MOUNTS, WASMTIME].find((one) => !one.isThere())?.reason;
+const page = (path: string) => Deno.readTextFileSync(`${ROOT}/docs/${path}`);
+
+interopTest("a fleet", missing, (t) =>
+  inFolder(async (folder) => {
+    const hosts = new Deno.Command(which("unshare")!, {
+      args: [
+        "--net",
+        "--pid",
+        "--kill-child",
+        "--mount-proc",
+        "/bin/sh",
+        `${ROOT}/tests/install/hosts.sh`,
+        folder,
+        ROOT,
+      ],
+      ...{ clearEnv: true, env: { LC_ALL: "C.UTF-8" }, stdin: "piped", stdout: "piped" },
+    }).spawn();
+    const [scripts, codes] = [hosts.stdin.getWriter(), hosts.stdout.getReader()];
+    async function shows(script: string, expected: string, code = 0): Promise<void> {
+      Deno.writeTextFileSync(`${folder}/script`, `${script}\n`);
+      await scripts.write(new TextEncoder().encode("script\n"));
+      const exit = parseInt(new TextDecoder().decode((await codes.read()).value));
+      const printed = Deno.readTextFileSync(`${folder}/script.out`);
+      assert.ok(exit === code && matches(expected, printed), `${script}\nexits with ${exit}:\n${printed}`);
+    }
+
+    await t.step("the tutorial", async () => {
+      for (const { command, expected } of sessionsOf(page("tutorials/first-fleet.md")).flat()) {
+        await shows(command, expected);
+      }
+    });
+    await t.step("failed hosts do not stop another, which resumes", () =>
+      shows(
+        `ssh bob@nas .local/bin/lux9 down
+        echo 'hosts: [{host: eve@box}, {host: ann@pi, name: gate}, {host: bob@nas, role: member}]' > other.yaml
+        lux9 deploy other.yaml`,
+        "…box: failed: …denied…gate: failed: Another node has…nas: changed…role to member\n  Start…2 of 3 hosts failed…",
+        1,
+      ));
+    await t.step("the playbook changes nothing the second time", async () => {
+      Deno.writeTextFileSync(`${folder}/play.yaml`, /```yaml\n(.*?)```/s.exec(page("how-to/fleets.md"))![1]);
+      await shows(
+        "tar -cf lux9.tar -C ann/.local/lib lux9; cp copy.yaml node.yaml; lux9 invite > invitation",
+        "…",
+      );
+      const play = "ansible-playbook -i box, -u dan -e bundle=lux9.tar play.yaml";
+      await shows(`${play}; lux9 mesh peers`, "…changed=4…box…");
+      await shows(play, "…changed=0…");
+    });
+    await t.step("a copy keeps its identity if it is refused, and joins and leaves alone", () =>
+      shows(
+        `ssh ann@pi .local/bin/lux9 down
+        for copy in copy leaver; do cp -r ann/.local/share/lux9 $copy; done
+        lux9 --home leaver mesh leave --yes
+        lux9 --home copy up --detach --join "$(cat invitation)" --name copy
+        lux9 invite | lux9 --home copy join - --name copy
+        until lux9 mesh ping copy; do sleep 1; done
+        lux9 --home copy down
+        lux9 deploy ann@pi`,
+        "…original stays a member…was not used, and pi stays in…Joined the mesh lab as copy…pi: changed, and answers\n  Start…",
+      ));
+    await t.step("init waits for the inviter, and gives a cloned disk new keys", () =>
+      shows(
+        `lux9 invite > second; lux9 down; cp copy/key old-key
+        printf ' of another machine' >> copy/mesh/place
+        ip netns exec box lux9 --home copy up --detach
+        ip netns exec box lux9 --home copy init --yes --json --join second --name disk 2> said &
+        until grep -qs 'Waiting\\|lux9:' said; do sleep 1; done
+        lux9 up --detach > /dev/null; wait $! || cat said
+        lux9 --home copy mkdir /vol/notes/new
+        cmp copy/key old-key || :`,
+        '…"invitation": "used"…"node": "disk"…differ…',
+      ));
+    await t.step("unshare removes the declaration", () =>
+      shows("lux9 unshare notes; ! grep nas .local/share/lux9/lux9.yaml", "…"));
+    await scripts.close();
+    await codes.cancel();
+    await hosts.status;
+  }));

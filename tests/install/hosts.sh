@@ -1,0 +1,31 @@
+# sh hosts.sh FOLDER CHECKOUT, as root in mount, network and process namespaces of its own.
+# Makes four hosts, each with an sshd and an ordinary user. Then runs the scripts that its input names, one a line.
+set -e
+cd "$1"
+chmod 755 .
+export HOME="$1" PATH="$2:/usr/sbin:/usr/bin:/sbin:/bin"
+mount -t tmpfs -o mode=755 run /run
+mkdir /run/sshd .ssh
+printf '%s\n' "root:*:0:0::$1:/bin/sh" 'sshd:*:99:99::/run/sshd:/bin/false' >passwd
+mount --bind passwd /etc/passwd
+for key in host_key .ssh/id_ed25519; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+echo "* $(cat host_key.pub)" >.ssh/known_hosts
+ip link set lo up
+ip link add lan up type bridge
+ip addr add 10.77.0.1/24 dev lan
+n=1
+for login in ann@pi bob@nas cat@vps dan@box; do
+    user=${login%@*} host=${login#*@} n=$((n + 1))
+    echo "$user:*:200$n:200$n::$1/$user:/bin/sh" >>passwd
+    install -D .ssh/id_ed25519.pub $user/.ssh/authorized_keys
+    chown -R 200$n:200$n $user
+    printf 'Host %s\nHostName 10.77.0.%s\n' $host $n >>.ssh/config
+    ip netns add $host
+    ip link add to-$host up master lan type veth peer name eth0 netns $host
+    printf '%s\n' "addr add 10.77.0.$n/24 dev eth0" 'link set eth0 up' 'link set lo up' | ip -n $host -batch -
+    ip netns exec $host /usr/sbin/sshd -f /dev/null -h "$1/host_key" -o StrictModes=no -o 'Subsystem sftp internal-sftp'
+done
+chmod 600 .ssh/config
+while read -r script; do
+    timeout 300 sh -e "$script" </dev/null >"$script.out" 2>&1 && echo 0 || echo $?
+done
