@@ -83,6 +83,8 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const how = {
       ...common,
       onLost: options.onLost ?? common.onLost,
+      onChanged: (path) =>
+        warn(`${visible(path)} changed while it was read, so the copy may mix versions: copy it again`),
       onError(path, thrown) {
         common.onError?.(path, thrown);
         options.onFailure?.(thrown, path);

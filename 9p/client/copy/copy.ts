@@ -40,6 +40,8 @@ export interface CopyOptions {
   readonly onError?: (path: string, thrown: unknown) => void;
   /** Called for each attribute that could not be preserved, such as `its owner alice`. */
   readonly onLost?: (path: string, what: string, reason: string) => void;
+  /** Called for each file above 512 KiB that was written to during its copy. */
+  readonly onChanged?: (path: string) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -353,18 +355,31 @@ class Copy {
       }
     }
     this.#result.files++;
+    if (attr.size > FIRST_BYTES && attr.version !== 0) await this.#reportChange(below, attr);
+  }
+
+  async #reportChange(below: string, { id, size, mtime }: CopyAttr): Promise<void> {
+    const { onChanged, contentsOnly, signal } = this.options;
+    if (!onChanged) return;
+    const path = this.#from(below);
+    const now = await this.source.side.stat(path, contentsOnly, signal).catch(() => undefined);
+    // A rename over the source leaves the open file as it was.
+    if (!now || now.id !== id) return;
+    if (now.size !== size || now.mtime.sec !== mtime.sec || now.mtime.nsec !== mtime.nsec) onChanged(path);
   }
 
   #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
-    const fill = async (made: CopySink, begun: Source) => {
-      await this.#write(made, begun, below, attr);
+    const fill = (made: CopySink, begun: Source) => this.#write(made, begun, below, attr);
+    const keep = async (made: CopySink) => {
       if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
     };
     const { side } = this.target;
     const { signal } = this.options;
     const empty = () => on(to, side.empty(to, signal));
     const { size, isSparse } = attr;
-    return overwrite({ side: { ...side, empty }, path: to }, old, { source, size, isSparse, fill, signal });
+    const { isRemote = false } = this.source.side;
+    const overwriting = { source, size, isSparse, isRemote, fill, keep, signal };
+    return overwrite({ side: { ...side, empty }, path: to }, old, overwriting);
   }
 
   /** Removes a new file that is not whole, and throws the reason. */

@@ -121,6 +121,15 @@ class LocalSink extends LocalFile implements CopySink {
 
   override sync = () => this.file.sync();
 
+  override async change(change: Change): Promise<void> {
+    if (change.size !== undefined) {
+      await this.file.truncate(change.size);
+      // As on the other sides, the next `write` begins at the start.
+      await this.file.seek(0, Deno.SeekMode.Start);
+    }
+    await super.change(change);
+  }
+
   async write(source: Source, { size, onWritten, signal }: WriteOptions): Promise<void> {
     const buffer = new Uint8Array(size > 0 ? Math.min(size + 1, PART_BYTES) : PART_BYTES);
     for (let count = await source.read(buffer); count !== null; count = await source.read(buffer)) {

@@ -1,4 +1,4 @@
-/** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
+/** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if the copy fails. */
 import type { Source } from "../writing.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { within } from "../../../lib/async/pause.ts";
@@ -9,6 +9,8 @@ import type { CopyAttr, CopySink } from "./side.ts";
 export const FIRST_BYTES = 512 * 1024;
 /** A stream that pauses for longer is written while it comes. */
 const PAUSE_MS_MAX = 100;
+/** Limits the precaution against a failing source, as the temporary folder may be in memory. */
+const SAVED_BYTES_MAX = 256 * 1024 * 1024;
 const NO_ROOM: ReadonlySet<number> = new Set([Errno.EDQUOT, Errno.ENOSPC, Errno.EFBIG]);
 
 export interface Overwriting {
@@ -16,14 +18,18 @@ export interface Overwriting {
   /** Of the source, bytes; 0 where it is not known. */
   readonly size: number;
   readonly isSparse: boolean;
+  readonly isRemote: boolean;
   /** Writes the new contents to the emptied file. */
   fill(file: CopySink, source: Source): Promise<void>;
+  /** Gives the complete file its attributes. */
+  keep(file: CopySink): Promise<void>;
   readonly signal: AbortSignal | undefined;
 }
 
 /**
  * `old` is the file at `target`. Where the new contents may not fit, the file is first made to grow, which a quota refuses.
  * Where that cannot tell, as for a stream or on a full disk, the old contents wait in a temporary file, and are put back.
+ * So they do while a remote source may still fail.
  * A full volume cannot take them back, since emptying a file frees nothing there: its room is checked first.
  */
 export async function overwrite(target: Place, old: CopyAttr, overwriting: Overwriting): Promise<void> {
@@ -36,21 +42,27 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
   if (free !== undefined && needed > free) await checkDisk(target, needed, signal);
   const isTight = free !== undefined && (size ?? Infinity) - old.size > free;
   if (isTight && size !== undefined) await checkGrowth(target, old, size);
-  using saved = isTight ? await save(target, old, signal) : undefined;
+  const mayFail = overwriting.isRemote && size !== undefined &&
+    (count < size || free === undefined && size > old.size);
+  const isGuarded = mayFail && hasContents && !old.isView && old.size <= SAVED_BYTES_MAX;
+  using saved = isTight || isGuarded ? await save(target, old, signal) : undefined;
   await using file = await side.empty(path, signal);
   try {
     await fill(file, source);
   } catch (thrown) {
     // Interrupting is the usual way to end an endless stream.
-    if (signal?.aborted) throw thrown;
+    if (signal?.aborted && !isGuarded) throw thrown;
     const isBack = saved && await putBack(file, old, saved).then(() => true, () => false);
-    if (isBack || !hasContents || !NO_ROOM.has(errnoOf(thrown))) throw thrown;
+    if (isBack || !hasContents || signal?.aborted) throw thrown;
+    // A server that refuses a write for another reason may have kept the old contents.
+    if (!NO_ROOM.has(errnoOf(thrown)) && (errnoOf(thrown) !== Errno.EIO || old.isView)) throw thrown;
     const hasHistory = await side.freeBesideHistory?.(path, signal).catch(() => undefined) !== undefined;
     const lost = `${JSON.stringify(path)} is cut short${
       hasHistory ? ", and its history has the old contents" : ""
     }`;
     throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}: ${lost}`);
   }
+  await overwriting.keep(file);
 }
 
 async function checkDisk({ side, path }: Place, needed: number, signal?: AbortSignal): Promise<void> {
@@ -130,8 +142,12 @@ async function save(
   }
 }
 
-async function putBack(file: CopySink, { size, atime, mtime }: CopyAttr, saved: Source): Promise<void> {
+async function putBack(
+  file: CopySink,
+  { size, isSparse, atime, mtime }: CopyAttr,
+  saved: Source,
+): Promise<void> {
   await file.change({ size: 0 });
-  await file.write(saved, { size, isSparse: false, onWritten() {} });
+  await file.write(saved, { size, isSparse, onWritten() {} });
   await file.change({ atime, mtime });
 }

@@ -25,6 +25,7 @@ export function remoteSide(tree: Tree): CopySide {
   const open = async (path: string, signal?: AbortSignal) =>
     remoteFolder(await tree.walk(path, { follow: true }, signal));
   return withFolders(open, {
+    isRemote: true,
     stat: (path, follow, signal) =>
       unless(["ENOENT"], tree.stat(path, { follow }, signal).then((attr) => sourceAttr(attr, tree.client))),
     async identity(path, follow, signal) {

@@ -264,6 +264,7 @@ class ServerFile implements CopySink, Source {
   ): Promise<void> {
     const buffer = this.spare.pop() ?? ioBuffer(PART_BYTES);
     const part = isSparse ? buffer.subarray(0, HOLE_BYTES) : buffer;
+    this.#at = 0;
     try {
       for (let count = await source.read(part); count !== null; count = await source.read(part)) {
         signal?.throwIfAborted();

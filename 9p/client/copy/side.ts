@@ -85,6 +85,8 @@ export interface NewNode {
  * of a path is not followed. Creating a name throws EEXIST where it is taken.
  */
 export interface CopySide {
+  /** Its files come over a connection, so reading one may fail midway. */
+  readonly isRemote?: boolean;
   /** Undefined where there is nothing. `follow`: of what a link leads to. */
   stat(path: string, follow?: boolean, signal?: AbortSignal): Promise<CopyAttr | undefined>;
   /** Which file it is, on whatever side it is looked at; undefined where nobody knows. `follow` as above. */

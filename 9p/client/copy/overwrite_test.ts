@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { NineError } from "../../../os/mod.ts";
+import { mem } from "../../../servers/mem/mod.ts";
+import { served } from "../_served.ts";
+import { Tree } from "../tree.ts";
+import { folders } from "./_folders.ts";
+import { copyTree } from "./copy.ts";
+import { localSide } from "./local_side.ts";
+import { remoteSide } from "./remote_side.ts";
+import type { Place } from "./same.ts";
+import type { CopySide } from "./side.ts";
+
+/** Calls `event` at each read after the first megabyte. */
+function midway({ side, path }: Place, event: () => void): Place {
+  const source: CopySide["source"] = async (...args) => {
+    const file = await side.source(...args);
+    let total = 0;
+    return {
+      async read(into) {
+        if (total > 1e6) event();
+        const count = await file.read(into);
+        total += count ?? 0;
+        return count;
+      },
+      [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),
+    };
+  };
+  return { side: { ...side, source }, path };
+}
+
+function fail(): never {
+  throw new NineError("EIO", "The sender is gone");
+}
+
+Deno.test("a copy of a large file that is disturbed midway", async (t) => {
+  await using here = await folders();
+  await using node = await served(mem());
+  await using tree = await Tree.dial(node.address);
+  // Only a target that is known to be another file is overwritten in place.
+  const side = {
+    ...remoteSide(tree),
+    identity: (path: string) => here.side.identity(path === "/large" ? "/top" : "/sub"),
+  };
+  const large = { side, path: "/large" };
+  Deno.writeFileSync(`${here.folder}/large`, randomBytes(3e6));
+  Deno.writeTextFileSync(`${here.folder}/old`, "precious");
+  await copyTree(here.at("/top/large"), large);
+
+  const targets = {
+    "a server": here.at("/top/a"),
+    "this machine": { side: localSide(), path: `${here.folder}/b` },
+    "the tree": { side, path: "/c" },
+  };
+  for (const [name, target] of Object.entries(targets)) {
+    await t.step(`keeps the old file in ${name}`, async () => {
+      await copyTree(here.at("/top/old"), target);
+      const stop = new AbortController();
+      for (const event of [fail, () => stop.abort()]) {
+        await assert.rejects(copyTree(midway(large, event), target, { signal: stop.signal }));
+        await copyTree(target, here.at("/top/seen"));
+        assert.equal(here.text("seen").slice(0, 20), "precious");
+      }
+    });
+  }
+
+  await t.step("says so where the old contents are gone", async () => {
+    await assert.rejects(copyTree(midway(here.at("/top/large"), fail), here.at("/top/a")), /is cut short/);
+  });
+
+  await t.step("reports a source that changed", async () => {
+    const changed: string[] = [];
+    for (const event of [() => {}, () => Deno.truncateSync(`${here.folder}/large`, 2e6)]) {
+      await copyTree(midway(here.at("/top/large"), event), large, {
+        onChanged: (path) => changed.push(path),
+      });
+    }
+    assert.deepEqual(changed, ["/top/large"]);
+  });
+});
