@@ -12,6 +12,7 @@ import { inVolume } from "../volumes/volume_path.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { differencesOf, lineOf } from "./diff.ts";
+import { checkSnapshotContents } from "./readable.ts";
 import { onPath } from "../on_path.ts";
 import { isWithin } from "../../os/mod.ts";
 
@@ -23,6 +24,7 @@ export function defineRestore(command: Command): void {
       "[path]",
       "a file or a folder: its path in the volume or in the node's tree (default: the whole volume)",
     )
+    .option("-f, --force", "also restore versions whose contents cannot be read")
     .option("--dry-run", "show the changes without making them")
     .details(`
 The restore is atomic, also in a crash. Removed files come back with contents, modes, owners, times and attributes.
@@ -43,7 +45,7 @@ async function restore(
   volume: string,
   name: string,
   given: string | undefined,
-  where: Where & { dryRun?: boolean },
+  where: Where & { dryRun?: boolean; force?: boolean },
 ): Promise<void> {
   if (given === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
   await using tree = await reach(where);
@@ -62,6 +64,12 @@ async function restore(
       ),
     );
     return printLines(later.map(lineOf));
+  }
+  if (!where.force) {
+    await checkSnapshotContents(tree, volume, moment, `/${insideOf(path ?? "", at)}`).catch((thrown) => {
+      // The restore has its own reasons for a wrong path or user, and takes more changes than a diff can list.
+      if (thrown instanceof Exit) throw thrown;
+    });
   }
   const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
   const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);

@@ -4,37 +4,17 @@ import { checkNoJournal, compareEntries } from "../../faces/restore/mod.ts";
 import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { Exit } from "../exit.ts";
+import { checkReadable } from "../history/readable.ts";
 import { note, printedWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { type Past, pathAt } from "./past.ts";
 import type { Change, Source } from "./plan.ts";
 
-const PIECE_BYTES = 1 << 20;
-
-/**
- * History may list a version whose contents never arrived, and the node restores without reading. This reads, and so
- * fetches, the named file and each version that would replace a file.
- */
+/** Reads the named file, and each version that would replace a file. */
 export async function checkContents(files: Files, past: Past, changes: readonly Change[]): Promise<void> {
   for (const { action, below, source } of changes) {
     if (action === "remove" || action === "create" && below !== "") continue;
-    const version = await files.find(source.path + below, { follow: false });
-    if (version?.type !== "file") continue;
-    try {
-      await using file = await files.tree.open(version.path);
-      for (let at = 0;;) {
-        const { length } = await file.readBytes(at, PIECE_BYTES);
-        if (length === 0) break;
-        at += length;
-      }
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.EIO) throw thrown;
-      const path = visible(past.path + below);
-      throw new Exit(
-        "failed",
-        `Nothing was restored, as that version of ${path} cannot be read: ${reasonOf(thrown)}`,
-      );
-    }
+    await checkReadable(files.tree, source.path + below, past.path + below);
   }
 }
 

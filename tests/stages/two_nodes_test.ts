@@ -58,11 +58,18 @@ interopTest("from a folder to another node and its vault", await networkMissing(
       await alpha.run("put", `${a}/photo`, "/data/photo");
       const hasArrived = async () => (await beta.run("ls", "-l", "/data/photo")).includes(` ${size} `);
       await until("beta has the version", hasArrived, 30_000);
+      await beta.run("snapshot", "create", "data", `size-${size}`);
     }
     await beta.run("get", "/data/photo", `${b}/photo`);
     await beta.run("mesh", "pause", "data");
     try {
       await refuses(beta, 1, /Nothing was restored/, "restore", "/data/photo");
+      const restore = ["snapshot", "restore", "data", "size-300001"];
+      await refuses(beta, 1, /Nothing was restored.*--force/s, ...restore, "photo");
+      await beta.run("mv", "/data/photo", "/data/renamed");
+      await refuses(beta, 1, /Nothing was restored/, ...restore);
+      await beta.run(...restore, "--force");
+      await beta.run("snapshot", "restore", "data", "size-7");
       await beta.run("get", "/data/photo", `${b}/photo`);
     } finally {
       await beta.run("mesh", "resume", "data");
