@@ -28,7 +28,7 @@ export const COMPILING = "compiling";
 
 export type CompileAnswer =
   | { kind: "compiled"; bytes: number }
-  | { kind: "oversized" | "changed" | "unreadable" | "invalid" | "no entry"; message: string };
+  | { kind: "oversized" | "changed" | "unreadable" | "unwritable" | "invalid" | "no entry"; message: string };
 
 const RLIMIT_CPU = 0;
 const RLIMIT_DATA = 2;
@@ -61,7 +61,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   const native = openLibrary(order.library).symbols;
   using engine = newEngine(native, order, 1);
   let module;
-  // Any failure from here on is the module's fault.
+  // Any crash from here on is the module's fault.
   console.log(COMPILING);
   try {
     module = compileModule(native, engine, wasm);
@@ -71,11 +71,18 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   const problem = findProblem(native, module);
   if (problem !== undefined) return { kind: "no entry", message: problem };
   const code = serializeModule(native, module);
-  using file = Deno.openSync(order.into, { write: true });
-  for (const part of [compiledHead(code), code]) {
-    for (let at = 0; at < part.length;) at += file.writeSync(part.subarray(at));
+  try {
+    using file = Deno.openSync(order.into, { write: true });
+    for (const part of [compiledHead(code), code]) {
+      for (let at = 0; at < part.length;) at += file.writeSync(part.subarray(at));
+    }
+    file.syncDataSync();
+  } catch (error) {
+    return {
+      kind: "unwritable",
+      message: `The compiled module cannot be stored: ${(error as Error).message}`,
+    };
   }
-  file.syncDataSync();
   return { kind: "compiled", bytes: code.length };
 }
 

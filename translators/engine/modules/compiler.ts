@@ -140,6 +140,7 @@ const REASONS: Readonly<Record<Exclude<CompileAnswer["kind"], "compiled">, Failu
   "oversized": "oversized module",
   "changed": "input",
   "unreadable": "input",
+  "unwritable": "engine",
   "invalid": "invalid module",
   "no entry": "link",
 };
