@@ -96,6 +96,17 @@ interopTest("translators run where the contents are", missing, async (t) => {
     for (const name of ["a", "b", "t"]) assert.ok(await isAbsent(laptop, `/data/${name}`), name);
   });
 
+  await t.step("a reduction that fails there names its input", async () => {
+    await put(lab, "/data/1.csv", "a\n1\n");
+    await put(lab, "/data/2.csv", 'a\n"open\n');
+    await put(lab, "/data/rows.fn", 'each: "*.csv"\npipe: csv2json\n');
+    await put(lab, "/data/count.fn", "from: rows/*\npipe: wc\n");
+    await put(lab, "/data/direct.fn", 'from: "*.csv"\npipe: csv2json\n');
+    for (const path of ["/data/count", "/data/direct", "/x/wc/data/count"]) {
+      assert.match((await explain(laptop, path)).failure, /^\/data\/2.csv: The translator.*on server/);
+    }
+  });
+
   await t.step("a changed input gives a new result, and notes travel", async () => {
     await put(lab, "/data/far.fn", "from: /n/server/data/c\npipe: sha256\n");
     for (const more of [1, 2]) {

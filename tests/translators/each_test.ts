@@ -72,6 +72,21 @@ interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
     assert.equal(await cat("year"), "s\n432\n");
   });
 
+  await t.step("a failed reduction names the input that failed", async () => {
+    for (const name of ["1", "2", "3"]) await put(`books/${name}`, name === "2" ? 'a\n"open\n' : "a\n1\n");
+    await put("rows.fn", "each: books/*\npipe: head,csv2json\n");
+    await put("count.fn", "from: rows/*\npipe: wc\n");
+    await put("report.fn", "from: [books/1, count]\npipe: head\n");
+    await put("direct.fn", "from: books/*\npipe: csv2json\n");
+    await put("member.fn", "from: [books/1, /x/tar/data/books/2/a]\npipe: wc\n");
+    for (const name of ["count", "report", "direct", "member"]) {
+      const { stderr } = await lux9("cat", `/data/${name}`);
+      assert.match(stderr, /^ +\/data\/books\/2: The translator/m);
+    }
+    await put("late.fn", "from: books/*\npipe: head,gunzip\n");
+    assert.match((await lux9("cat", "/data/late")).stderr, /^ +The translator gunzip/m);
+  });
+
   await t.step("compute names the inputs that failed, and resumes", async () => {
     for (const name of ["1", "2", "3"]) await put(`job/in/${name}`, name === "2" ? "bad" : gzipSync(name));
     await put("job/out.fn", "each: in/*\npipe: gunzip\n");

@@ -16,12 +16,13 @@ import type { Library, Module } from "../library/mod.ts";
 import { runLimits } from "../manifest/mod.ts";
 import { Job } from "./remote/job.ts";
 import type { RemoteRuns } from "./remote/remote_runs.ts";
-import { ModuleFailure } from "./runs/module_failure.ts";
+import { culpritOf, ModuleFailure } from "./runs/module_failure.ts";
 import { type RunStage, type Step, stepsOf } from "./runs/steps.ts";
 import type { Askers } from "./runs/askers.ts";
 import { Evaluation, reportOf } from "./evaluation.ts";
 import { type Input, type InputName, Inputs, resultInput } from "./inputs/input.ts";
 import { keyOf } from "./key.ts";
+import { nameCulprit } from "./name_culprit.ts";
 import type { Runner } from "./runs/runner.ts";
 import { SharedRun } from "./runs/shared_run.ts";
 import { standardInput } from "./inputs/standard_input.ts";
@@ -126,12 +127,13 @@ export class Compute {
     return then(isFound ? cache.get(found.key) : job && cache.get(job.id), (cached) => {
       if (!cached && !start) return undefined;
       const evaluation = new Evaluation(path, user.name, inputs.list, steps.map(({ report }) => report));
-      const fail = (thrown: unknown) => evaluation.fail(thrown);
       if (cached) {
         this.#succeed(evaluation, cached);
         return evaluation;
       }
       inputs.hold();
+      const names = [...inputs.list];
+      const fail = (thrown: unknown) => evaluation.fail(nameCulprit(thrown, names));
       const mayLeave = job && found.step === 0 && (inputs.isSpread || job.isAbsent());
       if (mayLeave || inputs.list.some(({ fetch }) => fetch)) {
         // Releasing the inputs also ends a fetch that nobody waits for.
@@ -356,7 +358,10 @@ export class Compute {
         const fault = FAULTS.get(failure.reason);
         health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable);
       }
-      throw new (REPEATABLE.has(failure.reason) ? ModuleFailure : NineError)(failure.error.errno, reason);
+      if (!REPEATABLE.has(failure.reason)) throw new NineError(failure.error.errno, reason);
+      // After a trap or an exceeded limit, the last line may be a mere note.
+      const culprit = failure.reason === "exit code" ? culpritOf(ran.stderr, sources.length) : undefined;
+      throw new ModuleFailure(failure.error.errno, reason, culprit);
     }
     try {
       const slice = new Slice();

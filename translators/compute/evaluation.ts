@@ -163,7 +163,12 @@ export class Evaluation {
   #readNow(offset: number, into: Uint8Array): number | undefined {
     if (this.#result) return this.#result.read(offset, into);
     if (this.#failure) throw this.#failure.thrown;
-    return this.#isLast ? this.#run?.read(offset, into) : undefined;
+    return this.#readableRun?.read(offset, into);
+  }
+
+  /** A run's failure reaches the reader by `fail`, with the name of the input. */
+  get #readableRun(): SharedRun | undefined {
+    return this.#isLast && !this.#run?.hasFailed ? this.#run : undefined;
   }
 
   async #readLater(offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> {
@@ -171,7 +176,7 @@ export class Evaluation {
     for (;;) {
       const count = this.#readNow(offset, into);
       if (count !== undefined) return into.subarray(0, count);
-      await this.#unlessAborted(this.#isLast && this.#run ? this.#run.more() : this.#change(), signal);
+      await this.#unlessAborted(this.#readableRun?.more() ?? this.#change(), signal);
     }
   }
 }

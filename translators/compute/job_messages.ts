@@ -54,8 +54,13 @@ const reason = z.string().max(REASON_CHARS_MAX);
 
 export const ANSWER = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("result"), about: z.object(ABOUT.shape), isCached: z.boolean() }),
-  /** The input makes a module fail, as it would on every node. */
-  z.object({ kind: z.literal("failed"), errno: z.int().min(1).max(133), reason }),
+  /** The input makes a module fail, as it would on every node. `ModuleFailure` explains the trail. */
+  z.object({
+    kind: z.literal("failed"),
+    errno: z.int().min(1).max(133),
+    reason,
+    trail: z.array(count).max(64).default([]),
+  }),
   z.object({ kind: z.literal("declined"), reason }),
 ]);
 export type Answer = z.infer<typeof ANSWER>;

@@ -5,6 +5,7 @@ import { always, recover } from "../../lib/async/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
+import { ModuleFailure } from "./runs/module_failure.ts";
 import type { Sources } from "./sources.ts";
 
 /** A computed file's attributes. */
@@ -135,9 +136,12 @@ export abstract class Output {
   /** Adds its contents to another output's inputs; false where that needs a run, and none is to be started. */
   async addTo(request: Request, path: string): Promise<boolean> {
     const { inputs, call } = request;
-    const evaluation = await this.#evaluateOnce(request);
+    const blame = (thrown: unknown): never => {
+      throw thrown instanceof ModuleFailure ? thrown.ofInput(path, inputs.list.length) : thrown;
+    };
+    const evaluation = await this.#evaluateOnce(request).catch(blame);
     if (!evaluation) return false;
-    const result = await evaluation.result(call.signal);
+    const result = await evaluation.result(call.signal).catch(blame);
     call.signal.throwIfAborted();
     inputs.list.push(resultInput(result, path, evaluation.mtimeSec, evaluation.notes));
     return true;

@@ -40,7 +40,7 @@ export interface Input {
 }
 
 /** Enough of an input to find a result in the cache. */
-export type InputName = Pick<Input, "hash" | "origin" | "size">;
+export type InputName = Pick<Input, "hash" | "origin" | "size"> & { readonly path?: string };
 
 /** Inputs up to this size together are handed to a run whole. */
 export const SHORT_BYTES = 1024 * 1024;

@@ -30,7 +30,9 @@ export async function fetchResult(
   const start = first.indexOf(LF) + 1;
   const answer = ANSWER.parse(JSON.parse(new TextDecoder().decode(first.subarray(0, start))));
   if (answer.kind === "declined") throw new NineError("EAGAIN", answer.reason);
-  if (answer.kind === "failed") throw new ModuleFailure(answer.errno, `${answer.reason} (on ${node})`);
+  if (answer.kind === "failed") {
+    throw new ModuleFailure(answer.errno, `${answer.reason} (on ${node})`, { trail: answer.trail });
+  }
   const { isCached, about: { size, notes } } = answer;
   if (size > job.outputBytesMax) {
     throw new NineError("EPROTO", `Its result has ${size} bytes; the limit is ${job.outputBytesMax}`);

@@ -1,4 +1,36 @@
 import { NineError } from "../../../os/mod.ts";
 
+/** The input that made a module fail. */
+interface Culprit {
+  /**
+   * Its index among the inputs; for a computed input, then the index among that one's inputs, and so on. A run has no
+   * paths to give: users and nodes share it, and each has its own names for the same contents.
+   */
+  readonly trail: readonly number[];
+  readonly path?: string;
+  /** Whether the message begins with the path. */
+  readonly isNamed?: boolean;
+}
+
 /** A failure that follows from the module and its input alone. Running it on another node would not help. */
-export class ModuleFailure extends NineError {}
+export class ModuleFailure extends NineError {
+  constructor(errno: number, readonly reason: string, readonly culprit: Culprit = { trail: [] }) {
+    super(errno, culprit.isNamed && culprit.path ? `${culprit.path}: ${reason}` : reason);
+  }
+
+  /** As the failure of an output that reads the failed one, which is at `path`. */
+  ofInput(path: string, index?: number): ModuleFailure {
+    return new ModuleFailure(this.errno, this.reason, {
+      trail: index === undefined ? [] : [index, ...this.culprit.trail],
+      path: this.culprit.path ?? path,
+      isNamed: true,
+    });
+  }
+}
+
+/** A module blames one of `count` files by a last line that begins like `Input 2 of 3: `. */
+export function culpritOf(stderr: Uint8Array, count: number): Culprit {
+  const lastLine = new TextDecoder().decode(stderr).trimEnd().split("\n").at(-1)!;
+  const [, number, total] = /^Input ([1-9]\d*) of (\d+): /.exec(lastLine)?.map(Number) ?? [];
+  return { trail: count > 1 && total === count && number <= count ? [number - 1] : [] };
+}

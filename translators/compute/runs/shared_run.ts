@@ -61,6 +61,10 @@ export class SharedRun {
     return !this.#result && !this.#failure;
   }
 
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
   /** Whether it failed for a reason specific to the first user: module suspended, queue full, or quota exceeded. */
   get isRefused(): boolean {
     if (this.#failure === undefined) return false;

@@ -43,9 +43,12 @@ export class ServedJobs {
         const isCached = evaluation.stages.every(({ from }) => from === "cache");
         return { kind: "result", about: summaryOf(evaluation, result), isCached };
       } catch (thrown) {
-        const reason = reasonOf(thrown).slice(0, REASON_CHARS_MAX);
+        const reason = (thrown instanceof ModuleFailure ? thrown.reason : reasonOf(thrown)).slice(
+          0,
+          REASON_CHARS_MAX,
+        );
         return thrown instanceof ModuleFailure
-          ? { kind: "failed", errno: thrown.errno, reason }
+          ? { kind: "failed", errno: thrown.errno, reason, trail: [...thrown.culprit.trail] }
           : { kind: "declined", reason };
       }
     };

@@ -4,6 +4,7 @@ import type { Module } from "../../library/mod.ts";
 import { LastBlock } from "./last_block.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Asking } from "../asking.ts";
+import { ModuleFailure } from "../runs/module_failure.ts";
 import type { RunStage } from "../runs/steps.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput, textInput } from "../inputs/input.ts";
@@ -74,7 +75,9 @@ export class Tree {
   async use<T>(call: Call, act: (open: OpenTree, asking: Asking) => Later<T>): Promise<T> {
     const outer = Asking.of(call);
     if (outer) {
-      const open = await this.open(outer.asking, call, outer.start);
+      const open = await this.open(outer.asking, call, outer.start).catch((thrown) => {
+        throw thrown instanceof ModuleFailure ? thrown.ofInput(this.source.path) : thrown;
+      });
       if (!open) throw NOT_LISTED;
       return await act(open, outer.asking);
     }
