@@ -216,7 +216,9 @@ async function invite({ forward }: Mesh): Promise<void> {
       "p",
       { class: "muted" },
       `Whoever has it can add one node until ${timeText(made.expires)}.`,
-      forward !== undefined && ` From another network, forward TCP port ${forward} to this machine first, add mesh: {announce: ["tcp!HOST!${forward}"]} to lux9.yaml ` + "with the router's public address or name as HOST, run lux9 apply, and invite again.",
+      forward !== undefined &&
+        ` From another network, forward TCP port ${forward} to this machine first, add mesh: {announce: ["tcp!HOST!${forward}"]} to lux9.yaml ` +
+          "with the router's public address or name as HOST, run lux9 apply, and invite again.",
       role.value === "vault" &&
         [" When it has joined, ", h("code", {}, "lux9 vault add VOLUME NODE"), " stores a volume there."],
     ),
