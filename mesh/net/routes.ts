@@ -1,5 +1,5 @@
 import { stretched } from "../../lib/time/slowdown.ts";
-import { Errno, errnoOf, formatAddress, NineError } from "../../9p/mod.ts";
+import { Errno, errnoOf, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
 import { firstOf } from "../../lib/async/first_of.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -86,6 +86,7 @@ export class Routes {
     else if (link || old.link(key)) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
     else ways = isBehind ? [linkFirst, direct] : [direct, linkFirst];
     const stream = await this.#race(key, ways, signal);
+    if (path && stream.isRelayed) void punched.closeStalled(key);
     if (isCopy && stream.isRelayed) punched.moveCopy(contact, stream);
     // A neighbour's link looks for a direct route by itself.
     if (!isOverTcp(stream) && !contact.isWanted) this.#lookForDirect(key);
@@ -185,9 +186,13 @@ export class Routes {
       throw new NineError("EHOSTUNREACH", `No address of ${key.slice(0, 8)} is known`);
     }
     const late = AbortSignal.timeout(stretched(DIAL_MS));
+    const reasons: string[] = [];
     try {
-      const dials = addresses.map((address) => (signal: AbortSignal) =>
-        dialDirect(identity, address, key, kind, signal)
+      const dials = addresses.map((address, i) => (signal: AbortSignal) =>
+        dialDirect(identity, address, key, kind, signal).catch((thrown) => {
+          if (!signal.aborted) reasons[i] = reasonOf(thrown);
+          throw thrown;
+        })
       );
       const stream = await firstOf(dials, stretched(STAGGER_MS), this.#within(signal, late));
       book.worked(key, stream.address);
@@ -195,6 +200,10 @@ export class Routes {
     } catch (thrown) {
       signal?.throwIfAborted();
       this.#check(key, kind);
+      // An invitation's first address is a private one, whose failure would hide a mistyped name or a closed port.
+      if (kind === "join" && thrown !== late.reason) {
+        throw new NineError(errnoOf(thrown), reasons.filter(Boolean).join("; ") || reasonOf(thrown));
+      }
       if (thrown !== late.reason) throw thrown;
       throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} did not answer within ${DIAL_MS} ms`);
     }

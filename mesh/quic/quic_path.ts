@@ -7,6 +7,8 @@ import { QuicStream } from "./quic_stream.ts";
 
 /** How long a new stream has to name its kind. */
 const KIND_MS = 10_000;
+/** As long as QUIC waits for a silent end. */
+const PROBE_MS = 8000;
 
 /** A QUIC connection whose ends have both proven their keys. Either end opens streams on it. */
 export class QuicPath {
@@ -14,6 +16,7 @@ export class QuicPath {
   readonly ended: Promise<void>;
   readonly #streams = new Set<MemberStream>();
   #usedAt = performance.now();
+  #probing: Promise<boolean> | undefined;
 
   /** `address` is the other end's, `udp!host!port`. */
   constructor(
@@ -47,6 +50,19 @@ export class QuicPath {
       stream.close();
       throw thrown;
     }
+  }
+
+  /** Whether neither a new stream nor any other gets a byte for a while. Keep-alives are small, and may pass where data does not. */
+  isStalled(): Promise<boolean> {
+    return this.#probing ??= this.#probe().finally(() => this.#probing = undefined);
+  }
+
+  async #probe(): Promise<boolean> {
+    const start = performance.now();
+    const late = AbortSignal.timeout(stretched(PROBE_MS));
+    const others = [...this.#streams];
+    await this.open("try", late).then((stream) => stream.close(), () => {});
+    return late.aborted && others.every(({ heardAt }) => heardAt <= start);
   }
 
   close(): void {

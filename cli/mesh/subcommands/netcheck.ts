@@ -35,7 +35,10 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
     const { reachable, unreachable, untried, forward, relays, relayed = [], upnp }: NetCheck = JSON.parse(
       text,
     );
-    const { yggdrasil, members } = await meshStatusOf(tree);
+    const { yggdrasil, members, state } = await meshStatusOf(tree);
+    if (state === "removed") {
+      return print("This node is removed from the mesh: lux9 join with a new invitation brings it back");
+    }
     const kindOf = (address: string) =>
       address === upnp?.address
         ? ` (mapped by the router ${upnp.router})`

@@ -70,6 +70,13 @@ export class PunchedPaths {
     if (!this.#attempts.get(contact)?.failures) await within(FIRST_PUNCH_MS, this.#punch(contact));
   }
 
+  /** Closes a member's paths if the one in use has stalled. The older ones cross the same routers. */
+  async closeStalled(key: Key): Promise<void> {
+    const paths = [...this.#paths.get(key) ?? []];
+    if (!await paths.at(-1)?.isStalled()) return;
+    for (const path of paths) path.close();
+  }
+
   /** Earlier failures say nothing any more: the member's link or addresses are new. */
   retry(key: Key): void {
     const contact = this.#contacts.get(key);

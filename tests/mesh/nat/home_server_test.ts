@@ -22,7 +22,8 @@ interopTest(
     const { network } = lab;
     const hosts = `${network.folder}/hosts`;
     await Deno.writeTextFile(hosts, "127.0.0.1 localhost\n11.0.0.1 home.example.org\n");
-    const named = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', hosts];
+    const script = 'mount --bind "$0" /etc/hosts; mount --bind /dev/null /etc/resolv.conf; exec "$@"';
+    const named = ["unshare", "--mount", "sh", "-ec", script, hosts];
     for (const [i, name] of ["server", "laptop", "guest"].entries()) {
       for (const host of [name, `r${name}`]) await network.add(host);
       await makePublic(network, `r${name}`, i + 1);
@@ -49,6 +50,9 @@ interopTest(
       (await server.try("invite")).err,
     )!;
     await shellOn(network, "rserver", FORWARD, port);
+    await apply(yaml.replace("HOST", "typo.example.org"));
+    const mistyped = await laptop.try("join", (await server.run("invite")).trim());
+    assert.match(mistyped.err, /typo\.example\.org!\d+: /, "each address has its reason");
     await apply(yaml);
     await laptop.run("join", (await server.run("invite", "--role", "admin")).trim(), "--name", "laptop");
     await until(
@@ -80,5 +84,13 @@ interopTest(
     await guest.run("mesh", "resume");
     await expect("direct");
     await ping();
+
+    await server.run("mesh", "revoke", "guest");
+    await until(
+      "guest knows of its removal",
+      async () => (await guest.status()).state === "removed",
+      WAIT_MS,
+    );
+    assert.match(await guest.run("mesh", "netcheck"), /^This node is removed/);
   },
 );

@@ -41,6 +41,17 @@ interopTest(
     await expect("two ordinary NATs", /^direct udp!11\.0\.0\.2!/);
     assert.match(await alpha.run("mesh", "status"), /beta .*direct, udp!11\.0\.0\.2!/);
 
+    // Keep-alives pass, so QUIC never times out.
+    await alpha.run("mesh", "allow", "beta", "/data");
+    await route(network, "r2", { forward: "meta l4proto udp meta length gt 1100 drop" });
+    await beta.try("get", "/n/alpha/data/UDP blocked", `${network.folder}/large`);
+    await until(
+      "a path that drops large packets is given up",
+      async () => await beta.wayTo("alpha") === "relayed",
+      WAIT_MS,
+    );
+    assert.match(await beta.run("mesh", "netcheck"), /alpha is not reached directly/);
+
     await route(network, "r2", { masquerade: "fully-random" });
     await makePublic(network, "r2", 12);
     await expect("one NAT with random ports", /^relayed/);
