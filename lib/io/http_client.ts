@@ -10,6 +10,8 @@ export async function webFetch(url: string | URL, init: RequestInit = {}): Promi
 
 /** Trusts the system's authorities too, as curl does. */
 async function systemClient(): Promise<Deno.HttpClient> {
+  // A process with few permissions gets them by DENO_TLS_CA_STORE.
+  if (Deno.permissions.querySync({ name: "sys" }).state !== "granted") return httpClient();
   const { trustedRoots } = await import("./trusted_roots.ts");
   return httpClient({ caCerts: await trustedRoots("system,mozilla") });
 }
