@@ -86,7 +86,6 @@ export class Routes {
     else if (link || old.link(key)) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
     else ways = isBehind ? [linkFirst, direct] : [direct, linkFirst];
     const stream = await this.#race(key, ways, signal);
-    if (path && stream.isRelayed) void punched.closeStalled(key);
     if (isCopy && stream.isRelayed) punched.moveCopy(contact, stream);
     // A neighbour's link looks for a direct route by itself.
     if (!isOverTcp(stream) && !contact.isWanted) this.#lookForDirect(key);

@@ -1,14 +1,28 @@
 import { onAbort } from "../../lib/async/or_aborted.ts";
+import { within } from "../../lib/async/pause.ts";
 import { stretched } from "../../lib/time/slowdown.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Key } from "../member/mod.ts";
-import { answer, type Incoming, type MemberStream, readKind, requestKind, writeAll } from "../tls/mod.ts";
+import {
+  answer,
+  type Incoming,
+  type MemberStream,
+  readExactly,
+  readKind,
+  requestKind,
+  writeAll,
+} from "../tls/mod.ts";
 import { QuicStream } from "./quic_stream.ts";
 
 /** How long a new stream has to name its kind. */
 const KIND_MS = 10_000;
 /** As long as QUIC waits for a silent end. */
 const PROBE_MS = 8000;
+/** A probe is a stream of the empty kind, with enough zeros to fill a packet. The other end closes it once it has them all. */
+const PROBE = { kind: "", bytes: 1500, sendOrder: 2 };
+/** Fewer bytes cannot have made a large packet. */
+const UNPROBED_BYTES_MAX = 512;
+const PROBE_GAP_MS = 2000;
 
 /** A QUIC connection whose ends have both proven their keys. Either end opens streams on it. */
 export class QuicPath {
@@ -16,7 +30,8 @@ export class QuicPath {
   readonly ended: Promise<void>;
   readonly #streams = new Set<MemberStream>();
   #usedAt = performance.now();
-  #probing: Promise<boolean> | undefined;
+  #unprobedBytes = 0;
+  #probeDueAt = 0;
 
   /** `address` is the other end's, `udp!host!port`. */
   constructor(
@@ -52,17 +67,26 @@ export class QuicPath {
     }
   }
 
-  /** Whether neither a new stream nor any other gets a byte for a while. Keep-alives are small, and may pass where data does not. */
-  isStalled(): Promise<boolean> {
-    return this.#probing ??= this.#probe().finally(() => this.#probing = undefined);
+  /** Only the sender knows that large packets may be stuck, so each end probes its own direction. */
+  get needsProbe(): boolean {
+    return this.#unprobedBytes > UNPROBED_BYTES_MAX && performance.now() >= this.#probeDueAt;
   }
 
-  async #probe(): Promise<boolean> {
-    const start = performance.now();
-    const late = AbortSignal.timeout(stretched(PROBE_MS));
-    const others = [...this.#streams];
-    await this.open("try", late).then((stream) => stream.close(), () => {});
-    return late.aborted && others.every(({ heardAt }) => heardAt <= start);
+  /** Whether full packets fail to arrive. Keep-alives and the opening of a stream are small, and may pass where data does not. */
+  async isStalled(): Promise<boolean> {
+    this.#unprobedBytes = 0;
+    this.#probeDueAt = Infinity;
+    const hasEnded = await within(stretched(PROBE_MS), this.#probe().then(() => true, () => true));
+    this.#probeDueAt = performance.now() + PROBE_GAP_MS;
+    return !hasEnded;
+  }
+
+  async #probe(): Promise<void> {
+    const { sendOrder, bytes } = PROBE;
+    const stream = new QuicStream(await this.conn.createBidirectionalStream({ sendOrder }), this.address);
+    await stream.write(new Uint8Array(1 + bytes));
+    await stream.read(new Uint8Array(1));
+    stream.close();
   }
 
   close(): void {
@@ -82,6 +106,10 @@ export class QuicPath {
     const { judge, take } = this.incoming;
     const kind = await readKind(stream);
     writable.sendOrder = sendOrderOf(kind);
+    if (kind === PROBE.kind) {
+      await readExactly(stream, PROBE.bytes);
+      return stream.close();
+    }
     const refusal = judge(this.key, kind);
     await writeAll(stream, answer(refusal));
     // The member may have been removed while the answer was sent.
@@ -90,7 +118,7 @@ export class QuicPath {
   }
 
   #track(ends: Deno.QuicBidirectionalStream): MemberStream {
-    const stream = new QuicStream(ends, this.address);
+    const stream = new QuicStream(ends, this.address, (count) => this.#unprobedBytes += count);
     this.#streams.add(stream);
     stream.closed.subscribe(() => {
       this.#streams.delete(stream);
@@ -102,5 +130,6 @@ export class QuicPath {
 
 /** Copies of volumes give way to all other streams. */
 function sendOrderOf(kind: string): number {
+  if (kind === PROBE.kind) return PROBE.sendOrder;
   return kind.startsWith("sync ") ? 0 : 1;
 }

@@ -13,7 +13,11 @@ export class QuicStream implements MemberStream {
   /** Fails the writes that wait for a reader which has stopped reading. */
   readonly #waiting = new Set<(reason: unknown) => void>();
 
-  constructor({ readable, writable }: Deno.QuicBidirectionalStream, readonly address: string) {
+  constructor(
+    { readable, writable }: Deno.QuicBidirectionalStream,
+    readonly address: string,
+    readonly onWrite?: (count: number) => void,
+  ) {
     this.#reader = readable.getReader();
     this.#writer = writable.getWriter();
   }
@@ -42,6 +46,7 @@ export class QuicStream implements MemberStream {
   async write(bytes: Uint8Array): Promise<number> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#waiting.add(reject);
+    this.onWrite?.(bytes.length);
     try {
       // A copy, as the caller may use its buffer again after a close, while Deno still sends from it.
       this.#writer.write(new Uint8Array(bytes)).then(resolve, reject);

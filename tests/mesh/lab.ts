@@ -160,7 +160,11 @@ export class Lab implements AsyncDisposable {
 
   /** Takes a copy of `/data`, which the node hears of soon after it has joined. */
   async subscribe(node: LabNode): Promise<void> {
-    await until(`${node.name} hears of the volume`, async () => (await node.status()).volumes.length > 0);
+    await until(
+      `${node.name} hears of the volume`,
+      async () => (await node.status()).volumes.length > 0,
+      30_000,
+    );
     await node.run("subscribe", "data");
   }
 

@@ -70,13 +70,6 @@ export class PunchedPaths {
     if (!this.#attempts.get(contact)?.failures) await within(FIRST_PUNCH_MS, this.#punch(contact));
   }
 
-  /** Closes a member's paths if the one in use has stalled. The older ones cross the same routers. */
-  async closeStalled(key: Key): Promise<void> {
-    const paths = [...this.#paths.get(key) ?? []];
-    if (!await paths.at(-1)?.isStalled()) return;
-    for (const path of paths) path.close();
-  }
-
   /** Earlier failures say nothing any more: the member's link or addresses are new. */
   retry(key: Key): void {
     const contact = this.#contacts.get(key);
@@ -87,7 +80,13 @@ export class PunchedPaths {
   /** Punches now, and returns why members stay relayed. */
   async check(): Promise<{ key: Key; reason: string }[]> {
     const relayed = () => [...this.#contacts.values()].filter((contact) => this.#needsPath(contact));
-    await Promise.all(relayed().map((contact) => this.#punch(contact)));
+    await Promise.all(
+      relayed().map(async (contact) => {
+        // A punch that is running may have begun in another network, or before the user mended the router.
+        await this.#attempts.get(contact)?.running;
+        await this.#punch(contact);
+      }),
+    );
     return relayed().map((contact) => ({
       key: contact.key,
       reason: this.#obstacle(contact) ?? this.#attempts.get(contact)?.reason ??
@@ -112,8 +111,15 @@ export class PunchedPaths {
       for (const path of !isKept ? paths : chooses ? paths.slice(0, -1) : []) {
         if (!contact || path.idleMs > IDLE_MS) path.close();
       }
+      for (const path of paths) if (path.needsProbe) void this.#closeIfStalled(path, [...paths]);
     }
     this.#closeCopies();
+  }
+
+  /** The member's other paths cross the same routers. */
+  async #closeIfStalled(probed: QuicPath, paths: readonly QuicPath[]): Promise<void> {
+    if (!await probed.isStalled()) return;
+    for (const path of paths) path.close();
   }
 
   #closeCopies(): void {

@@ -42,12 +42,11 @@ interopTest(
     assert.match(await alpha.run("mesh", "status"), /beta .*direct, udp!11\.0\.0\.2!/);
 
     // Keep-alives pass, so QUIC never times out.
-    await alpha.run("mesh", "allow", "beta", "/data");
     await route(network, "r2", { forward: "meta l4proto udp meta length gt 1100 drop" });
-    await beta.try("get", "/n/alpha/data/UDP blocked", `${network.folder}/large`);
+    assert.ok(await copy("large packets dropped") >= 1);
     await until(
-      "a path that drops large packets is given up",
-      async () => await beta.wayTo("alpha") === "relayed",
+      "both ends give up a path that drops large packets",
+      async () => await beta.wayTo("alpha") === "relayed" && await alpha.wayTo("beta") === "relayed",
       WAIT_MS,
     );
     assert.match(await beta.run("mesh", "netcheck"), /alpha is not reached directly/);
@@ -61,10 +60,11 @@ interopTest(
     await addIPv6(network, "beta", "r2", 2, 1);
     await expect("IPv6 with firewalls", /^direct udp!2001:db8:2::2!/);
 
+    // beta leaves first: a late packet of an earlier punch would take its outer port for the old inner address.
+    await moveBehind(network, "beta", "inner", 4);
     for (const router of ["r2", "inner"]) await route(network, router);
     await makePublic(network, "r2", 22);
     await moveBehind(network, "inner", "r2", 3);
-    await moveBehind(network, "beta", "inner", 4);
     await expect("a double NAT", /^direct udp!11\.0\.0\.22!/);
 
     await moveBehind(network, "beta", "r1", 5);
@@ -77,20 +77,7 @@ interopTest(
         const member = (await alpha.status()).members.find(({ name }) => name === "beta");
         return wanted.test(`${member?.way} ${member?.address}`);
       }, WAIT_MS);
-      const [bytes, sent, got] = [
-        randomBytes(COPY_BYTES),
-        `${network.folder}/sent`,
-        `${network.folder}/${pair}`,
-      ];
-      await Deno.writeFile(sent, bytes);
-      const before = await network.receivedBytes("relay");
-      await alpha.run("put", sent, `/data/${pair}`);
-      await until(`${pair}: the copy arrives`, async () => {
-        await Deno.remove(got).catch(() => {});
-        return (await beta.try("get", `/data/${pair}`, got)).code === 0 &&
-          bytes.equals(await Deno.readFile(got));
-      }, WAIT_MS);
-      const share = (await network.receivedBytes("relay") - before) / COPY_BYTES;
+      const share = await copy(pair);
       console.log(
         `  ${pair}: a route after ${Math.round(waitedMs)} ms, ${(100 * share).toFixed(2)} % at the relay`,
       );
@@ -98,6 +85,21 @@ interopTest(
         wanted.test("relayed") ? share >= 1 : share < 0.05,
         `${pair}: ${share} of the copy at the relay`,
       );
+    }
+
+    /** Syncs a file from alpha to beta, and returns the relay's share of it. */
+    async function copy(pair: string): Promise<number> {
+      const [bytes, sent] = [randomBytes(COPY_BYTES), `${network.folder}/sent`];
+      await Deno.writeFile(sent, bytes);
+      const before = await network.receivedBytes("relay");
+      await alpha.run("put", sent, `/data/${pair}`);
+      await using tree = await beta.tree();
+      await until(
+        `${pair}: the copy arrives`,
+        () => tree.readFile(`/data/${pair}`).then((got) => bytes.equals(got), () => false),
+        WAIT_MS,
+      );
+      return (await network.receivedBytes("relay") - before) / COPY_BYTES;
     }
   },
 );
