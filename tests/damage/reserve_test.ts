@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
+import { pause } from "../../lib/async/pause.ts";
 import { AuditLog } from "../../node/audit/mod.ts";
 import { ClonedPacks } from "../../state/clone/cloned_packs.ts";
 import { realDisk, roomAt } from "../../state/disk/mod.ts";
@@ -159,7 +160,11 @@ Deno.test("gc and purge free many small files on a disk without a free block, wh
     await disk.close();
     disk.fill();
     await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
-    for (const name of names.slice(10)) await disk.remove(name);
+    for (const name of names.slice(10)) {
+      await disk.remove(name);
+      // At the pace of a real client, the index competes with the log for room.
+      await pause(3);
+    }
     await free(disk);
     assert.ok(disk.available > 5 * MIB, `${disk.available} bytes are free`);
     disk.checkFiles();

@@ -8,12 +8,14 @@ const BYTES_MAX = 4 * 1024 * 1024;
 const PORTIONS = 8;
 /** How many portions each purpose leaves: applying removals must not take the room for freeing their space. */
 const PORTIONS_LEFT = { applying: 4, removing: 3, freeing: 0 } as const;
+/** The log gets its portion block by block, or the index would take the rest of it, and removing would end early. */
+const BLOCK_BYTES = 4096;
 
 /** Opening a volume counts as freeing, which cannot begin without it. */
 export type Purpose = keyof typeof PORTIONS_LEFT;
 
 /**
- * An empty file that holds allocated blocks. Other programs ignore the reserve, but opening a volume,
+ * A file that only holds allocated blocks. Other programs ignore the reserve, but opening a volume,
  * removing a file and freeing space all need to write a little. On a disk without a free block, they get
  * their room from here.
  */
@@ -38,20 +40,30 @@ export class Ballast {
     if (available < this.#bytes / PORTIONS) this.release(purpose);
   }
 
-  /** Gives a portion back. False if none is left for that purpose. */
+  /** Gives some room back. False if none is left for that purpose. */
   release(purpose: Purpose): boolean {
-    if (Math.round(this.#held / this.#bytes * PORTIONS) <= PORTIONS_LEFT[purpose]) return false;
-    this.#hold(Math.max(0, Math.floor(this.#held - this.#bytes / PORTIONS)));
+    const portion = this.#bytes / PORTIONS;
+    const step = purpose === "removing" ? BLOCK_BYTES : portion;
+    if (this.#held - PORTIONS_LEFT[purpose] * portion < step / 2) return false;
+    this.#hold(Math.max(0, Math.floor(this.#held - step)));
     return true;
   }
 
   #hold(bytes: number): void {
+    const before = this.#held;
     this.#held = 0;
     try {
       const file = this.#disk.open(BALLAST, { create: true });
       try {
-        file.truncate(0);
-        if (bytes > 0 && file.allocate?.(bytes)) this.#held = bytes;
+        if (bytes < before) {
+          // Frees only the end. If all blocks were free for a moment, another writer could take them.
+          file.truncate(before);
+          file.truncate(bytes);
+        } else {
+          file.truncate(0);
+          if (!file.allocate?.(bytes)) return;
+        }
+        this.#held = bytes;
       } finally {
         file.close();
       }

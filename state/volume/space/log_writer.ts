@@ -64,7 +64,7 @@ export class LogWriter {
       return this.#log.append(type, payload);
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOSPC || !this.#space.release("removing")) throw thrown;
-      return this.#log.append(type, payload);
+      return this.#appendSmall(type, payload);
     }
   }
 
