@@ -5,8 +5,9 @@ import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
 import type { Source } from "../writing.ts";
 import { dropInherited, keepAll } from "./keep.ts";
-import { join, type Listed, listTree } from "./listed.ts";
+import { besidePath, join, type Listed, listTree } from "./listed.ts";
 import { FIRST_BYTES, overwrite } from "./overwrite.ts";
+import { replaceLarge } from "./replace_large.ts";
 import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
 import { isLinkTo, isSamePlace, type Place } from "./same.ts";
 import { Slots } from "../../../lib/async/slots.ts";
@@ -368,7 +369,7 @@ class Copy {
     if (now.size !== size || now.mtime.sec !== mtime.sec || now.mtime.nsec !== mtime.nsec) onChanged(path);
   }
 
-  #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
+  async #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
     const fill = (made: CopySink, begun: Source) => this.#write(made, begun, below, attr);
     const keep = async (made: CopySink) => {
       if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
@@ -379,7 +380,8 @@ class Copy {
     const { size, isSparse } = attr;
     const { isRemote = false } = this.source.side;
     const overwriting = { source, size, isSparse, isRemote, fill, keep, signal };
-    return overwrite({ side: { ...side, empty }, path: to }, old, overwriting);
+    const target = { side: { ...side, empty }, path: to };
+    if (!await replaceLarge(target, old, overwriting)) await overwrite(target, old, overwriting);
   }
 
   /** Removes a new file that is not whole, and throws the reason. */
@@ -417,8 +419,7 @@ class Copy {
   /** Creates a file under a temporary name and renames it over the target, so that the name always exists. */
   async #beside(to: string, make: (path: string) => Promise<void>): Promise<void> {
     const { side } = this.target;
-    const { dir } = splitPath(to);
-    const path = join(dir, `/.lux9-${crypto.randomUUID().slice(0, 8)}`);
+    const path = besidePath(to);
     try {
       await make(path);
       await side.rename(path, to, this.options.signal);

@@ -1,3 +1,4 @@
+import { splitPath } from "../path.ts";
 import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { CopySide } from "./side.ts";
@@ -77,4 +78,9 @@ function loop(): NineError {
     "ELOOP",
     "Skipped: it is one of the directories above it, and copying it would never end",
   );
+}
+
+/** A temporary name in the file's directory. */
+export function besidePath(path: string): string {
+  return join(splitPath(path).dir, `/.lux9-${crypto.randomUUID().slice(0, 8)}`);
 }

@@ -10,7 +10,7 @@ export const FIRST_BYTES = 512 * 1024;
 /** A stream that pauses for longer is written while it comes. */
 const PAUSE_MS_MAX = 100;
 /** Limits the precaution against a failing source, as the temporary folder may be in memory. */
-const SAVED_BYTES_MAX = 256 * 1024 * 1024;
+export const SAVED_BYTES_MAX = 256 * 1024 * 1024;
 const NO_ROOM: ReadonlySet<number> = new Set([Errno.EDQUOT, Errno.ENOSPC, Errno.EFBIG]);
 
 export interface Overwriting {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { readdirSync } from "node:fs";
 import { NineError } from "../../../os/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { served } from "../_served.ts";
@@ -61,6 +62,25 @@ Deno.test("a copy of a large file that is disturbed midway", async (t) => {
         await copyTree(target, here.at("/top/seen"));
         assert.equal(here.text("seen").slice(0, 20), "precious");
       }
+    });
+  }
+
+  for (const isLinked of [false, true]) {
+    await t.step(`keeps a file above 256 MiB${isLinked ? " with two names" : ""}`, async () => {
+      const [path, target] = [`${here.folder}/huge`, here.at("/top/huge")];
+      Deno.writeTextFileSync(path, "precious", { mode: 0o640 });
+      Deno.truncateSync(path, 2 ** 28 + 1);
+      if (isLinked) Deno.linkSync(path, `${path}.link`);
+      const names = readdirSync(here.folder).sort();
+      const stop = new AbortController();
+      for (const event of [fail, () => stop.abort()]) {
+        await assert.rejects(copyTree(midway(large, event), target, { signal: stop.signal }));
+        assert.equal(Deno.statSync(path).size, 2 ** 28 + 1);
+      }
+      await copyTree(large, target, { preserve: "mode" });
+      assert.ok(here.text(isLinked ? "huge.link" : "huge") === here.text("large"));
+      assert.equal(Deno.statSync(path).mode! & 0o777, 0o640);
+      assert.deepEqual(readdirSync(here.folder).sort(), names);
     });
   }
 

@@ -92,6 +92,10 @@ export function serverSide(server: Server, call: Call): CopySide {
     },
     readlink: async (path) => await server.readlink!(await walk(path), call),
     file: held,
+    async diskFreeBytes(path) {
+      const space = await walk(path).then((node) => server.statfs?.(node, call)).catch(() => undefined);
+      return space && space.bavail * space.bsize;
+    },
 
     async create(path, mode) {
       const { dir, name } = splitPath(path);

@@ -101,6 +101,8 @@ export interface CopySide {
   file(path: string, follow?: boolean, signal?: AbortSignal): Promise<CopyFile>;
   /** By how many bytes the file may surely grow; undefined where its server does not say. */
   freeBytes?(path: string, signal?: AbortSignal): Promise<number | undefined>;
+  /** The free bytes of the file's disk, for a side that cannot see quotas. */
+  diskFreeBytes?(path: string): Promise<number | undefined>;
   /** How many bytes of new contents the file's disk can take, where history keeps the old ones; else undefined. */
   freeBesideHistory?(path: string, signal?: AbortSignal): Promise<number | undefined>;
   /** Whether a recipe makes the file. */
