@@ -2,6 +2,7 @@
 import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { unless } from "../../os/mod.ts";
+import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { visible } from "../output.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 
@@ -17,7 +18,8 @@ export async function explainRefusal(
   node: string,
   thrown: unknown,
 ): Promise<{ isSelf: boolean; explained: NineError }> {
-  const { node: self, members } = await meshStatusOf(tree);
+  const mesh = await meshStatusOf(tree);
+  const { node: self, members } = mesh;
   const member = members.find(({ name }) => name === node);
   const errno = errnoOf(thrown);
   const reason = member === undefined
@@ -29,7 +31,7 @@ export async function explainRefusal(
     : errno === Errno.EAGAIN
     ? `You have too many jobs on ${node}: see lux9 cpu ${node} --jobs`
     : `${node} cannot run programs now (${reasonOf(thrown)}). On ${node}, lux9 status says why`;
-  return { isSelf: node === self, explained: new NineError(errno, reason) };
+  return { isSelf: node === self, explained: new NineError(errno, whyUnconnected(mesh) ?? reason) };
 }
 
 export async function withLoggedReason(tree: Tree, path: string, thrown: unknown): Promise<NineError> {

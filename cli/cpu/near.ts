@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
+import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { visible } from "../output.ts";
 import { meshStatusOf } from "./explain.ts";
 import type { Target } from "./remote_job.ts";
@@ -33,7 +34,7 @@ export async function nodesNear(tree: Tree, given: string): Promise<Target[]> {
   const names = holders.map(({ node }) => node).join(", ") || "none";
   throw new NineError(
     "EHOSTUNREACH",
-    visible(
+    whyUnconnected(mesh) ?? visible(
       `No node that holds ${path} (${names}) is there and runs programs for ${mesh.node}. ` +
         `On one of them: lux9 mesh allow ${mesh.node} --cpu`,
     ),
@@ -47,7 +48,7 @@ function busyness({ cores, load, running }: Load): number {
 
 /** A path is held by the nodes with all contents of its shared volume, or by the node below whose `/n/NODE` it is. */
 function holdersOf(
-  { node: self, volumes }: Pick<MeshStatus, "node" | "volumes">,
+  { node: self, volumes, state }: Pick<MeshStatus, "node" | "volumes" | "state">,
   path: string,
 ): Target[] {
   const [top, node, ...rest] = namesOf(path);
@@ -58,7 +59,10 @@ function holdersOf(
   if (found === undefined) {
     throw new NineError(
       "ENOENT",
-      `${visible(path)} is neither in a shared volume nor below /n/NODE: lux9 mesh status lists the volumes`,
+      whyUnconnected({ state }) ??
+        `${
+          visible(path)
+        } is neither in a shared volume nor below /n/NODE: lux9 mesh status lists the volumes`,
     );
   }
   const { shared: { volume, holders, here, access }, at } = found;

@@ -6,6 +6,7 @@ import { Exit } from "../exit.ts";
 import { addressText, Forwarder } from "./forwarder.ts";
 import { Explained, type HostAndPort, reasonAt } from "./remote_net.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 
@@ -84,8 +85,10 @@ function listenOn(at: HostAndPort): Deno.TcpListener {
 }
 
 async function whyRefused(tree: Tree, via: string, right: string, thrown: unknown): Promise<string> {
-  const { members } = await meshStatusOf(tree);
-  const self = members.find(({ way }) => way === "self")!.name;
+  const mesh = await meshStatusOf(tree);
+  const unconnected = whyUnconnected(mesh);
+  if (unconnected) return unconnected;
+  const { node: self, members } = mesh;
   if (via === self || !members.some(({ name }) => name === via)) {
     return visible(`${via} is no other node of the mesh: lux9 mesh peers lists them`);
   }

@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { pause, within } from "../../lib/async/pause.ts";
 import { Slots } from "../../lib/async/slots.ts";
-import { backOffMs, reasonOf } from "../../os/mod.ts";
+import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { note, visible, warn } from "../output.ts";
 import { NodeCarrier } from "./node_carrier.ts";
@@ -89,8 +89,11 @@ export class Forwarder {
       } catch (thrown) {
         release();
         this.#warn(`${addressText(at)} on ${this.node}: ${this.#reason(thrown)}`);
-        await announced?.[Symbol.asyncDispose]();
-        announced = undefined;
+        // An outage fails the wait for a caller, but the open `ctl` outlasts it, and holds the port.
+        if (errnoOf(thrown) !== Errno.ENOTCONN || !await announced?.isHeld()) {
+          await announced?.[Symbol.asyncDispose]();
+          announced = undefined;
+        }
         await pause(backOffMs(RETRY, ++failures));
       }
     }

@@ -21,6 +21,8 @@ export interface Conversation extends AsyncDisposable {
 export interface Announced extends AsyncDisposable {
   readonly port: number;
   accept(): Promise<Conversation>;
+  /** Whether the port is still held. Waits while the node is silent. */
+  isHeld(): Promise<boolean>;
 }
 
 /** An error whose message is meant for the user. */
@@ -65,6 +67,7 @@ export class RemoteNet {
         });
         return await this.#conversation(called);
       },
+      isHeld: () => textOf(ctl).then((now) => now === number, () => false),
       [Symbol.asyncDispose]: () => kept.disposeAsync(),
     };
   }

@@ -25,13 +25,15 @@ interopTest(
     const { network, nodes: [alpha, beta] } = lab;
     const work = `${network.folder}/work`;
     await Deno.mkdir(work);
-    await beta.run("mesh", "allow", "alpha", "--cpu", "--net", "127.0.0.1:22");
+    await beta.run("mesh", "allow", "alpha", "--cpu", "--net", "127.0.0.1:22", "--listen", "127.0.0.1:9000");
     await beta.run("mesh", "allow", "alpha", "/data", "--write");
     const start = (...words: string[]) => new Background([...network.on("alpha"), ...words]);
     const lux9 = [alpha.launcher, "--home", alpha.home];
     await using sshd = await startSshd(network.folder, "127.0.0.1:22", network.on("beta"));
     await using forward = start(...lux9, "forward", "2222", "--via", "beta", "127.0.0.1:22");
     await forward.says(/Forwarding/);
+    await using reverse = start(...lux9, "forward", "9000", "--via", "beta", "127.0.0.1:2222", "--reverse");
+    await reverse.says(/Forwarding/);
     await using ssh = start(
       "sh",
       "-c",
@@ -92,6 +94,32 @@ interopTest(
       await appended.close();
       assert.equal(await here.readText("/n/beta/data/appended"), "xxxx");
       await assert.rejects(there.stat("/data/new"), { code: "ENOENT" });
+    });
+
+    await t.step("the reverse port was never given up", async () => {
+      const call = ["ssh", "-q", ...sshd.options, "-p", "9000", "127.0.0.1", "echo back"];
+      await using caller = new Background([...network.on("beta"), ...call]);
+      await caller.says(/back/);
+      assert.doesNotMatch(reverse.text, /listens on .* again/);
+    });
+
+    await t.step("a paused or removed node says that the cause is its own", async () => {
+      const commands = [
+        "cpu alpha -- true",
+        "cpu --near /n/alpha/data -- true",
+        "forward 0 --via alpha localhost:22",
+        "mesh ping alpha",
+      ];
+      const allSay = async (advice: RegExp) => {
+        for (const line of commands) assert.match((await beta.try(...line.split(" "))).err, advice, line);
+      };
+      await beta.run("mesh", "pause");
+      await allSay(/lux9 mesh resume/);
+      await beta.run("mesh", "resume");
+      await lab.allMeet(60_000);
+      await alpha.run("mesh", "revoke", "beta");
+      await until("beta knows of its removal", async () => (await beta.status()).state === "removed", 60_000);
+      await allSay(/This node is removed from the mesh/);
     });
   },
 );

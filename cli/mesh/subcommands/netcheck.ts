@@ -1,6 +1,7 @@
 import type { Command } from "../../command_line/command.ts";
 import { forwardAdvice } from "../forward_advice.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
@@ -36,9 +37,8 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
       text,
     );
     const { yggdrasil, members, state } = await meshStatusOf(tree);
-    if (state === "removed") {
-      return print("This node is removed from the mesh: lux9 join with a new invitation brings it back");
-    }
+    const unconnected = whyUnconnected({ state });
+    if (unconnected) return print(unconnected);
     const kindOf = (address: string) =>
       address === upnp?.address
         ? ` (mapped by the router ${upnp.router})`

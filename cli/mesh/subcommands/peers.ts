@@ -1,8 +1,9 @@
 import type { Command } from "../../command_line/command.ts";
-import { readMesh } from "../order_mesh.ts";
+import { meshStatusOf, readMesh } from "../order_mesh.ts";
 import { peerRow } from "../peer_row.ts";
+import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print, printJson, printTable } from "../../output.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 import type { MemberStatus } from "../../../services/mesh/mod.ts";
 
@@ -18,6 +19,8 @@ async function peers({ json, ...where }: WhereAndJson): Promise<void> {
     const members: MemberStatus[] = JSON.parse(await readMesh(tree, "members.json"));
     const others = members.filter(({ way }) => way !== "self");
     if (json) return printJson(others);
+    const unconnected = whyUnconnected(await meshStatusOf(tree));
+    if (unconnected) note(unconnected);
     if (others.length === 0) return print("This node is alone in its mesh: lux9 invite lets another one in");
     printTable(others.map(peerRow));
   });

@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "commander";
 import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
 import { print, printJsonLine, visible } from "../../output.ts";
@@ -24,7 +25,9 @@ export function definePing(command: Command): void {
 
 async function ping(node: string, { count, json, ...where }: Options): Promise<void> {
   await withMesh(where, async (tree) => {
-    const { members } = await meshStatusOf(tree);
+    const { members, state } = await meshStatusOf(tree);
+    const unconnected = whyUnconnected({ state });
+    if (unconnected) throw new Exit("failed", unconnected);
     if (!members.some(({ name }) => name === node)) {
       const names = members.map(({ name }) => name).join(", ");
       throw new Exit("failed", `The mesh has no node ${visible(node)}; it has ${names}`);
