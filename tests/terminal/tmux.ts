@@ -20,7 +20,10 @@ export class Terminal implements AsyncDisposable {
     ];
     const command = new Deno.Command(program, { args, env: { LANG: "C.UTF-8", TMUX: "", ...env } });
     assert.ok((await command.output()).success);
-    return new Terminal(socket);
+    const terminal = new Terminal(socket);
+    // A line that is typed earlier is echoed before the prompt, which then stands in front of the output.
+    await terminal.shows(/\$$/);
+    return terminal;
   }
 
   async tmux(...words: string[]): Promise<string> {
