@@ -4,6 +4,7 @@ import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../node/home/mod.ts";
 import { LUX9_IMPORTS } from "../../sdk/launch/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, shellWord, visible } from "../output.ts";
+import { VERSION } from "../version.ts";
 
 const MAIN = `import { files, NineError } from "lux9";
 
@@ -68,7 +69,11 @@ async function make(name: string, { dir = name }: { dir?: string }): Promise<voi
   const files = {
     "main.ts": MAIN,
     "main_test.ts": TEST,
-    "deno.json": `${JSON.stringify({ imports: LUX9_IMPORTS, exclude: [".lux9/"] }, null, 2)}\n`,
+    // Later updates remove the folder of this version.
+    "deno.json": `${JSON.stringify({ imports: LUX9_IMPORTS, exclude: [".lux9/"] }, null, 2)}\n`.replaceAll(
+      `/versions/${VERSION}/`,
+      "/versions/current/",
+    ),
   };
   for (const [file, text] of Object.entries(files)) {
     await Deno.writeTextFile(`${dir}/${file}`, text, { createNew: true });

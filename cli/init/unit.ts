@@ -36,7 +36,9 @@ export async function unitFor(home: string): Promise<Unit | undefined> {
   if ((await systemctl(unit, "show-environment")).code !== 0) return undefined;
   const isEnabled = exists(path) && (await systemctl(unit, "is-enabled", unit.name)).code === 0;
   const before = exists(path) ? readFileSync(path, "utf8") : MARK;
-  const text = unitText(LAUNCHER, home, before);
+  // The launcher that handed this command to an update: its keeper can go back when that update does not even load.
+  const installed = new RegExp(`^${Deno.pid}:(.*)`, "s").exec(Deno.env.get("LUX9_FOLLOWED") ?? "")?.[1];
+  const text = unitText(installed ?? LAUNCHER, home, before);
   return { ...unit, isEnabled, ...before.startsWith(MARK) && before !== text && { text } };
 }
 

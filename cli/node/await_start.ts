@@ -1,10 +1,19 @@
-import { isInMesh, versionsFolder } from "../../node/home/mod.ts";
+import { Tree } from "../../9p/mod.ts";
+import { processClaim } from "../../node/users/mod.ts";
+import { SERVICE_KEYS } from "../../services/declared.ts";
+import { isInMesh, socketOf, versionsFolder } from "../../node/home/mod.ts";
 import { loadMesh } from "../../services/mod.ts";
-import { unless } from "../../os/mod.ts";
-import { KeeperLink } from "../../node/releases/versions/mod.ts";
+import { exists, reasonOf, unless } from "../../os/mod.ts";
+import { KeeperLink, Starts, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
+import { warn } from "../output.ts";
 import { VERSION } from "../version.ts";
+
+const loadProbe = (): Promise<typeof import("../../services/update/probe_parts.ts")> =>
+  import(import.meta.resolve("../../services/update/probe_parts.ts"));
+const loadSettings = (): Promise<typeof import("../../services/update/later_settings.ts")> =>
+  import(import.meta.resolve("../../services/update/later_settings.ts"));
 
 /**
  * In a keeper's child: resolves when the home is free. The version before this one may still serve it, so this loads first what a
@@ -16,8 +25,29 @@ export async function awaitStart(home: string): Promise<KeeperLink> {
     import(import.meta.resolve("../../services/volumes/annexes/mod.ts")),
     ...isInMesh(home) ? [loadMesh(), import(import.meta.resolve("../../mesh/agreed/mod.ts"))] : [],
   ]);
-  if (Deno.env.get(HELD_FORMAT_VARIABLE)) await makeScratchVolume(`${versionsFolder(home)}/scratch`);
-  return await KeeperLink.connect(VERSION);
+  const isOnTrial = !!Deno.env.get(HELD_FORMAT_VARIABLE);
+  if (isOnTrial) await makeScratchVolume(`${versionsFolder(home)}/scratch`);
+  const workedBefore = isOnTrial ? await workingParts(home).catch(() => undefined) : undefined;
+  const link = Object.assign(await KeeperLink.connect(VERSION), { workedBefore });
+  const versions = new VersionsFolder(home);
+  if (exists(versions.replacedFile)) {
+    await (await loadSettings()).keepLaterSettings(versions, VERSION, link.state, SERVICE_KEYS).catch((
+      thrown,
+    ) => warn(`The later settings in ${versions.replacedFile} were not taken up: ${reasonOf(thrown)}`));
+  }
+  return link;
+}
+
+/** The exit that follows is no crash. */
+export function noteOrderlyEnd(home: string): void {
+  new Starts(home).clear();
+}
+
+/** Asks the version that still serves. */
+async function workingParts(home: string): Promise<string[]> {
+  await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, processClaim());
+  const parts = await (await loadProbe()).probeParts(tree);
+  return [...parts.keys()].filter((name) => parts.get(name) === undefined);
 }
 
 /** Compiles the Worker of a version on trial, and shows that its storage works before it gets real data. */

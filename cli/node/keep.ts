@@ -1,8 +1,17 @@
 /** `lux9 up` in a home that updates itself: this process keeps the node, which is its child. */
 import { dirname } from "node:path";
 import { keeperOf, lockHome, prepareHome, prepareSocketFolder, versionsFolder } from "../../node/home/mod.ts";
-import { LAUNCHER, NineError } from "../../os/mod.ts";
-import { Keeper, VersionsFolder } from "../../node/releases/versions/mod.ts";
+import { Errno, errnoOf, LAUNCHER, NineError } from "../../os/mod.ts";
+import {
+  COUNTS_STARTS_VARIABLE,
+  CRASH_LOOP,
+  Keeper,
+  retreat,
+  Starts,
+  VersionsFolder,
+  wayBack,
+} from "../../node/releases/versions/mod.ts";
+import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { VERSION } from "../version.ts";
 import { detach, DETACHED } from "./detach.ts";
@@ -19,6 +28,29 @@ export async function keep(options: UpOptions): Promise<never> {
   prepareHome(home);
   if (options.detach) await detach(home);
   Deno.exit(await newKeeper(home, options.detach === true).run());
+}
+
+/** Runs the node in a keeper's child. */
+export async function runKept(home: string, up: () => Promise<void>): Promise<void> {
+  const isOnTrial = !!Deno.env.get(HELD_FORMAT_VARIABLE);
+  if (!isOnTrial && !Deno.env.has(COUNTS_STARTS_VARIABLE)) await countOwnStart(home);
+  try {
+    await up();
+  } catch (thrown) {
+    // A wrong lux9.yaml, a port in use or a missing disk would stop the previous version too.
+    if (!isOnTrial && (thrown instanceof Exit || errnoOf(thrown) !== Errno.EIO)) new Starts(home).clear();
+    throw thrown;
+  }
+}
+
+/** The keeper of 16372cea exits with its node and writes nothing then, so the service manager's next start finds this retreat. */
+async function countOwnStart(home: string): Promise<void> {
+  const [starts, versions] = [new Starts(home), new VersionsFolder(home)];
+  const state = starts.isCrashLoop ? await versions.read() : {};
+  const { folder } = await wayBack(versions, state);
+  if (folder === undefined || state.trial) return starts.add();
+  const { current } = await retreat(versions, state, folder, CRASH_LOOP);
+  throw new Exit("failed", `${VERSION} has failed: ${CRASH_LOOP}. The next start runs ${current!.version}`);
 }
 
 /** Before a home's first update, its node is its own keeper. The process stays when that node has left. */

@@ -7,6 +7,7 @@ import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { note, plural, print, printJson, printTable, shellWord } from "../output.ts";
 import { addressOf, reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { VERSION } from "../version.ts";
 
 type Options = WhereAndJson & { readonly short?: boolean; readonly check?: boolean; readonly wait?: boolean };
 
@@ -45,6 +46,8 @@ async function status({ json, short, check, wait, ...where }: Options): Promise<
   const rows = Object.entries({
     reached: `${formatAddress(address)} (${client.dialect}, msize ${client.msize})`,
     ...fields,
+    ...where.addr === undefined && fields.version !== VERSION &&
+      { command: `${VERSION}, which is not the node's version` },
     ...advice && { advice: `${plural(advice, "finding")}: see lux9 advise` },
   }).map(([key, value]) => [key, fieldText(key, value)]);
   printTable(rows);

@@ -81,6 +81,7 @@ export async function up(options: UpOptions): Promise<void> {
   let placing: Promise<void> | undefined;
   let hasSuccessor = false;
   const stop = async () => {
+    if (kept) (await loadKept()).noteOrderlyEnd(home);
     if (!hasSuccessor) progress.begin("stopping");
     // A mount with a daemon of its own waits for the successor.
     if (!hasSuccessor || inProcess) await mount?.unmount();

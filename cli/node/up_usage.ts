@@ -66,9 +66,10 @@ async function run(options: UpOptions): Promise<void> {
     if (await upByUnit(homeOf(options.home))) return;
   }
   const hasVersions = exists(joinPath(versionsFolder(homeOf(options.home)), "state.json"));
-  if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
-  const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
-  await keep(options);
+  const up = async () => await (await import("./up.ts")).up(options);
+  if (!hasVersions) return await up();
+  const { keep, runKept }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
+  await (Deno.env.has("LUX9_KEEPER") ? runKept(homeOf(options.home), up) : keep(options));
 }
 
 /** A unit takes no flags, and a script that runs plain `lux9 up` expects the node as its child. */

@@ -7,6 +7,11 @@ import { print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
+import { versionsFolder } from "../../node/home/mod.ts";
+import { exists } from "../../os/mod.ts";
+import { homeOf } from "../home.ts";
+import { rollBackStopped } from "./stopped_rollback.ts";
+import { updateStatus } from "./update_status.ts";
 
 const POLL_MS = 500;
 /** How long `--wait` bears a node that does not answer: it may be the one that restarts. */
@@ -67,16 +72,23 @@ Examples:
   subcommand(
     "rollback",
     "take the nodes with the newest version back to their previous one",
-    `Each gets the lux9.yaml that it had then, without the rights that were taken
-back since; lux9 rollback brings back the later one. It is refused after
-a storage migration.
+    `Each keeps the settings that the previous version can read. If no node runs
+here, only this one goes back. It is refused after a storage migration.
 
 Examples:
   lux9 update rollback --wait`,
   )
     .option("--wait", waitHelp)
     .option(...DRY_RUN)
-    .action((options: Options) => give(["rollback"], options));
+    .action(rollBack);
+}
+
+async function rollBack(options: Options): Promise<void> {
+  if (options.addr === undefined && exists(`${versionsFolder(homeOf(options.home))}/state.json`)) {
+    await using tree = await reach(options).catch(() => undefined);
+    if (tree === undefined) return await rollBackStopped(homeOf(options.home), options);
+  }
+  await give(["rollback"], options);
 }
 
 /** Gives the order, if any, and prints the status. */
@@ -85,12 +97,12 @@ async function give(words: readonly string[], { json, wait, canary: _, ...where 
     await using tree = await reach(where);
     await order(tree, ["update", ...where.dryRun ? ["check"] : [], ...words], "/ctl");
   }
-  let status = await readStatus(where);
+  let status = await updateStatus(where);
   if (where.dryRun) return would(effectsOf(words, status), json);
   if (wait) {
     if (status.warning) warn(status.warning);
     await follow(where, json ? () => {} : print);
-    status = await readStatus(where);
+    status = await updateStatus(where);
   }
   if (json) printJson(status);
   else for (const line of statusLines(status)) print(visible(line));
@@ -115,15 +127,10 @@ function effectsOf([kind, wanted]: readonly string[], { nodes, roll }: UpdateSta
     .map(({ name }) => `take ${name} back from ${newest} to its previous version`);
 }
 
-async function readStatus(where: Where): Promise<UpdateStatus> {
-  await using tree = await reach(where);
-  return JSON.parse(await tree.readText("/update.json"));
-}
-
 async function follow(where: Where, say: (line: string) => void): Promise<void> {
   const said = new Map<string, string>();
   for (let heardMs = performance.now();; await pause(POLL_MS)) {
-    const read = await readStatus(where).catch((thrown) => {
+    const read = await updateStatus(where).catch((thrown) => {
       if (performance.now() - heardMs > AWAY_MS_MAX) throw thrown;
     });
     if (!read) continue;

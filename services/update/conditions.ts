@@ -1,17 +1,37 @@
 import { O } from "../../9p/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { NineError } from "../../os/mod.ts";
+import type { Trial } from "../../node/releases/versions/mod.ts";
 import type { Condition } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";
 import { answers, presentPeers } from "./reached.ts";
 
+const loadProbe = (): Promise<typeof import("./probe_parts.ts")> =>
+  import(import.meta.resolve("./probe_parts.ts"));
+
 const OUTPUT_LENGTH_MAX = 200;
 
-/** The conditions that a version on trial must meet. `hadPeers`: the version before it reached another member. */
-export function conditionsOf(host: UpdateHost, hadPeers: boolean): Condition[] {
+/** The conditions that a version on trial must meet. Without `workedBefore`, every part must work. */
+export function conditionsOf(
+  host: UpdateHost,
+  { hadPeers, isRollback }: Trial,
+  workedBefore?: readonly string[],
+): Condition[] {
+  const { text } = host.configuration;
+  async function checkParts(): Promise<void> {
+    await using owner = await host.connect();
+    const parts = await (await loadProbe()).probeParts(owner.tree);
+    // The owner may remove a part during the trial, and an older version may not know it.
+    const mayLack = isRollback || host.configuration.text !== text;
+    for (const name of workedBefore ?? parts.keys()) {
+      const trouble = parts.has(name) || mayLack ? parts.get(name) : "it is missing";
+      if (trouble !== undefined) throw new NineError("EIO", `${name}: ${trouble}`);
+    }
+  }
   return [
     { name: "open its volumes", check: () => host.openVolumes() },
     { name: "reach the mesh", check: (signal) => reachMesh(host, hadPeers, signal) },
+    { name: "keep its parts working", check: checkParts },
     ...(host.settings()?.checks ?? []).map((check): Condition =>
       typeof check === "string"
         ? {

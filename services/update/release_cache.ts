@@ -19,6 +19,7 @@ export class ReleaseCache {
   /** When to look again, by `performance.now()`. */
   dueMs = 0;
   #misses = 0;
+  #withdrawals: Record<string, string> = {};
   readonly #serial = new Serial();
 
   constructor(readonly host: UpdateHost, readonly versions: VersionsFolder) {}
@@ -45,9 +46,9 @@ export class ReleaseCache {
     this.dueMs = this.#misses = 0;
   }
 
-  /** Why a version for this machine was withdrawn, as of the last look. */
-  withdrawal(version: string | undefined): string | undefined {
-    return this.all.find((one) => one.version === version && one.arch === Deno.build.arch)?.withdrawn;
+  /** Why a version was withdrawn, if any look has seen that. */
+  withdrawal(version: string): string | undefined {
+    return this.#withdrawals[version];
   }
 
   /** Looks again, and says if a version was withdrawn or is no longer signed. A repository that cannot be verified says nothing. */
@@ -77,12 +78,22 @@ export class ReleaseCache {
   async use<T>(signal: AbortSignal, act: (releases: Releases) => T | Promise<T>): Promise<T> {
     const { meshReleases } = await loadClient();
     return await this.#serial.run(async () => {
+      const saved = await this.versions.withdrawals();
+      const reasons = Object.assign(this.#withdrawals, saved);
       await using owner = await this.host.connect();
       const releases = await meshReleases(owner.tree, this.host.home, {
         root: this.host.settings()?.root,
         signal,
       });
-      [this.all, this.trouble] = [releases.all, undefined];
+      for (const { version, withdrawn } of releases.all) {
+        if (withdrawn !== undefined) reasons[version] = withdrawn;
+      }
+      // A withdrawal outlasts expired signatures and a publisher's restored backup. On a full disk the next look saves it.
+      if (Object.keys(reasons).length > Object.keys(saved).length) {
+        await this.versions.saveWithdrawals(reasons).catch(this.host.onTrouble);
+      }
+      this.all = releases.all.map((one) => ({ ...one, withdrawn: reasons[one.version] }));
+      this.trouble = undefined;
       return await act(releases);
     });
   }

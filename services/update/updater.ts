@@ -1,6 +1,6 @@
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { pause, within } from "../../lib/async/pause.ts";
-import { backOffMs, NineError, reasonOf } from "../../os/mod.ts";
+import { backOffMs, NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import {
   nextOrder,
   nextStep,
@@ -11,17 +11,13 @@ import {
   type UpdateStatus,
   type View,
 } from "./roll/mod.ts";
-import {
-  type KeeperLink,
-  rollbackRefusal,
-  type Trial,
-  VersionsFolder,
-} from "../../node/releases/versions/mod.ts";
+import { type KeeperLink, type Trial, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { conditionsOf } from "./conditions.ts";
 import { healthGate } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";
+import { ownerSteps } from "./owner_steps.ts";
 import { answers, presentPeers, votersOf } from "./reached.ts";
 import { ReleaseCache } from "./release_cache.ts";
 import { ORDER_FILE, reportFile, RollFiles, TURN_FILE } from "./roll_files.ts";
@@ -44,6 +40,7 @@ export class Updater {
   #running: Promise<void> | undefined;
   #woken = Promise.withResolvers<void>();
   #fetched: string | undefined;
+  #noWayBack: string | undefined;
   #waiting: string | undefined;
   /** The last step that failed. None is tried again before `untilMs`. */
   #setback: { readonly reason: string; readonly untilMs: number } | undefined;
@@ -89,7 +86,11 @@ export class Updater {
       trial: trial && { from: trial.from.version, waiting: this.#waiting ?? "it starts" },
       last: last && { version: last.version, kind: last.kind, reason: last.reason, time: last.time },
       ...{ waiting: trial ? undefined : this.#waiting, trouble: this.trouble },
-      ...{ isPaused: files.order.isPaused, roll: progressOf(files), skipped: files.order.skipped },
+      ...{
+        isPaused: files.order.isPaused,
+        roll: progressOf(files, (version) => this.#releases.withdrawal(version)),
+        skipped: files.order.skipped,
+      },
       nodes: [...files.reports].sort(([a], [b]) => a < b ? -1 : 1).map((
         [name, { lastTrial: _, ...report }],
       ) => (
@@ -100,10 +101,15 @@ export class Updater {
           trying: holder?.node === name ? holder.version : undefined,
         }
       )),
-      warning: pauses
-        ? `With fewer than three voters, locks and /agreed pause while ${names.join(" or ")} restarts: ` +
-          "lux9 mesh voters add NODE"
-        : undefined,
+      warning: [
+        ...ownerSteps(this.#host),
+        ...pauses
+          ? [
+            `With fewer than three voters, locks and /agreed pause while ${names.join(" or ")} restarts: ` +
+            "lux9 mesh voters add NODE",
+          ]
+          : [],
+      ].join(". ") || undefined,
     };
   }
 
@@ -112,7 +118,11 @@ export class Updater {
   }
 
   /** For `/status`: what the owner should know. */
-  get summary(): string | undefined {
+  get summary(): string {
+    return [this.#news ?? [], ownerSteps(this.#host)].flat().join(". ");
+  }
+
+  get #news(): string | undefined {
     const { trial, last } = this.#keeper?.state ?? {};
     if (trial) return `${trial.version} is on trial`;
     const { trouble } = this;
@@ -137,7 +147,7 @@ export class Updater {
       const order = nextOrder(command, {
         ...files,
         ...votersOf(agreed),
-        releases: command.kind === "roll" ? await this.#releases.use(signal, ({ all }) => all) : [],
+        releases: command.kind === "roll" ? await this.#releases.use(signal, () => this.#releases.all) : [],
         present: new Set([files.name, ...presentPeers(agreed)]),
         newId: randomName(),
       });
@@ -224,6 +234,7 @@ export class Updater {
     if (performance.now() < this.#releases.dueMs) return;
     const before = this.#releases.trouble;
     await this.#releases.refresh(goal?.kind === "roll" ? goal.version : undefined, signal);
+    this.#noWayBack = (await wayBack(this.#releases.versions, this.#keeper?.state ?? {})).refusal;
     const { trouble } = this.#releases;
     if (trouble !== undefined && trouble !== before) this.#host.onTrouble(new NineError("EIO", trouble));
   }
@@ -262,7 +273,7 @@ export class Updater {
     }
     const trial: Trial = {
       ...{ id, version, storageFormat, isRollback, timeoutMs: this.#trialMs },
-      from: { version: this.#host.version, storageFormat: FORMAT },
+      from: { version: this.#host.version, storageFormat: FORMAT, folder: PROGRAM_ROOT },
       hadPeers: presentPeers(agreed).length > 0,
     };
     this.#waiting = `it loads ${version}`;
@@ -301,7 +312,7 @@ export class Updater {
     });
     const signal = AbortSignal.any([this.#stop.signal, aborted.signal, AbortSignal.timeout(trial.timeoutMs)]);
     let failure = await healthGate({
-      conditions: conditionsOf(this.#host, trial.hadPeers),
+      conditions: conditionsOf(this.#host, trial, keeper.workedBefore),
       soakMs: Math.min(this.#setting("soakSeconds") * 1000, trial.timeoutMs * 0.9),
       signal,
       onWaiting: (reason) => this.#waiting = reason,
@@ -323,9 +334,7 @@ export class Updater {
     const { agreed, version } = this.#host;
     const settings = this.#host.settings();
     const state = this.#keeper?.state ?? {};
-    const withdrawal = this.#releases.withdrawal(state.previous?.version);
-    const noWayBack = rollbackRefusal(state) ??
-      (withdrawal === undefined ? undefined : `${state.previous?.version} was withdrawn (${withdrawal})`);
+    const noWayBack = this.#noWayBack;
     const holder = files.turn.holder?.id ?? "";
     if (this.#seen.holder !== holder) Object.assign(this.#seen, { holder, sinceMs: performance.now() });
     return {

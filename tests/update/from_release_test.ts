@@ -1,4 +1,4 @@
-/** Release 16372cea publishes today's bundle, updates itself to it, and finds it again at its next start. */
+/** Release 16372cea publishes today's bundle, updates itself to it, and finds it again at its next start. Under its keeper, a later crash loop goes back. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { LAUNCHER } from "../../os/mod.ts";
@@ -59,11 +59,30 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
           await lux9("update", "roll", NEXT, "--wait");
           await runs(NEXT);
         }
-        await using _node = start();
+        await using nodes = new AsyncDisposableStack();
+        let keeper = nodes.use(start());
         await runs(NEXT);
         assert.equal(await lux9("cat", "/data/file"), Deno.readTextFileSync(old));
         const [sum] = (await mustRun("sha256sum", [old])).split(" ");
         assert.ok((await lux9("cat", "/x/sha256/data/file")).startsWith(sum));
+        if (!hasShell) return;
+
+        assert.match(await lux9("status"), /install 90\.0\.0 by hand/);
+        Deno.writeTextFileSync(`${folder}/lux9/cli/version.ts`, 'export const VERSION = "91.0.0";\n');
+        await lux9("release", "publish", `${folder}/lux9`);
+        await lux9("update", "roll", "91.0.0", "--wait");
+        await lux9("serve", folder, "/later");
+        // The old keeper does not count the start of the trial, and exits with its node.
+        for (let crashes = 0; crashes < 4; crashes++) {
+          await runs("91.0.0");
+          Deno.kill(JSON.parse(await lux9("cat", "/status.json")).pid, "SIGKILL");
+          await keeper.status;
+          keeper = nodes.use(start());
+        }
+        assert.equal((await keeper.status).code, 1);
+        nodes.use(start());
+        await runs(NEXT);
+        await lux9("ls", "/later");
       });
     }
   });

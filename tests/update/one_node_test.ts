@@ -49,7 +49,7 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
     });
 
     await t.step(
-      "an aborted trial goes back with its writes, the old format and the old configuration",
+      "an aborted trial goes back with its writes, its settings and the old format",
       async () => {
         await roll("0.1.2", MIGRATION);
         await onTrial();
@@ -60,7 +60,8 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
         await run("update", "abort");
         const { last } = await when("it is back", ({ version }) => version === "0.1.0");
         assert.equal(last?.reason, "an admin called it off");
-        assert.deepEqual([await run("cat", "/data/file"), config(), format()], ["on trial", YAML, FORMAT]);
+        assert.deepEqual([await run("cat", "/data/file"), format()], ["on trial", FORMAT]);
+        assert.match(config(), /\/extra/);
       },
     );
 
@@ -90,14 +91,16 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       assert.match((await lux9("update", "roll", "0.1.1", "--home", home)).err, /older than 0\.2\.0/);
     });
 
-    await t.step("a rollback brings the configuration of that time", async () => {
-      await run("serve", folder, "/extra");
+    await t.step("a rollback keeps later settings", async () => {
+      await run("serve", folder, "/later");
+      const later = config();
       assert.match(await run("update", "rollback", "--dry-run"), /^Would take .* back from 0\.2\.0/);
       assert.match(await run("update", "roll", "0.2.0", "--dry-run"), /^Would change nothing/);
       assert.equal(JSON.parse(await run("update", "status", "--json")).roll.kind, "roll");
       await run("update", "rollback", "--wait");
       await when("it is back", ({ version, trial }) => version === "0.1.0" && !trial);
-      assert.equal(config(), YAML);
+      assert.equal(config(), later);
+      assert.match(await run("release", "list"), /^0\.2\.0 .* {2}skipped: aborted or rolled back$/m);
     });
 
     await t.step("a confirmed release migrates, and then a rollback is refused", async () => {

@@ -53,7 +53,7 @@ export function writeTestRelease(folder: string, version: string, patches: Patch
   return folder;
 }
 
-function replaced(source: string, pattern: string | RegExp, replacement: string): string {
+export function replaced(source: string, pattern: string | RegExp, replacement: string): string {
   const result = source.replace(pattern, replacement);
   if (result === source) throw new Error(`The source no longer has ${pattern}`);
   return result;

@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import type { Release, ReleaseManifest } from "../manifest/mod.ts";
+import { ARCHES, type Release, type ReleaseManifest } from "../manifest/mod.ts";
 import { type Publisher, storeFiles } from "../repository/mod.ts";
 import { releasePath, releasesIn } from "./releases.ts";
 
@@ -13,7 +13,7 @@ export async function publishRelease(
   const { files, ...facts } = manifest;
   const [path, text] = [releasePath(manifest), `${JSON.stringify(manifest)}\n`];
   publisher.checkAdd(path, text);
-  if (publisher.targets.get(path)?.custom.withdrawn !== undefined) {
+  if (ARCHES.some((arch) => publisher.isWithdrawn(releasePath({ ...manifest, arch })))) {
     throw new NineError("EEXIST", `Release ${manifest.version} was withdrawn: give it a new version`);
   }
   const newBytes = await storeFiles(publisher.store, folder, files, signal);

@@ -5,7 +5,7 @@ import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { differences, parseManifest, sha256 } from "../manifest/mod.ts";
 import { Publisher, type RepositoryStore } from "../repository/mod.ts";
 import { TestRepository } from "./_releases.ts";
-import { withdrawRelease } from "./publish.ts";
+import { publishRelease, withdrawRelease } from "./publish.ts";
 
 const DAY_MS = 86_400_000;
 const versionsOf = async (repository: TestRepository) =>
@@ -180,4 +180,26 @@ Deno.test("a publication that fails at any step leaves the repository readable, 
     await (await repository.open()).install(release, `${repository.base}/${version}`);
   }
   assert.ok(steps > 5);
+});
+
+Deno.test("withdrawals outlast a rekey from a backup, and hold for another architecture", async () => {
+  using repository = await TestRepository.create();
+  const { base, options, rootKey } = repository;
+  const backup = { ...options, keyFolder: `${base}/backup` };
+  await repository.publish("0.2.0");
+  copy(options.keyFolder, backup.keyFolder);
+  await repository.publish("0.3.0");
+  for (const version of ["0.2.0", "0.3.0"]) {
+    using publisher = await Publisher.open(options);
+    await withdrawRelease(publisher, version, "loses locks");
+  }
+  (await Publisher.rekey(backup, rootKey, noAdoption)).publisher[Symbol.dispose]();
+  assert.deepEqual((await repository.open()).all.map((one) => one.withdrawn), ["loses locks"]);
+  await assert.rejects(repository.publish("0.3.0", {}, backup), /was withdrawn/);
+  using publisher = await Publisher.open(backup);
+  const arch = Deno.build.arch === "x86_64" ? "aarch64" : "x86_64";
+  await assert.rejects(
+    publishRelease(publisher, base, { version: "0.2.0", arch, storageFormat: 7, files: [] }),
+    /was withdrawn/,
+  );
 });

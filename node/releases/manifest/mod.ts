@@ -20,6 +20,7 @@ export {
 } from "./files.ts";
 export { parseJson } from "./parse_json.ts";
 export {
+  ARCHES,
   MANIFEST_BYTES_MAX,
   MANIFEST_FILE,
   parseManifest,

@@ -14,6 +14,7 @@ const ROOT_VALID_MS = 3650 * DAY_MS;
 const SIGNINGS_KEPT = 5;
 /** Small steps back, as NTP makes them, are no wrong clock. */
 const CLOCK_SLACK_MS = 3_600_000;
+const REASON_LENGTH_MAX = 200;
 
 export interface PublisherOptions {
   /** A private folder for the signing key and the record. */
@@ -39,6 +40,8 @@ const RECORD = z.object({
       z.object({ length: z.number(), sha256: SHA256, custom: z.record(z.string(), z.unknown()) }),
     ]),
   ),
+  /** Withdrawn paths that a rekey has dropped. */
+  retired: z.array(z.string()).optional(),
 });
 type SignedRecord = z.infer<typeof RECORD>;
 
@@ -138,7 +141,9 @@ export class Publisher implements Disposable {
         // A thief may have signed a huge version. Clients forget versions with the key that signed them.
         record = { roots, version: version % 2 ** 31, signedMs: 0, validMs: VALID_MS, targets: [...targets] };
       }
-      const publisher = await new Publisher(options, record, lock).#withNewKey(rootKey);
+      const publisher = new Publisher(options, record, lock);
+      publisher.#keepWithdrawals([...found?.targets ?? [], ...kept?.targets ?? []]);
+      await publisher.#withNewKey(rootKey);
       const dropped = [...found?.targets ?? []]
         .filter(([path, { sha256 }]) => publisher.targets.get(path)?.sha256 !== sha256)
         .map(([path]) => path);
@@ -220,6 +225,11 @@ export class Publisher implements Disposable {
     this.targets.set(path, { ...target, custom: { ...target.custom, withdrawn: reason } });
   }
 
+  isWithdrawn(path: string): boolean {
+    return this.targets.get(path)?.custom.withdrawn !== undefined ||
+      this.#record.retired?.includes(path) === true;
+  }
+
   /** Signs the targets. Clients see the whole change or none of it; after a crash the next signing completes it. */
   async sign(): Promise<void> {
     const { store, nowMs } = this;
@@ -241,7 +251,7 @@ export class Publisher implements Disposable {
     const version = this.#record.version + 1;
     const validMs = this.#options.validMs ?? this.#record.validMs;
     const texts = signingTexts(version, nowMs + validMs, this.targets, key);
-    this.#record = { roots, version, signedMs: nowMs, validMs, targets: [...this.targets] };
+    this.#record = { ...this.#record, version, signedMs: nowMs, validMs, targets: [...this.targets] };
     await replaceFile(`${this.#options.keyFolder}/signed.json`, JSON.stringify(this.#record));
     for (const [i, root] of roots.entries()) {
       const path = `metadata/${i + 1}.root.json`;
@@ -258,6 +268,15 @@ export class Publisher implements Disposable {
 
   [Symbol.dispose](): void {
     this.#lock[Symbol.dispose]();
+  }
+
+  /** The record may be from a backup. A thief's withdrawal stays too, which costs only a version number. */
+  #keepWithdrawals(known: readonly (readonly [string, Target])[]): void {
+    for (const [path, { custom: { withdrawn } }] of known) {
+      if (typeof withdrawn !== "string" || this.isWithdrawn(path)) continue;
+      if (this.targets.has(path)) this.withdraw(path, withdrawn.slice(0, REASON_LENGTH_MAX));
+      else (this.#record.retired ??= []).push(path);
+    }
   }
 
   async #withNewKey(rootKey: SigningKey): Promise<this> {

@@ -1,5 +1,6 @@
-/** A node for the tests of the keeper: HOME VERSION GOAL. 1.0.0 asks once for GOAL. 2.0.0 is healthy, 3.0.0 is not. */
+/** A node for the tests of the keeper: HOME VERSION GOAL. 1.0.0 asks once for GOAL. 2.0.0 is healthy, 3.0.0 is not. With the GOAL "crash", 2.0.0 crashes. */
 import { KeeperLink } from "./keeper_link.ts";
+import { Starts } from "./starts.ts";
 
 const [home, version, goal] = Deno.args;
 const link = await KeeperLink.connect(version);
@@ -11,7 +12,7 @@ if (trial) {
   link.say(version === "2.0.0" ? { kind: "healthy" } : { kind: "unhealthy", reason: "it is ill" });
   await answered;
 } else if (goal && !last) {
-  const from = { version, storageFormat: 7 };
+  const from = { version, storageFormat: 7, folder: `${home}/1.0.0` };
   const next = {
     id: "1",
     version: goal,
@@ -26,5 +27,7 @@ if (trial) {
     await link.ending;
   }
 }
+if (version === "2.0.0" && goal === "crash") Deno.exit(9);
+new Starts(home).clear();
 // The exit code names the version that serves in the end.
 Deno.exit(parseInt(version));

@@ -1,11 +1,14 @@
 import { pause } from "../../../lib/async/pause.ts";
-import { isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
+import { exists, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { compareVersions } from "../manifest/mod.ts";
 import { KeeperLink } from "./keeper_link.ts";
 import { KeptNode, spawnNode } from "./kept_node.ts";
 import { type LaunchCommand, launchCommand } from "./launch_command.ts";
+import { COUNTS_STARTS_VARIABLE } from "./messages.ts";
+import { CRASH_LOOP, Starts } from "./starts.ts";
 import { afterTrial, type Trial, type TrialEnd, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
+import { retreat, wayBack } from "./way_back.ts";
 
 /** How long a node may take to stop before it is killed. Its volumes recover from their logs then. */
 const LEAVE_MS = 60_000;
@@ -34,6 +37,7 @@ export interface KeeperOptions {
  */
 export class Keeper {
   readonly #options: KeeperOptions;
+  readonly #starts: Starts;
   readonly #nodes = new Set<KeptNode>();
   readonly #stop = new AbortController();
   #state: VersionsState = {};
@@ -42,14 +46,13 @@ export class Keeper {
 
   constructor(options: KeeperOptions) {
     this.#options = options;
+    this.#starts = new Starts(options.versions.home);
   }
 
   /** Starts the current version. Resolves with the exit code of the last node. */
   async run(): Promise<number> {
     await this.#recover();
-    const node = await this.#loadCurrent();
-    node.send({ kind: "start", state: this.#state, isSuccessor: false });
-    return await this.#keep(node);
+    return await this.#keep(await this.#start());
   }
 
   /**
@@ -68,6 +71,7 @@ export class Keeper {
   /** Stops the node, and starts no other. */
   stop(): void {
     this.#stop.abort();
+    this.#starts.clear();
     for (const node of this.#nodes) node.signal("SIGTERM");
   }
 
@@ -75,9 +79,50 @@ export class Keeper {
     for (let node = first;;) {
       const event = await node.next(this.#isUnwritten ? WRITE_RETRY_MS : Infinity);
       if (this.#isUnwritten) await this.#record(this.#state);
-      if (event?.kind === "exited") return this.#stop.signal.aborted && event.code > 128 ? 0 : event.code;
-      if (event?.kind === "prepare") node = await this.#update(node, event.trial);
+      if (event?.kind === "prepare") {
+        node = await this.#update(node, event.trial);
+      } else if (event?.kind === "exited") {
+        if (this.#stop.signal.aborted) return event.code > 128 ? 0 : event.code;
+        if (node.isStopping || !await this.#mayRestart(event.reason)) return event.code;
+        node = await this.#start();
+      }
     }
+  }
+
+  async #start(): Promise<KeptNode> {
+    if (this.#starts.isCrashLoop) await this.#retreat(CRASH_LOOP);
+    this.#countStart();
+    // A power loss may have come between the state and the link.
+    await this.#options.versions.link(this.#state, this.#folderOf()).catch(() => {});
+    const node = await this.#loadCurrent();
+    node.send({ kind: "start", state: this.#state, isSuccessor: false });
+    return node;
+  }
+
+  #countStart(): void {
+    if (this.#state.previous && !this.#stop.signal.aborted) this.#starts.add();
+    else this.#starts.clear();
+  }
+
+  /** Only while there is a way back, which ends the loop. Otherwise restarting is the service manager's job. */
+  async #mayRestart(reason: string): Promise<boolean> {
+    if (!this.#starts.hasCrashed) return false;
+    const { refusal } = await wayBack(this.#options.versions, this.#state);
+    const advice = refusal &&
+      `, and cannot go back: ${refusal}. If it keeps crashing, install a newer release`;
+    this.#options.say(`${this.#state.current?.version} ${reason}${advice ?? ""}`);
+    return refusal === undefined;
+  }
+
+  /** False if there is no way back. */
+  async #retreat(reason: string): Promise<boolean> {
+    const { versions, say } = this.#options;
+    const { folder } = await wayBack(versions, this.#state);
+    if (folder === undefined) return false;
+    const { last, current } = this.#state = await retreat(versions, this.#state, folder, reason);
+    say(`${last!.version} has failed: ${reason}. The node goes back to ${current!.version}`);
+    await this.#tidy();
+    return true;
   }
 
   /** Returns the node that runs afterwards, or one that has exited. */
@@ -116,6 +161,9 @@ export class Keeper {
       end = { kind: "postponed", reason: reasonOf(thrown) };
     }
     if (end.kind !== "confirmed") return await this.#goBack(next, trial, end);
+    // Before the node migrates its volumes, so that commands can read them.
+    await versions.link(this.#state, this.#folderOf()).catch(() => {});
+    this.#countStart();
     next.send({ kind: "state", state: this.#state });
     say(`${trial.version} has passed its trial`);
     await this.#tidy();
@@ -187,6 +235,7 @@ export class Keeper {
       await old?.kill();
       return tried;
     }
+    this.#countStart();
     old.send({ kind: "start", state: this.#state, isSuccessor: true });
     if (end.kind === "failed") await this.#tidy();
     return old;
@@ -210,7 +259,7 @@ export class Keeper {
       // Without a previous version, the storage format decides nothing.
       await this.#record(version === undefined ? {} : { current: { version, storageFormat: 0 } });
     }
-    const { trial, current } = this.#state;
+    const { trial, current, last } = this.#state;
     if (trial) {
       await this.#restoreConfig(trial);
       await this.#end(trial, {
@@ -219,10 +268,13 @@ export class Keeper {
       });
     }
     if (current === undefined || current.version === installed.version) return;
-    const isInstalledByHand = compareVersions(installed.version, current.version) > 0 &&
+    const hasFailed = last?.isRetreat && last.version === installed.version;
+    const isInstalledByHand = compareVersions(installed.version, current.version) > 0 && !hasFailed &&
       !isWithin(installed.folder, await Deno.realPath(versions.path));
-    if (!isInstalledByHand && versions.has(current.version)) return;
     if (!isInstalledByHand) {
+      if (exists(joinPath(this.#folderOf(), "cli/main.ts")) || await this.#retreat("its folder is missing")) {
+        return;
+      }
       say(`${versions.folderOf(current.version)} is missing: running ${installed.version}`);
     }
     await this.#record({});
@@ -251,8 +303,8 @@ export class Keeper {
   }
 
   async #tidy(): Promise<void> {
-    const { versions, installed, say } = this.#options;
-    const trouble = await versions.tidy(this.#state, installed.folder);
+    const { versions, say } = this.#options;
+    const trouble = await versions.tidy(this.#state, this.#folderOf());
     if (trouble !== undefined) say(`Old versions stay in ${versions.path}: ${trouble}`);
   }
 
@@ -262,12 +314,24 @@ export class Keeper {
     return node;
   }
 
+  /** A keeper that was started by the link `current` finds the installed program by the state. */
+  #folderOf(version = this.#state.current?.version): string {
+    const { versions, installed } = this.#options;
+    if (version === undefined || version === installed.version) return installed.folder;
+    const known = [this.#state.current, this.#state.previous].find((one) => one?.version === version);
+    return !versions.has(version) && known?.folder || versions.folderOf(version);
+  }
+
   #spawn(version: string, trial?: Trial): KeptNode {
-    const { versions, installed, args, env } = this.#options;
-    const folder = version === installed.version ? installed.folder : versions.folderOf(version);
+    const { versions, args, env } = this.#options;
+    const folder = this.#folderOf(version);
     const launch = (this.#options.launchCommand ?? launchCommand)(folder);
     const node = spawnNode({
-      launch: { ...launch, args: [...launch.args, ...args], env: { ...launch.env, ...env(trial) } },
+      launch: {
+        ...launch,
+        args: [...launch.args, ...args],
+        env: { ...launch.env, ...env(trial), [COUNTS_STARTS_VARIABLE]: "1" },
+      },
       // No longer than the path of the node's own socket.
       socket: joinPath(versions.home, "run", "up"),
       keepsLastWords: trial !== undefined,

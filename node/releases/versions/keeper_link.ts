@@ -8,6 +8,8 @@ export class KeeperLink {
   state: VersionsState = {};
   /** Whether another version has served this home a moment ago. */
   isSuccessor = false;
+  /** On trial: the parts that worked under that version, if it answered. */
+  workedBefore: readonly string[] | undefined;
   readonly changed = new Subscribers();
   readonly #send: (message: FromNode) => void;
   readonly #started = Promise.withResolvers<void>();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { NineError } from "../../../os/mod.ts";
 import { Keeper } from "./keeper.ts";
@@ -30,6 +30,12 @@ function newHome(base: string): string {
     if (folder !== "run") Deno.writeTextFileSync(`${home}/${folder}/main.ts`, "");
   }
   Deno.writeTextFileSync(`${home}/lux9.yaml`, "old");
+  for (
+    const [path, line] of [["cli/version.ts", 'VERSION = "1.0.0"'], ["state/store/schema.ts", "FORMAT = 7"]]
+  ) {
+    Deno.mkdirSync(dirname(`${home}/1.0.0/${path}`), { recursive: true });
+    Deno.writeTextFileSync(`${home}/1.0.0/${path}`, `export const ${line};`);
+  }
   return home;
 }
 
@@ -93,4 +99,24 @@ Deno.test("a damaged state keeps the linked version, and a missing version gives
     assert.equal(await keep(versions), "2 new");
     await versions.remove("2.0.0");
     assert.equal(await keep(versions), "1 new");
+  }));
+
+Deno.test("a crash loop goes back, but not to a version that is too old, withdrawn or gone", () =>
+  inBase(async (base) => {
+    const cases: [string, (versions: VersionsFolder) => unknown][] = [
+      ["1 new", () => {}],
+      [
+        "9 new",
+        async (versions) =>
+          versions.write({ ...await versions.read(), current: { version: "2.0.0", storageFormat: 8 } }),
+      ],
+      ["9 new", (versions) => versions.saveWithdrawals({ "1.0.0": "loses locks" })],
+      ["9 new", ({ home }) => Deno.remove(`${home}/1.0.0`, { recursive: true })],
+    ];
+    for (const [end, prepare] of cases) {
+      const versions = new VersionsFolder(newHome(base));
+      await keep(versions, "2.0.0");
+      await prepare(versions);
+      for (let start = 0; start < 4; start++) assert.equal(await keep(versions, "crash"), end);
+    }
   }));

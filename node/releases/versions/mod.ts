@@ -6,5 +6,8 @@
 export { Keeper } from "./keeper.ts";
 export { KeeperLink } from "./keeper_link.ts";
 export { launchCommand } from "./launch_command.ts";
-export { rollbackRefusal, type Trial } from "./state.ts";
+export { COUNTS_STARTS_VARIABLE } from "./messages.ts";
+export { CRASH_LOOP, Starts } from "./starts.ts";
+export { rollbackRefusal, type Trial, type VersionsState } from "./state.ts";
 export { VersionsFolder } from "./versions_folder.ts";
+export { retreat, wayBack } from "./way_back.ts";

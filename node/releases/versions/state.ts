@@ -1,7 +1,7 @@
 /**
  * Which version of a home runs. Pure. A keeper may be much older than its node, so both keep fields that they do not know.
  *
- * 1. A start runs `current`, and only a confirmed trial changes `current`. So a power loss at any step leads back to a version that worked.
+ * 1. A start runs `current`, and only a confirmed trial or a retreat changes `current`. So a power loss at any step leads back to a version that worked.
  * 2. A trial is on disk before its version opens the home, so that the next start knows to restore the configuration.
  */
 import { z } from "zod";
@@ -11,7 +11,12 @@ import { VERSION_TEXT } from "../manifest/mod.ts";
 const INTERRUPTIONS_MAX = 3;
 const REASON_LENGTH_MAX = 300;
 
-const VERSION = z.looseObject({ version: VERSION_TEXT, storageFormat: z.int().min(0) });
+const VERSION = z.looseObject({
+  version: VERSION_TEXT,
+  storageFormat: z.int().min(0),
+  /** Where its program was when it last ran. An installed one is outside the home. */
+  folder: z.string().optional(),
+});
 
 export const TRIAL = VERSION.extend({
   /** Chosen by the node, which finds the outcome by it. */
@@ -31,6 +36,8 @@ const OUTCOME = z.looseObject({
   /** `postponed`: the machine was at fault, and the version may be tried again. */
   kind: z.enum(["confirmed", "failed", "postponed"]),
   reason: z.string().optional(),
+  /** It failed after its confirmation. */
+  isRetreat: z.boolean().optional(),
   time: z.string(),
   interruptions: z.int().default(0),
 });
@@ -58,7 +65,7 @@ export function afterTrial(state: VersionsState, trial: Trial, end: TrialEnd, ti
   if (end.kind === "confirmed") {
     return {
       ...rest,
-      current: { version, storageFormat },
+      current: { ...isRollback && state.previous, version, storageFormat },
       previous: isRollback ? undefined : from,
       last: { id, version, time, kind: "confirmed", interruptions: 0 },
     };
@@ -70,6 +77,22 @@ export function afterTrial(state: VersionsState, trial: Trial, end: TrialEnd, ti
   const reason = (isTooOften ? `${end.reason}, ${interruptions} times in a row` : end.reason)
     .slice(0, REASON_LENGTH_MAX);
   return { ...rest, last: { id, version, time, kind, reason, interruptions } };
+}
+
+/** The current version counts as failed under the order that brought it, so that neither that roll nor a channel brings it again. */
+export function afterRetreat(
+  state: VersionsState,
+  folder: string,
+  reason: string,
+  time: string,
+): VersionsState {
+  const { current, previous, last, ...rest } = state;
+  const id = `${last?.id ?? ""}/back`;
+  return {
+    ...rest,
+    current: { ...previous!, folder },
+    last: { id, version: current!.version, kind: "failed", reason, time, interruptions: 0, isRetreat: true },
+  };
 }
 
 /** Why the node cannot go back to its previous version. */

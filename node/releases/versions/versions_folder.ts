@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { exists, joinPath, reasonOf, removeQuietly, replaceFile, unless } from "../../../os/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { VERSION_TEXT } from "../manifest/mod.ts";
@@ -9,8 +10,11 @@ import { STATE, type VersionsState } from "./state.ts";
  *     state.json      see state.ts
  *     0.3.0/          a release, which gets this name only when it is whole and on disk
  *     0.3.0.yaml      lux9.yaml as it was when that version was left
- *     replaced.yaml   lux9.yaml as it was before going back last replaced it
- *     current         a link to the version that runs, for people and scripts
+ *     replaced.yaml   lux9.yaml as it was before going back replaced it, until the next start has taken it up
+ *     unread.yaml     lux9.yaml with settings that the version gone back to cannot read
+ *     withdrawn.json  the reason of each withdrawal that this node has seen
+ *     starts          see starts.ts
+ *     current         a link to the version that runs, which the launcher follows
  */
 export class VersionsFolder {
   readonly path: string;
@@ -50,31 +54,52 @@ export class VersionsFolder {
 
   async saveConfig(version: string): Promise<void> {
     const [text, saved] = await Promise.all([
-      contentsOf(this.#configFile),
-      contentsOf(this.#savedFile(version)),
+      contentsOf(this.configFile),
+      contentsOf(this.savedFile(version)),
     ]);
-    if (saved === undefined || !isSame(text, saved)) await replaceFile(this.#savedFile(version), text ?? "");
+    if (saved === undefined || !isSame(text, saved)) await replaceFile(this.savedFile(version), text ?? "");
   }
 
   /** Gives `lux9.yaml` the text that it had when that version was left. */
   async restoreConfig(version: string): Promise<void> {
     const [text, saved] = await Promise.all([
-      contentsOf(this.#configFile),
-      contentsOf(this.#savedFile(version)),
+      contentsOf(this.configFile),
+      contentsOf(this.savedFile(version)),
     ]);
     if (saved === undefined || isSame(text, saved)) return;
-    if (text !== undefined) await replaceFile(joinPath(this.path, "replaced.yaml"), text);
-    await replaceFile(this.#configFile, saved);
+    if (text !== undefined) await replaceFile(this.replacedFile, text);
+    await replaceFile(this.configFile, saved);
+  }
+
+  /** Leaves `lux9.yaml` as it is, and has that version's next start take out the settings that it cannot read. */
+  async requestConfigCheck(version: string): Promise<void> {
+    await replaceFile(this.replacedFile, await contentsOf(this.savedFile(version)) ?? "");
+  }
+
+  /** The reasons by version. The next look at the releases replaces a damaged file. */
+  withdrawals(): Promise<Record<string, string>> {
+    return Deno.readTextFile(this.#withdrawnFile)
+      .then((text) => z.record(VERSION_TEXT, z.string()).parse(JSON.parse(text))).catch(() => ({}));
+  }
+
+  async saveWithdrawals(reasons: Readonly<Record<string, string>>): Promise<void> {
+    await Deno.mkdir(this.path, { recursive: true, mode: 0o700 });
+    await replaceFile(this.#withdrawnFile, JSON.stringify(reasons));
+  }
+
+  /** Sets the link `current`. `currentFolder` is the program, unless that is in this folder. */
+  async link({ current }: VersionsState, currentFolder: string): Promise<void> {
+    const link = joinPath(this.path, "current");
+    removeQuietly(`${link}.new`);
+    const isOwn = current !== undefined && this.has(current.version);
+    await Deno.symlink(isOwn ? current.version : currentFolder, `${link}.new`);
+    await Deno.rename(`${link}.new`, link);
   }
 
   /** Sets the link `current`, and removes the versions that neither the state nor a process needs. Returns what went wrong. */
   async tidy({ current, previous }: VersionsState, currentFolder: string): Promise<string | undefined> {
     try {
-      const link = joinPath(this.path, "current");
-      removeQuietly(`${link}.new`);
-      const isOwn = current !== undefined && this.has(current.version);
-      await Deno.symlink(isOwn ? current.version : currentFolder, `${link}.new`);
-      await Deno.rename(`${link}.new`, link);
+      await this.link({ current }, currentFolder);
       const commandLines = await runningCommandLines();
       for await (const { name, isDirectory } of Deno.readDir(this.path)) {
         if (!isDirectory || !VERSION_TEXT.safeParse(name).success) continue;
@@ -93,7 +118,7 @@ export class VersionsFolder {
     const removed = joinPath(this.path, "removed");
     await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
     await unless(["ENOENT"], Deno.rename(this.folderOf(version), removed));
-    removeQuietly(this.#savedFile(version));
+    removeQuietly(this.savedFile(version));
     await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
   }
 
@@ -101,11 +126,23 @@ export class VersionsFolder {
     return joinPath(this.path, "state.json");
   }
 
-  get #configFile(): string {
+  get #withdrawnFile(): string {
+    return joinPath(this.path, "withdrawn.json");
+  }
+
+  get replacedFile(): string {
+    return joinPath(this.path, "replaced.yaml");
+  }
+
+  get unreadFile(): string {
+    return joinPath(this.path, "unread.yaml");
+  }
+
+  get configFile(): string {
     return joinPath(this.home, "lux9.yaml");
   }
 
-  #savedFile(version: string): string {
+  savedFile(version: string): string {
     return `${this.folderOf(version)}.yaml`;
   }
 }

@@ -50,7 +50,7 @@ export async function publishPackage(publisher: Publisher, folder: string, given
   const manifest = parsePackage(text, "The package");
   const path = pathOf(manifest);
   publisher.checkAdd(path, text);
-  if (publisher.targets.get(path)?.custom.withdrawn !== undefined) {
+  if (publisher.isWithdrawn(path)) {
     throw new NineError("EEXIST", `${given.name} ${given.version} was withdrawn: give it a new version`);
   }
   await storeFiles(publisher.store, folder, manifest.files);

@@ -10,7 +10,10 @@ export type Progress = NonNullable<Order["goal"]> & {
 };
 
 /** How far the order's goal has come. */
-export function progressOf(shared: Shared): Progress | undefined {
+export function progressOf(
+  shared: Shared,
+  withdrawal?: (version: string) => string | undefined,
+): Progress | undefined {
   const { goal, isPaused } = shared.order;
   if (goal === undefined) return undefined;
   const remaining = [...shared.reports].filter(([, report]) => isBehind(report, goal)).map(([name]) => name)
@@ -19,6 +22,10 @@ export function progressOf(shared: Shared): Progress | undefined {
   if (failure) {
     const reason = `${failure.version} failed on ${failure.node}: ${failure.reason}`;
     return { ...goal, state: "stopped", remaining, reason };
+  }
+  const withdrawn = goal.kind === "roll" && remaining.length > 0 ? withdrawal?.(goal.version) : undefined;
+  if (withdrawn !== undefined) {
+    return { ...goal, state: "stopped", remaining, reason: `${goal.version} was withdrawn (${withdrawn})` };
   }
   return { ...goal, state: remaining.length === 0 ? "done" : isPaused ? "paused" : "running", remaining };
 }

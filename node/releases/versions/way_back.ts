@@ -1,0 +1,39 @@
+/** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
+import { PROGRAM_ROOT } from "../../../os/mod.ts";
+import { releaseFacts } from "../manifest/mod.ts";
+import { Starts } from "./starts.ts";
+import { afterRetreat, rollbackRefusal, type VersionsState } from "./state.ts";
+import type { VersionsFolder } from "./versions_folder.ts";
+
+/** The folder of the previous version's program, or why that version must not run. */
+export async function wayBack(
+  versions: VersionsFolder,
+  state: VersionsState,
+): Promise<{ folder: string; refusal?: never } | { folder?: never; refusal: string }> {
+  const refusal = rollbackRefusal(state);
+  if (refusal !== undefined) return { refusal };
+  const { version, storageFormat, folder: installed = PROGRAM_ROOT } = state.previous!;
+  const withdrawal = (await versions.withdrawals())[version];
+  if (withdrawal !== undefined) return { refusal: `${version} was withdrawn (${withdrawal})` };
+  for (const folder of [versions.folderOf(version), installed, PROGRAM_ROOT]) {
+    // An installed program may have been replaced since.
+    const facts = await releaseFacts(folder).catch(() => undefined);
+    if (facts?.version === version && facts.storageFormat >= storageFormat) return { folder };
+  }
+  return { refusal: `${version} is no longer installed` };
+}
+
+/** Has the next start run the previous version, from the folder that `wayBack` gave. No node may run. */
+export async function retreat(
+  versions: VersionsFolder,
+  state: VersionsState,
+  folder: string,
+  reason: string,
+): Promise<VersionsState> {
+  const next = afterRetreat(state, folder, reason, new Date().toISOString());
+  await versions.requestConfigCheck(next.current!.version);
+  await versions.write(next);
+  new Starts(versions.home).clear();
+  await versions.link(next, folder);
+  return next;
+}

@@ -1,0 +1,94 @@
+/** One real node with a server, a folder and listeners, under releases that break them or crash later. */
+import assert from "node:assert/strict";
+import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
+import { TestNode } from "../scenarios/node.ts";
+import { until } from "../slowness.ts";
+import { type Patches, replaced, writeTestRelease } from "./test_release.ts";
+import { statusWhen } from "./updates.ts";
+
+const patch = (path: string, text: string, replacement: string): Patches => ({
+  [path]: (source) => replaced(source, text, replacement),
+});
+const THROW = 'throw new Error("broken");';
+const BREAKS = {
+  "the server idle": patch("services/hosting/server.ts", "this.#client = await", `${THROW} $&`),
+  "the folder": patch("services/folders/node_folders.ts", "const { folder } = spec;", `$& ${THROW}`),
+  "the listener unix": patch("services/listeners/service.ts", "[...listen, ...launch.listen]", "[]"),
+  "HTTP listener 1": patch(
+    "services/http/service.ts",
+    "served.texts = wanted(config);",
+    "$& await running.stop();",
+  ),
+};
+const NEW_KEY = patch("services/update/settings.ts", "  channel:", "later: z.int().optional(), $&");
+
+Deno.test("an update has a way back", (t) =>
+  inFolder(async (folder) => {
+    const home = `${folder}/home`;
+    for (const name of ["home", "synced"]) Deno.mkdirSync(`${folder}/${name}`);
+    const yaml = `update: {channel: manual, soakSeconds: 0}
+servers: {idle: {builtin: kv, lazy: true}, dead: {exec: [/bin/false]}}
+listen: ["unix!${folder}/socket"]
+http: ["127.0.0.1:0"]
+`;
+    await using node = await TestNode.start({ home, yaml, data: "volume" });
+    const run = (...words: string[]) => ok(...words, "--home", home);
+    await using _ = { [Symbol.asyncDispose]: async () => void await run("down") };
+    const runs = (wanted: string) =>
+      statusWhen(home, `${wanted} runs`, ({ version, trial }) => version === wanted && !trial);
+    const publish = (version: string, patches: Patches) =>
+      run("release", "publish", writeTestRelease(`${folder}/${version}`, version, patches));
+    const commandVersion = async () => JSON.parse(await run("version", "--json")).lux9;
+    const config = () => Deno.readTextFileSync(`${home}/lux9.yaml`);
+    const edit = (text: string) => Deno.writeTextFileSync(`${home}/lux9.yaml`, text);
+    await run("folder", "add", `${folder}/synced`, "/data/synced");
+    await run("release", "init", "--root-key", `${folder}/root.key`);
+
+    for (const [i, [part, patches]] of Object.entries(BREAKS).entries()) {
+      await t.step(`the gate waits for ${part}`, async () => {
+        await publish(`0.2.${i}`, patches);
+        await run("update", "roll", `0.2.${i}`);
+        await statusWhen(home, "the gate names it", ({ trial }) => trial?.waiting.includes(part));
+        await run("update", "abort");
+        await runs("0.1.0");
+      });
+    }
+
+    await t.step("a server that never worked is no obstacle, and the command follows", async () => {
+      await publish("0.10.0", NEW_KEY);
+      await run("update", "roll", "0.10.0", "--wait");
+      assert.equal(await commandVersion(), "0.10.0");
+    });
+
+    await t.step("a crash loop goes back, with the settings that the old version reads", async () => {
+      edit(config().replace("soakSeconds: 0", "$&, later: 1, lagHours: 7"));
+      await run("apply");
+      let killed = 0;
+      for (let crashes = 0; crashes < 3; crashes++) {
+        let pid = killed;
+        await until("it runs again", async () =>
+          (pid = (await node.status().catch(() => ({ pid }))).pid) !== killed, 60_000);
+        Deno.kill(killed = pid, "SIGKILL");
+      }
+      const { last, warning } = await statusWhen(home, "the roll stops", ({ roll }) =>
+        roll?.state === "stopped");
+      assert.match(`${last?.reason} ${warning}`, /crashed 3 times.*unread\.yaml/);
+      assert.ok(config().includes("lagHours: 7") && !config().includes("later"));
+      assert.equal(await commandVersion(), "0.1.0");
+      assert.match(await run("release", "list"), /^0\.10\.0 .* {2}failed on /m);
+    });
+
+    await t.step("a wrong lux9.yaml is no crash, and a rollback needs no node", async () => {
+      await run("update", "roll", "0.10.0", "--wait");
+      await run("serve", folder, "/extra");
+      await run("down");
+      const text = config();
+      edit("typo: 1");
+      assert.equal((await lux9("up", "--detach", "--home", home)).code, 1);
+      edit(text);
+      assert.match(await run("update", "rollback", "--dry-run"), /^Would take this node back from 0\.10\.0/);
+      assert.match(await run("update", "rollback"), /went back from 0\.10\.0 to 0\.1\.0/);
+      assert.match(await run("up", "--detach"), /^lux9 0\.1\.0 serves/);
+      assert.equal(config(), text);
+    });
+  }));
