@@ -20,6 +20,10 @@ export const INVITATION_FILE = `${DISK}/invitation`;
 /** The first process writes this file, and names it to the node in the variable LUX9_MACHINE. */
 export const STATUS_FILE = "/run/machine.json";
 
+/** With a TPM, the first process names a folder with these files in this variable. */
+export const MEASURED_VARIABLE = "LUX9_MEASURED";
+export const MEASURED_FILES = { socket: "socket", log: "log.json" } as const;
+
 /** Signals to the first process. The kernel sends SIGINT for Ctrl-Alt-Del. */
 export const POWER_SIGNALS = { reboot: "SIGINT", poweroff: "SIGUSR2" } as const;
 export type PowerAction = keyof typeof POWER_SIGNALS;

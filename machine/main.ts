@@ -13,6 +13,7 @@ import { log, publish } from "./report.ts";
 import { killAll, power, prepareSystem, reapOrphans, setHostname } from "./system.ts";
 import { Watchdog } from "./watchdog.ts";
 
+const TPM = "/dev/tpmrm0";
 const TICK_MS = 1000;
 const DISK_POLL_MS = 250;
 /** The wait for a disk is reported after 10 s. */
@@ -47,6 +48,7 @@ for (const action of ["reboot", "poweroff"] as const) {
 setInterval(() => Promise.try(tick), TICK_MS);
 
 const device = await waitForDisk();
+const measuring = await measureIfPossible();
 if (!isStopping) start(device);
 
 function start(device: string): void {
@@ -58,8 +60,26 @@ function start(device: string): void {
   network = new Network(name);
   network.findInterfaces();
   void keepClock(network);
-  node = new NodeProcess(name);
+  node = new NodeProcess(name, measuring);
   void node.start(network.hasAddress);
+}
+
+/** No setting turns this off, since the disk is not trusted. With a broken TPM the machine serves, and fails attestation. */
+async function measureIfPossible(): Promise<Record<string, string>> {
+  // A TPM may be behind a bus whose driver was loaded last.
+  tick();
+  if (!exists(TPM)) return {};
+  try {
+    const { startMeasuring }: typeof import("./measure/start_measuring.ts") = await import(
+      import.meta.resolve("./measure/start_measuring.ts")
+    );
+    return await startMeasuring(TPM);
+  } catch (thrown) {
+    const trouble = `Nothing is measured, since the TPM has failed: ${reasonOf(thrown)}`;
+    log(trouble);
+    publish({ trouble });
+    return {};
+  }
 }
 
 function tick(): void {

@@ -5,3 +5,4 @@
  * @module
  */
 export * from "./layout.ts";
+export { holdBootLog, isMeasuring, measure } from "./measure/client.ts";

@@ -34,7 +34,7 @@ export class NodeProcess {
   #hasRolledBack = false;
   #isStopping = false;
 
-  constructor(name: string) {
+  constructor(name: string, readonly addedEnv: Readonly<Record<string, string>>) {
     this.#name = name;
     this.#child = new Child({
       spawn: (run) => this.#spawn(run),
@@ -119,7 +119,7 @@ export class NodeProcess {
     const { command, args, env } = launchCommand(PROGRAM);
     const process = new Deno.Command(command, {
       args: [...args, ...words, "--home", HOME],
-      env: { ...env, LUX9_MACHINE: STATUS_FILE, LUX9_CGROUPS: "1" },
+      env: { ...env, ...this.addedEnv, LUX9_MACHINE: STATUS_FILE, LUX9_CGROUPS: "1" },
       clearEnv: true,
       stdin: "null",
       stdout: "piped",

@@ -48,6 +48,7 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
     "node/releases/manifest sdk/control state/disk",
     "a keeper outlives many versions",
   ],
+  ["machine/measure", "machine mesh/tpm node/releases", "only a machine with a TPM loads it"],
   ["machine", "node/releases/versions", "the first process must never fail, so it loads little"],
   ["services/vaults/bucket", "services/vaults/store", "a vault works without any code that could open it"],
   ["services/vaults/store", "9p mesh/membership", "a vault works without any code that could open it"],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { packedBy } from "../cli/machine/lux9_copy.ts";
+import { packedBy } from "../node/releases/program/mod.ts";
 import { filesBelow } from "../cli/machine/tools.ts";
 import { VERSION } from "../cli/version.ts";
 import { WASMTIME_VERSION } from "../translators/engine/mod.ts";

@@ -17,6 +17,8 @@ const USUAL = [
   "e1000", "e1000e", "igb", "igc", "r8169", "tg3", "r8152", "cdc_ether", "cdc_ncm", "asix", "ax88179_178a",
   // USB and serial lines.
   "xhci_pci", "ehci_pci", "ohci_pci", "uhci_hcd", "cdc_acm", "ftdi_sio", "ch341", "cp210x", "pl2303",
+  // TPMs.
+  "tpm_tis", "tpm_crb", "tpm_tis_spi", "tpm_ftpm_tee",
   // Sensors, the power button and watchdogs.
   "coretemp", "k10temp", "lm75", "thermal", "battery", "ac", "i2c_i801", "button", "gpio_keys",
   "i6300esb", "iTCO_wdt", "lpc_ich", "sp5100_tco", "wdat_wdt", "sbsa_gwdt",

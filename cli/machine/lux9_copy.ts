@@ -2,38 +2,34 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { elfArchitecture } from "../../lib/elf.ts";
-import { exists, NineError, PROGRAM_ROOT } from "../../os/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
 import { launchCommand } from "../../node/releases/versions/launch_command.ts";
+import { ownInstallation, packedFiles } from "../../node/releases/program/mod.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
-import type { Architecture } from "./architectures.ts";
-import { runtimeFor } from "./runtime.ts";
+import { type Architecture, ARCHITECTURES } from "./architectures.ts";
+import { esbuildFor, runtimeFor } from "./runtime.ts";
 import { filesBelow } from "./tools.ts";
 
-const PACKAGES = ".lux9/deno-dir/npm";
 /** The sources that a node loads. The others are for commands, browsers and authors of translators. */
 const LOADED = /^(?!\.|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
 
-/** Copies the running program. For another architecture, Deno and wasmtime are downloaded to `downloads`. */
+/** Copies the running program. For another architecture, Deno, wasmtime and esbuild are downloaded to `downloads`. */
 export async function copyOwnLux9(folder: string, arch: Architecture, downloads: string): Promise<void> {
   const { deno, wasmtime } = await runtimeFor(arch, downloads);
-  const { files }: { files: string[] } = JSON.parse(
-    Deno.readTextFileSync(join(PROGRAM_ROOT, "package.json")),
-  );
-  const isPacked = packedBy(files);
-  const copy = (source: string, path: string) => {
+  const files = await packedFiles(ownInstallation());
+  files.delete(`.lux9/deno-${Deno.version.deno}/deno`);
+  files.set(`.lux9/deno-${pinned("DENO_VERSION")}/deno`, deno);
+  files.set(`.lux9/wasmtime-${pinned("WASMTIME_VERSION")}/libwasmtime.so`, wasmtime);
+  for (let [path, source] of files) {
+    const [, scope, version, name] = /^(.*\/@esbuild)\/linux-\w+\/([^/]+)\/(.*)/.exec(path) ?? [];
+    if (scope && arch !== Deno.build.arch) {
+      path = `${scope}/linux-${ARCHITECTURES[arch].npm}/${version}/${name}`;
+      source = join(await esbuildFor(arch, version, downloads), name);
+    }
     Deno.mkdirSync(dirname(join(folder, path)), { recursive: true });
     Deno.copyFileSync(source, join(folder, path));
-  };
-  for (const path of filesBelow(PROGRAM_ROOT, (path) => path.includes("/") || files.includes(`${path}/`))) {
-    if (isPacked(path) || path === "lux9" || path === "package.json") copy(join(PROGRAM_ROOT, path), path);
   }
-  const packages = join(Deno.env.get("DENO_DIR") ?? join(PROGRAM_ROOT, ".lux9/deno-dir"), "npm");
-  for (const path of filesBelow(packages)) {
-    if (isPacked(`${PACKAGES}/${path}`)) copy(join(packages, path), `${PACKAGES}/${path}`);
-  }
-  copy(deno, `.lux9/deno-${pinned("DENO_VERSION")}/deno`);
-  copy(wasmtime, `.lux9/wasmtime-${pinned("WASMTIME_VERSION")}/libwasmtime.so`);
 }
 
 /** Unpacks a bundle, and returns its architecture. */
@@ -78,21 +74,4 @@ export async function precompile(folder: string, at: string): Promise<void> {
   if (!success) return;
   Deno.mkdirSync(dirname(join(cache, "gen/file", at)), { recursive: true });
   Deno.renameSync(join(cache, "compiled"), join(cache, "gen/file", at));
-}
-
-/** Whether `files` of package.json takes a path: the last pattern that matches it, or a folder above it, decides. */
-export function packedBy(files: readonly string[]): (path: string) => boolean {
-  const syntax: Readonly<Record<string, string>> = {
-    "**/": "(?:.*/)?",
-    "*": "[^/]*",
-    "{": "(?:",
-    ",": "|",
-    "}": ")",
-    ".": "\\.",
-  };
-  const rules = files.map((pattern) => {
-    const source = pattern.replace(/^!/, "").replace(/\*\*\/|[*{,}.]/g, (token) => syntax[token]);
-    return { takes: !pattern.startsWith("!"), regExp: new RegExp(`^${source}(?:(?<=/)|/|$)`) };
-  });
-  return (path) => rules.findLast(({ regExp }) => regExp.test(path))?.takes ?? false;
 }

@@ -3,6 +3,9 @@ import { resolve } from "node:path";
 import { type Architecture, ARCHITECTURES, commandLineOf } from "./architectures.ts";
 import { FILES } from "./image_folder.ts";
 
+/** On a busy host an emulated timer comes too late for the kernel's check, which panics. Mitigations protect nothing there. */
+export const EMULATED_OPTIONS = " no_timer_check mitigations=off";
+
 export interface Guest {
   readonly folder: string;
   readonly arch: Architecture;
@@ -17,8 +20,7 @@ export interface Guest {
 
 export function qemuArguments({ folder, arch, memoryMiB, cpus, network, hasKvm, monitor }: Guest): string[] {
   const { machine, emulatedCpu } = ARCHITECTURES[arch].qemu;
-  // On a busy host an emulated timer comes too late for the kernel's check, which panics. Mitigations protect nothing there.
-  const commandLine = commandLineOf(arch) + (hasKvm ? "" : " no_timer_check mitigations=off");
+  const commandLine = commandLineOf(arch) + (hasKvm ? "" : EMULATED_OPTIONS);
   const escaped = (path: string) => path.replaceAll(",", ",,");
   return [
     ...["-nodefaults", "-display", "none", "-machine", machine, "-m", `${memoryMiB}`, "-smp", `${cpus}`],

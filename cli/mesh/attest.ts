@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { Option } from "commander";
@@ -34,6 +35,8 @@ export function define(command: Command): void {
 The node answers a nonce with the hashes of its release, configuration, servers
 and modules. The level is TPM if its pinned TPM has signed that answer, and
 self-reported otherwise. The exit code is 1 if a check has failed.
+An image also proves its boot, releases and servers. --pin approves the boot
+and the servers that it has started.
 
 Examples:
   lux9 attest beta
@@ -66,7 +69,7 @@ async function attest(node: string | undefined, options: Options): Promise<void>
 }
 
 async function saveEvidence(
-  { evidence: { report, quote }, tpm }: Attestation,
+  { evidence: { report, quote, log }, tpm }: Attestation,
   folder: string,
 ): Promise<void> {
   const text = (contents: string) => new TextEncoder().encode(contents);
@@ -77,6 +80,8 @@ async function saveEvidence(
     "quote.msg": quote && Uint8Array.fromHex(quote.message),
     "quote.sig": quote && Uint8Array.fromHex(quote.signature),
     "quote.pcrs": quote && Uint8Array.fromHex(quote.pcrs.join("")),
+    "firmware.log": log?.firmware ? Buffer.from(log.firmware, "base64") : undefined,
+    "programs.json": log && text(JSON.stringify(log.programs)),
   };
   await Deno.mkdir(folder, { recursive: true });
   for (const [name, bytes] of Object.entries(files)) {

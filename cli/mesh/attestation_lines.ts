@@ -5,12 +5,17 @@ import type { Attestation, MeshStatus } from "../../services/mesh/mod.ts";
 /** As many as a server's version has. `--json` has all. */
 const DIGITS = 16;
 
-const COMPARISONS: Record<Attestation["release"]["comparison"], string> = {
+const COMPARISONS: Record<Required<Attestation>["boot"]["events"][number]["comparison"], string> = {
   equal: "equal to the signed release",
   differs: "DIFFERS from the signed release",
   unsigned: "NOT among the signed releases",
   "no-releases": "not compared",
   unreadable: "not compared",
+  pinned: "as pinned",
+  "not-pinned": "NOT pinned",
+  "pcr-differs": "this PCR DIFFERS from the pin",
+  "in-initramfs": "part of the initramfs",
+  "in-release": "part of the release",
 };
 
 /** `--require LEVEL` of `attest`, `share` and `mesh allow`. */
@@ -45,6 +50,9 @@ export function attestationLines(found: Attestation): string[] {
     ...modules.map((
       { name = "", sha256 },
     ) => [`module ${name}`, short(sha256), sha256 ? "not compared" : "cannot be loaded"]),
+    ...found.boot?.events.map((
+      { pcr, kind, name = "", digest, comparison },
+    ) => [`PCR ${pcr}: ${kind} ${name}`, short(digest), COMPARISONS[comparison]]) ?? [],
   ];
   return [
     visible(`${node}: level ${level === "tpm" ? "TPM" : level}`),
@@ -56,9 +64,22 @@ export function attestationLines(found: Attestation): string[] {
         ? [`${plural(release.changedSinceStart, "file")} of its program changed after it started.`]
         : [],
       ...tpmLines(found),
-      `${node} computed these hashes itself: whoever controls its system can forge them.`,
+      ...proofLines(found),
     ].map(visible),
   ];
+}
+
+function proofLines({ node, boot }: Attestation): string[] {
+  const unproven = `${node} computed these hashes itself: whoever controls its system can forge them.`;
+  if (boot === undefined) return [unproven];
+  if (boot.unmeasured.length > 0) {
+    return [`Its firmware did not measure: ${boot.unmeasured.join(", ")}. Boot it by UEFI.`, unproven];
+  }
+  return boot.isPinned
+    ? [
+      `The lines with a PCR were measured before they ran, and match the quote. ${node} computed the others itself.`,
+    ]
+    : [`Its boot and servers are not pinned: lux9 attest ${node} --pin on an admin pins them.`, unproven];
 }
 
 function tpmLines({ node, tpm: { state, pinnedBy, changedPcrs = [], trouble } }: Attestation): string[] {

@@ -4,7 +4,7 @@ import { checkedJson } from "../../lib/json.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Key, OperationId } from "../member/mod.ts";
 import { FrameStream } from "../membership/mod.ts";
-import { quoteOf } from "../tpm/mod.ts";
+import { type BootLog, quoteOf } from "../tpm/mod.ts";
 import {
   CHALLENGE,
   type Challenge,
@@ -26,17 +26,21 @@ export interface AnsweringNode {
   /** The path of its TPM. */
   readonly tpm: string | undefined;
   measure(wantsFiles: boolean): Promise<Measurements>;
+  /** The log of an image, which stays as it is until it is disposed of. */
+  holdBootLog?(): Promise<Disposable & { readonly log: BootLog } | undefined>;
 }
 
 export async function evidenceFor(
-  { nonce, wantsFiles }: Challenge,
+  { nonce, wantsFiles, wantsLog }: Challenge,
   attester: AnsweringNode,
 ): Promise<Evidence> {
   const { mesh, node, tpm } = attester;
   const report = JSON.stringify({ mesh, node, nonce, ...await attester.measure(wantsFiles) });
   if (tpm === undefined) return { report };
   try {
-    return { report, quote: await quoteOf(tpm, quotedHash(report)) };
+    using held = wantsLog ? await attester.holdBootLog?.() : undefined;
+    const quote = await quoteOf(tpm, quotedHash(report), held !== undefined);
+    return { report, quote, ...held && { log: held.log } };
   } catch (thrown) {
     return { report, tpmTrouble: reasonOf(thrown).slice(0, REASON_LENGTH_MAX) };
   }

@@ -1,22 +1,11 @@
 import { NineError } from "../../os/mod.ts";
 import type { AttestationLevel, Member, OperationId } from "../member/mod.ts";
-import { checkQuote, publicKeyPem } from "../tpm/mod.ts";
+import { checkQuote, PCR_COUNT, publicKeyPem } from "../tpm/mod.ts";
 import { type Evidence, quotedHash, type Report, reportOf } from "./report.ts";
+import { judgeBoot, type MeasuredBoot } from "./judge_boot.ts";
+import { compareRelease, type ReleaseComparison, type SignedRelease } from "./signed_release.ts";
 
 const PATHS_SHOWN_MAX = 20;
-
-/** The signed release of the version and architecture that a report names. */
-export type SignedRelease =
-  | {
-    readonly state: "signed";
-    readonly digest: string;
-    readonly isWithdrawn: boolean;
-    readonly files?: readonly { readonly path: string; readonly sha256: string }[];
-  }
-  /** The mesh has signed releases, but not this one. */
-  | { readonly state: "unsigned" }
-  /** This node has never had signed releases, or cannot verify them now. */
-  | { readonly state: "no-releases" | "unreadable"; readonly reason: string };
 
 /** The result of `lux9 attest`. */
 export interface Attestation
@@ -27,7 +16,7 @@ export interface Attestation
   /** With any of these, the node meets no requirement. */
   readonly problems: readonly string[];
   readonly release: Omit<Report["release"], "files"> & {
-    readonly comparison: "equal" | "differs" | Exclude<SignedRelease["state"], "signed">;
+    readonly comparison: ReleaseComparison;
     /** Why it was not compared. */
     readonly reason?: string;
     /** The first of the paths that are altered, missing or added. */
@@ -43,6 +32,8 @@ export interface Attestation
     readonly changedPcrs?: readonly number[];
     readonly trouble?: string;
   };
+  /** Only of an image with a TPM. */
+  readonly boot?: MeasuredBoot;
   readonly evidence: Evidence;
 }
 
@@ -51,6 +42,8 @@ export interface Expected {
   readonly member: Pick<Member, "key" | "name" | "tpm" | "isForked">;
   readonly nonce: string;
   readonly signed: SignedRelease;
+  /** The signed releases of the versions that the log names. */
+  readonly signedInLog?: ReadonlyMap<string, SignedRelease>;
   nameOf(key: string): string;
 }
 
@@ -67,11 +60,8 @@ export function judge(evidence: Evidence, expected: Expected): Attestation {
   if (evidence.quote) checkQuote(evidence.quote, quotedHash(evidence.report));
 
   const tpm = judgeTpm(evidence, expected);
-  const comparison = signed.state !== "signed"
-    ? signed.state
-    : signed.digest === release.digest
-    ? "equal"
-    : "differs";
+  const comparison = compareRelease(release, signed);
+  const boot = judgeBoot(evidence, member, expected.signedInLog ?? new Map());
   const differing = comparison === "differs" && signed.state === "signed" && files && signed.files &&
     differingPaths(files, signed.files);
   const named = `${release.version} for ${release.arch}`;
@@ -88,6 +78,7 @@ export function judge(evidence: Evidence, expected: Expected): Attestation {
     member.tpm && !evidence.quote &&
     `it has a pinned TPM, and gave no quote. If its TPM is gone for good: lux9 attest ${member.name} --unpin`,
     member.isForked && `two homes use its key: lux9 invite --replace ${member.name}`,
+    ...boot.problems,
   ].filter((problem) => typeof problem === "string");
   return {
     node: member.name,
@@ -101,6 +92,7 @@ export function judge(evidence: Evidence, expected: Expected): Attestation {
     },
     ...report,
     tpm,
+    ...boot.measured && { boot: boot.measured },
     evidence,
   };
 }
@@ -131,7 +123,9 @@ function judgeTpm(
   const known = { keyPem: publicKeyPem(quote.key), ...pinned };
   if (pin === undefined) return { state: "not-pinned", ...known };
   if (pin.key !== quote.key) return { state: "other-key", ...known };
-  const changedPcrs = quote.pcrs.flatMap((value, pcr) => value === pin.pcrs[pcr] ? [] : [pcr]);
+  const changedPcrs = quote.pcrs.slice(0, PCR_COUNT).flatMap((value, pcr) =>
+    value === pin.pcrs[pcr] ? [] : [pcr]
+  );
   return { state: "verified", ...known, changedPcrs };
 }
 

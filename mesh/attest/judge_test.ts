@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { EXPECTED, hash, MEASURED, NODE } from "./_fixture.ts";
 import { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
-import { judge, shortfall, type SignedRelease } from "./judge.ts";
+import { judge, shortfall } from "./judge.ts";
+import type { SignedRelease } from "./signed_release.ts";
 import type { Evidence, Measurements } from "./report.ts";
 
 const ASKED = { nonce: EXPECTED.nonce, wantsFiles: true };

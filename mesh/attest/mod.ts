@@ -4,7 +4,8 @@
  *
  * @module
  */
-export { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
-export { type Attestation, judge, shortfall, type SignedRelease } from "./judge.ts";
+export { answerChallenge, type AnsweringNode, challenge, evidenceFor } from "./exchange.ts";
+export { type Attestation, judge, shortfall } from "./judge.ts";
+export type { SignedRelease } from "./signed_release.ts";
 export type { Challenge, Evidence, Measurements } from "./report.ts";
 export { reportOf } from "./report.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { checkedJson } from "../../lib/json.ts";
-import { PCR_COUNT } from "../tpm/mod.ts";
+import { FIRMWARE_LOG_BYTES_MAX, PCR_COUNT, PROGRAMS_MAX } from "../tpm/mod.ts";
 
 const hex = (bytes: number) => z.string().regex(/^[0-9a-f]*$/).length(bytes * 2);
 const structure = z.string().max(1024).regex(/^(?:[0-9a-f]{2})+$/);
@@ -12,6 +12,8 @@ export const CHALLENGE = z.object({
   nonce: hex(32),
   /** Asks for the hash of each file of the program too, so that the files that differ can be named. */
   wantsFiles: z.boolean(),
+  /** Asks an image for its log, and for a quote with the PCR of its programs. */
+  wantsLog: z.boolean().optional(),
 });
 
 const MEASUREMENTS = z.object({
@@ -20,6 +22,7 @@ const MEASUREMENTS = z.object({
     arch: z.string().max(32),
     /** Of the program's files as they are on disk. */
     digest: hex(32),
+    portableDigest: hex(32).optional(),
     /** Files that changed after the node's process had started: it may run other code than they hold. */
     changedSinceStart: count,
     files: z.array(z.object({ path: z.string().max(4096), sha256: hex(32) })).max(100_000).optional(),
@@ -49,9 +52,16 @@ export const EVIDENCE = z.object({
   report: z.string(),
   quote: z.object({
     key: hex(64),
-    pcrs: z.array(hex(32)).length(PCR_COUNT).readonly(),
+    pcrs: z.array(hex(32)).min(PCR_COUNT).max(PCR_COUNT + 1).readonly(),
     message: structure,
     signature: structure,
+  }).optional(),
+  log: z.object({
+    firmware: z.string().max(Math.ceil(FIRMWARE_LOG_BYTES_MAX / 3) * 4).optional(),
+    programs: z.array(
+      z.object({ kind: z.enum(["release", "server", "built-in"]), digest: hex(32), name: name.optional() }),
+    )
+      .min(1).max(PROGRAMS_MAX).readonly(),
   }).optional(),
   /** Why a node with a TPM has no quote. */
   tpmTrouble: z.string().max(5000).optional(),

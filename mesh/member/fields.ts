@@ -29,7 +29,11 @@ export const NAME = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
 /** Seconds since 1970. */
 export const TIME = z.int().min(0).max(2 ** 40);
 
-export const TPM_PIN = z.object({ key: hex(64), pcrs: z.array(hex(32)).max(24).readonly() });
+export const TPM_PIN = z.object({
+  key: hex(64),
+  pcrs: z.array(hex(32)).max(24).readonly(),
+  servers: z.array(hex(32)).max(1000).readonly().optional(),
+});
 
 /** Throws EINVAL unless `NAME` allows it. */
 export function checkName(name: string, of: "mesh" | "node"): void {

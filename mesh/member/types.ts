@@ -18,6 +18,8 @@ export type AttestationLevel = "self-reported" | "tpm";
 export interface TpmPin {
   readonly key: string;
   readonly pcrs: readonly string[];
+  /** Only of an image that measures its boot: the digests of the servers that it may start. */
+  readonly servers?: readonly string[];
 }
 
 /** One entry of a version vector: an author's records count up to this number. */

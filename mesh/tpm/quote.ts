@@ -6,7 +6,13 @@ import { ALG, Reader, selection } from "./structures.ts";
 
 /** PCR 0 to 9 are quoted: firmware, boot loader, Secure Boot, kernel, command line and initramfs. */
 export const PCR_COUNT = 10;
-export const QUOTED_PCRS = (1 << PCR_COUNT) - 1;
+/** The first process of an image extends this one. No firmware uses it, and only a reboot resets it. */
+export const PROGRAMS_PCR = 15;
+
+/** Bit N is PCR N. Release 16372cea refuses a quote with `PROGRAMS_PCR`. */
+export function quotedPcrs(hasPrograms: boolean): number {
+  return (1 << PCR_COUNT) - 1 | (hasPrograms ? 1 << PROGRAMS_PCR : 0);
+}
 
 /** TPM_GENERATED_VALUE and TPM_ST_ATTEST_QUOTE. A restricted key signs no outside data that begins so. */
 const QUOTE_MAGIC = "ff5443478018";
@@ -19,7 +25,7 @@ const SPKI_PREFIX = "3059301306072a8648ce3d020106082a8648ce3d03010703420004";
 export interface Quote {
   /** The attestation key: x and y of a point of P-256. */
   readonly key: string;
-  /** The values of the quoted PCRs in the SHA-256 bank. */
+  /** The values of the quoted PCRs in the SHA-256 bank: 0 to 9, and then perhaps `PROGRAMS_PCR`. */
   readonly pcrs: readonly string[];
   /** A TPMS_ATTEST. */
   readonly message: string;
@@ -40,8 +46,10 @@ export function checkQuote({ key, pcrs, message, signature }: Quote, data: Uint8
     throw refusal("is of another report: it was replayed, or the report was altered");
   }
   fields.take(CLOCK_AND_FIRMWARE_BYTES);
-  const wanted = selection(QUOTED_PCRS);
-  if (fields.take(wanted.length).toHex() !== wanted.toHex()) throw refusal("covers other PCRs than 0 to 9");
+  const wanted = selection(quotedPcrs(pcrs.length > PCR_COUNT));
+  if (fields.take(wanted.length).toHex() !== wanted.toHex()) {
+    throw refusal("covers other PCRs than came with it");
+  }
   const digest = createHash("sha256").update(Uint8Array.fromHex(pcrs.join(""))).digest("hex");
   if (fields.sized().toHex() !== digest) throw refusal("does not match the PCR values that came with it");
 }

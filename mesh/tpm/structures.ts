@@ -35,6 +35,15 @@ export class Reader {
     return this.take(bytes).reduce((value, byte) => value * 256 + byte, 0);
   }
 
+  /** The firmware's event log has this byte order. */
+  littleEndian(bytes: 2 | 4): number {
+    return this.take(bytes).reduceRight((value, byte) => value * 256 + byte, 0);
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at === this.bytes.length;
+  }
+
   sized(): Uint8Array {
     return this.take(this.number(2));
   }

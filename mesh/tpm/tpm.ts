@@ -2,10 +2,16 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Device } from "./device.ts";
-import { checkQuote, PCR_COUNT, type Quote, QUOTED_PCRS } from "./quote.ts";
+import { checkQuote, PROGRAMS_PCR, type Quote, quotedPcrs } from "./quote.ts";
 import { ALG, Reader, selection, sized, u16, u32 } from "./structures.ts";
 
-const COMMAND = { createPrimary: 0x131, quote: 0x158, flushContext: 0x165, pcrRead: 0x17e } as const;
+const COMMAND = {
+  createPrimary: 0x131,
+  quote: 0x158,
+  flushContext: 0x165,
+  pcrRead: 0x17e,
+  pcrExtend: 0x182,
+} as const;
 const ENDORSEMENT_HIERARCHY = 0x4000000b;
 const NIST_P256 = 3;
 /** fixedTPM, fixedParent, sensitiveDataOrigin, userWithAuth, noDA, restricted and sign. */
@@ -26,11 +32,12 @@ const turn = new Serial();
  * Has a TPM sign `data` of up to 32 bytes, and the PCRs of the boot. `path` is a device such as /dev/tpmrm0, or the unix
  * socket of swtpm. Nothing is stored or changed in the TPM.
  */
-export function quoteOf(path: string, data: Uint8Array): Promise<Quote> {
+export function quoteOf(path: string, data: Uint8Array, hasPrograms = false): Promise<Quote> {
+  const mask = quotedPcrs(hasPrograms);
   return turn.run(async () => {
     try {
       using device = await Device.open(path);
-      const quote = { ...await sign(device, data), pcrs: await readPcrs(device) };
+      const quote = { ...await sign(device, data, mask), pcrs: await readPcrs(device, mask) };
       checkQuote(quote, data);
       return quote;
     } catch (thrown) {
@@ -42,7 +49,15 @@ export function quoteOf(path: string, data: Uint8Array): Promise<Quote> {
   });
 }
 
-async function sign(device: Device, data: Uint8Array): Promise<Omit<Quote, "pcrs">> {
+/** Extends `PROGRAMS_PCR` in the SHA-256 bank. */
+export function extendPrograms(path: string, digest: string): Promise<void> {
+  return turn.run(async () => {
+    using device = await Device.open(path);
+    await device.run(COMMAND.pcrExtend, [u32(1), u16(ALG.sha256), Uint8Array.fromHex(digest)], PROGRAMS_PCR);
+  });
+}
+
+async function sign(device: Device, data: Uint8Array, mask: number): Promise<Omit<Quote, "pcrs">> {
   const [noSecret, noOutsideInfo, noPcrs] = [sized(sized(), sized()), sized(), u32(0)];
   const created = await device.run(
     COMMAND.createPrimary,
@@ -56,7 +71,7 @@ async function sign(device: Device, data: Uint8Array): Promise<Omit<Quote, "pcrs
     const key = concatenate([area.coordinate(), area.coordinate()]).toHex();
     const quoted = await device.run(
       COMMAND.quote,
-      [sized(data), u16(ALG.null), selection(QUOTED_PCRS)],
+      [sized(data), u16(ALG.null), selection(mask)],
       handle,
     );
     const parameters = new Reader(quoted.take(quoted.number(4)));
@@ -67,9 +82,10 @@ async function sign(device: Device, data: Uint8Array): Promise<Omit<Quote, "pcrs
   }
 }
 
-async function readPcrs(device: Device): Promise<string[]> {
+async function readPcrs(device: Device, mask: number): Promise<string[]> {
   const values: string[] = [];
-  for (let pcr = 0; pcr < PCR_COUNT; pcr++) {
+  for (let pcr = 0; mask >> pcr !== 0; pcr++) {
+    if ((mask >> pcr & 1) === 0) continue;
     const answer = await device.run(COMMAND.pcrRead, [selection(1 << pcr)]);
     const [_updates, banks] = [answer.number(4), answer.number(4)];
     if (banks === 1) answer.take(selection(0).length - 4);

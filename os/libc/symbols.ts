@@ -233,6 +233,8 @@ export const SYMBOLS = {
   posix_spawnattr_setsigdefault: { parameters: ["buffer", "buffer"], result: "i32" },
   /** `int posix_spawnattr_setsigmask(posix_spawnattr_t *attr, const sigset_t *set);` */
   posix_spawnattr_setsigmask: { parameters: ["buffer", "buffer"], result: "i32" },
+  /** `int execve(const char *pathname, char *const argv[], char *const envp[]);` */
+  execve: { parameters: ["buffer", "buffer", "buffer"], result: "i32" },
   /** `pid_t waitpid(pid_t pid, int *wstatus, int options);` */
   waitpid: { parameters: ["i32", "buffer", "i32"], result: "i32" },
   /** `int waitid(idtype_t idtype, id_t id, siginfo_t *infop, int options);` */

@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isMeasuring, measure } from "../../machine/mod.ts";
 import { FD, type Load } from "../../sdk/control/mod.ts";
 import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
@@ -43,7 +44,8 @@ export async function launchOf(
     versionOf(home, name, entry),
     readSecrets(home, secretNames),
     Deno.mkdir(state, { recursive: true, mode: 0o700 }),
-    entry.exec ? undefined : makeCache(cache),
+    // Measuring empties the cache.
+    entry.exec || isMeasuring() ? undefined : makeCache(cache),
   ]);
   log.hide(Object.values(secrets));
   if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {
@@ -65,7 +67,25 @@ export async function launchOf(
     const env = secretNames.length > 0 ? { CREDENTIALS_DIRECTORY: secretsFolder(home) } : undefined;
     const code = secretNames.map((secret) => join(secretsFolder(home), secret));
     if (at > 0 && command[at].includes("/")) code.push(command[at]);
+    if (isMeasuring()) {
+      const programs = command.slice(0, at + 1).filter((word) => word.startsWith("/"));
+      await measure({ kind: "server", name, words: command, code: programs, cache });
+    }
     return { ...launch, process: { ...process, command, env, code } };
+  }
+  if (isMeasuring()) {
+    await measure(
+      version
+        ? {
+          kind: "server",
+          name,
+          words: [version.main],
+          code: [version.main, version.folder, join(cache, "npm")],
+          cache,
+        }
+        : { kind: "built-in", name, words: [entry.builtin ?? name], code: [], cache },
+    );
+    await makeCache(cache);
   }
   const isHost = entry.builtin === "host";
   const handsOver = entry.part === "/net";

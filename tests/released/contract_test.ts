@@ -1,7 +1,7 @@
 /** docs/design/release-contract.md. The paths here are those that 16372cea has in its code: they never follow a move. */
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { packedBy } from "../../cli/machine/lux9_copy.ts";
+import { packedBy } from "../../node/releases/program/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { FORMAT } from "../../state/store/mod.ts";

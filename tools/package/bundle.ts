@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
 import { checkPinned, pinned } from "../../cli/pins.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
@@ -18,27 +19,15 @@ const archive = resolve(
 const wasmtime = join(PROGRAM_ROOT, `.lux9/wasmtime-${pinned("WASMTIME_VERSION")}/libwasmtime.so`);
 if (!existsSync(wasmtime)) throw new Error("A bundle needs wasmtime: run ./lux9 wasmtime");
 checkPinned(wasmtime, `WASMTIME_SHA256_${arch}`);
+Deno.env.set("LUX9_WASMTIME", wasmtime);
 
-const listing = execFileSync("npm", ["pack", "--dry-run", "--json"], {
-  cwd: PROGRAM_ROOT,
-  encoding: "utf8",
-  maxBuffer: 64 << 20,
-});
-const files: { path: string }[] = JSON.parse(listing)[0].files;
 Deno.mkdirSync(dirname(archive), { recursive: true });
 const stage = Deno.makeTempDirSync({ prefix: "lux9-bundle-" });
 try {
-  for (const { path } of files) add(join(PROGRAM_ROOT, path), path);
-  add(Deno.execPath(), `.lux9/deno-${pinned("DENO_VERSION")}/deno`);
+  await copyOwnLux9(join(stage, "lux9"), arch, stage);
   const forEverybody = ["--owner=0", "--group=0", "--mode=u+w,go-w,a+rX"];
   execFileSync("tar", ["-czf", archive, "--sort=name", ...forEverybody, "-C", stage, "lux9"]);
   console.log(archive);
 } finally {
   Deno.removeSync(stage, { recursive: true });
-}
-
-function add(source: string, path: string): void {
-  const target = join(stage, "lux9", path);
-  Deno.mkdirSync(dirname(target), { recursive: true });
-  Deno.copyFileSync(source, target);
 }

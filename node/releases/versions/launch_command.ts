@@ -5,6 +5,9 @@ const V8_FLAGS =
   "--no-memory-pool-share-memory-on-teardown,--max-semi-space-size=8,--heap-growing-percent=30," +
   "--no-allocation-site-pretenuring";
 
+/** On an image with a TPM: the `LaunchCommand` of machine/measure/start_release.ts, as JSON. */
+export const STARTER_VARIABLE = "LUX9_STARTER";
+
 export interface LaunchCommand {
   readonly command: string;
   /** The arguments of `lux9` follow these. */
@@ -15,6 +18,17 @@ export interface LaunchCommand {
 /** How to run the Lux9 in that folder: by its launcher, or as the launcher would on a machine without a shell. */
 export function launchCommand(folder: string, hasShell = exists("/bin/sh")): LaunchCommand {
   if (hasShell) return { command: "/bin/sh", args: [joinPath(folder, "lux9")], env: {} };
+  const launch = withoutShell(folder);
+  const starter: LaunchCommand | null = JSON.parse(Deno.env.get(STARTER_VARIABLE) ?? "null");
+  // The starter's own release was measured at the boot.
+  if (starter === null || starter.command.startsWith(`${folder}/`)) return launch;
+  return {
+    ...starter,
+    args: [...starter.args, folder, JSON.stringify(launch.env), launch.command, ...launch.args],
+  };
+}
+
+function withoutShell(folder: string): LaunchCommand {
   const dot = joinPath(folder, ".lux9");
   const names = exists(dot) ? Array.from(Deno.readDirSync(dot), ({ name }) => name) : [];
   const [deno, wasmtime] = [/^deno-\d/, /^wasmtime-\d/].map((pattern) =>

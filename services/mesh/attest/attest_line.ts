@@ -20,12 +20,21 @@ export async function answerAttestLine(
   }
   if (verb === "unpin" && member.tpm) kept.write({ kind: "tpm", member: member.key });
   if (verb === "pin") {
-    const { quote, tpmTrouble = "it uses no TPM: mesh.tpm in its lux9.yaml names one" } =
+    const { quote, log, tpmTrouble = "it uses no TPM: mesh.tpm in its lux9.yaml names one" } =
       (await attested.attest(member, false)).evidence;
     if (quote === undefined) throw new NineError("ENODEV", `${name} gave no quote: ${tpmTrouble}`);
-    const tpm = { key: quote.key, pcrs: quote.pcrs };
+    const servers = log?.programs.filter(({ kind }) => kind === "server").map(({ digest }) => digest).sort();
+    // The last PCR of an image is that of its programs, which grows with each update.
+    const tpm = {
+      key: quote.key,
+      pcrs: log ? quote.pcrs.slice(0, -1) : quote.pcrs,
+      ...servers && { servers },
+    };
     // A key may write only so many operations.
-    if (tpm.key !== member.tpm?.key || tpm.pcrs.join() !== member.tpm.pcrs.join()) {
+    if (
+      tpm.key !== member.tpm?.key || tpm.pcrs.join() !== member.tpm.pcrs.join() ||
+      servers?.join() !== member.tpm.servers?.join()
+    ) {
       kept.write({ kind: "tpm", member: member.key, tpm });
     }
   }

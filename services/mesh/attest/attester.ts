@@ -1,6 +1,7 @@
 import type { Duplex } from "../../../9p/mod.ts";
 import {
   answerChallenge,
+  type AnsweringNode,
   type Attestation,
   type Challenge,
   challenge,
@@ -20,7 +21,7 @@ import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 const ANSWER_MS = 120_000;
 const ANSWERS_AT_ONCE_MAX = 4;
 
-export interface AttesterOptions {
+export interface AttesterOptions extends Pick<AnsweringNode, "holdBootLog"> {
   readonly mesh: RunningMesh;
   /** The path of this node's TPM. */
   tpm(): string | undefined;
@@ -41,13 +42,16 @@ export class Attester {
     const { mesh, signedRelease } = this.options;
     const nonce = crypto.getRandomValues(new Uint8Array(32)).toHex();
     try {
-      const evidence = await this.#ask(member, { nonce, wantsFiles });
+      const evidence = await this.#ask(member, { nonce, wantsFiles, wantsLog: true });
       const { version, arch } = reportOf(evidence).release;
+      const signed = await signedRelease(version, arch, wantsFiles);
+      const signedInLog = await this.#signedInLog(evidence, arch, new Map([[version, signed]]));
       return judge(evidence, {
         mesh: mesh.kept.membership.id,
         member: { ...member, isForked: member.isForked || mesh.twins.has(member.key) },
         nonce,
-        signed: await signedRelease(version, arch, wantsFiles),
+        signed,
+        signedInLog,
         nameOf: (key) => mesh.nameOf(key),
       });
     } catch (thrown) {
@@ -73,6 +77,22 @@ export class Attester {
     });
   }
 
+  async #signedInLog(
+    { log }: Evidence,
+    arch: string,
+    found: Map<string, SignedRelease>,
+  ): Promise<typeof found> {
+    let misses = 0;
+    for (const { kind, name = "" } of log?.programs ?? []) {
+      if (kind !== "release" || found.has(name)) continue;
+      const ofRepository = found.values().find((one) => "reason" in one);
+      found.set(name, ofRepository ?? await this.options.signedRelease(name, arch, false));
+      // Each lookup reads the repository. Only the image's own release may be unsigned, so a second miss decides.
+      if (found.get(name)!.state === "unsigned" && ++misses > 1) break;
+    }
+    return found;
+  }
+
   async #ask({ key }: Member, asked: Challenge): Promise<Evidence> {
     const { mesh } = this.options;
     if (key === mesh.kept.key) return await this.#evidence(asked, true);
@@ -84,11 +104,16 @@ export class Attester {
     return await challenge(await mesh.connect(key, "attest", signal), asked, signal);
   }
 
-  #evidence(asked: Challenge, wantsNames: boolean): Promise<Evidence> {
-    const { mesh: { kept }, tpm, measure } = this.options;
-    return evidenceFor(asked, {
-      ...{ mesh: kept.membership.id, node: kept.key, tpm: tpm() },
+  async #evidence(asked: Challenge, wantsNames: boolean): Promise<Evidence> {
+    const { mesh: { kept }, tpm, measure, holdBootLog } = this.options;
+    const evidence = await evidenceFor(asked, {
+      ...{ mesh: kept.membership.id, node: kept.key, tpm: tpm(), holdBootLog },
       measure: (wantsFiles) => measure({ wantsFiles: wantsFiles && wantsNames, wantsNames }),
     });
+    if (wantsNames || !evidence.log) return evidence;
+    const programs = evidence.log.programs.map((one) =>
+      one.kind === "release" ? one : { ...one, name: undefined }
+    );
+    return { ...evidence, log: { ...evidence.log, programs } };
   }
 }

@@ -1,11 +1,12 @@
 import { readdir } from "node:fs/promises";
 import type { Measurements } from "../../../mesh/attest/mod.ts";
 import type { RunningMesh } from "../../../mesh/membership/mod.ts";
-import { PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
+import { statIfThere } from "../../../os/mod.ts";
 import { hashFile, sha256 } from "../../../node/releases/manifest/mod.ts";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { Attester } from "./attester.ts";
-import { ProgramFiles } from "./program_files.ts";
+import { ownInstallation, ProgramFiles } from "../../../node/releases/program/mod.ts";
+import { holdBootLog } from "../../../machine/mod.ts";
 import { SignedReleases } from "./signed_releases.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
 
@@ -17,12 +18,13 @@ export interface MeasuredParts {
 
 /** The attester of a running node. */
 export function attesterOf(node: ServiceContext, mesh: RunningMesh, parts: MeasuredParts): Attester {
-  const program = new ProgramFiles(PROGRAM_ROOT);
+  const program = new ProgramFiles(ownInstallation());
   const releases = new SignedReleases(node);
   let runtime: string | undefined;
   return new Attester({
     mesh,
     tpm: () => node.config.mesh?.tpm,
+    holdBootLog,
     signedRelease: (...args) => releases.find(...args),
     async measure({ wantsFiles, wantsNames }) {
       const { files, ...release } = await program.measure();

@@ -1,7 +1,7 @@
 import { Tree } from "../../../9p/mod.ts";
 import type { SignedRelease } from "../../../mesh/attest/mod.ts";
 import { exists, reasonOf } from "../../../os/mod.ts";
-import { programOf } from "./program_files.ts";
+import { programOf } from "../../../node/releases/program/mod.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
 import { ownClient } from "../../../node/service/own_client.ts";
 

@@ -1,0 +1,7 @@
+/**
+ * The files that make up an installed Lux9, and their digest. Bundles, packages, images and attestation all take this one list.
+ *
+ * @module
+ */
+export { ownInstallation, packedBy, packedFiles } from "./packed_files.ts";
+export { isProgramFile, ProgramFiles, programOf } from "./program_files.ts";
