@@ -6,6 +6,7 @@ import { asUsage, Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 import { Pace } from "../terminal/pace.ts";
+import { parseSize } from "../../lib/amounts.ts";
 
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;
@@ -57,6 +58,16 @@ export function vaultArgument(name: string): { name: string; path?: string } {
     );
   }
   return { name, path: resolve(name) };
+}
+
+/** The size of a cache, as typed. */
+export function boundIn(text: string): number {
+  const bytes = parseSize(text);
+  if (Number.isSafeInteger(bytes) && bytes >= 1e6) return bytes;
+  throw new Exit(
+    "usage",
+    `${JSON.stringify(text)} is no bound: write a size of 1MB or more, as 500MB or 20GiB`,
+  );
 }
 
 /** The paper key from a file. For `-` it comes from the standard input, or is asked for on a terminal. */

@@ -8,6 +8,7 @@ import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
   drop?: boolean;
+  forget?: string;
   yes?: boolean;
 }
 
@@ -16,7 +17,8 @@ export function defineRemove(command: Command): void {
     .argument("<volume>", "the volume")
     .argument("<vault>", "the folder, the bucket or the node")
     .option("--drop", "also delete the volume from the vault")
-    .option("--yes", "do not ask before --drop")
+    .option("--forget <id>", "keep the vault, and remove from it the claim of a node that is gone")
+    .option("--yes", "do not ask before --drop or --forget")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
@@ -31,8 +33,27 @@ Examples:
 async function remove(
   volume: string,
   name: string,
-  { drop = false, yes, json, ...where }: Options,
+  { drop = false, forget, yes, json, ...where }: Options,
 ): Promise<void> {
+  if (forget !== undefined) {
+    if (drop) throw new Exit("usage", "--forget and --drop are two commands");
+    if (where.dryRun) {
+      return would([`let ${name} free the contents of ${volume} that only ${forget} needs`], json);
+    }
+    if (!yes) {
+      throw new Exit(
+        "usage",
+        `--forget deletes the contents of the history and snapshots that only ${forget} has: pass --yes`,
+      );
+    }
+    await withNode(
+      where,
+      (tree) => askVaults(tree, { do: "forget", volume, vault: vaultArgument(name), id: forget }),
+    );
+    return json
+      ? printJson({ volume, vault: name, forgotten: forget })
+      : print(visible(`${name} has forgotten ${forget}`));
+  }
   if (where.dryRun) {
     const { vaults } = await withNode(where, vaultsOf);
     if (

@@ -6,7 +6,7 @@ import { plural, print, printJson, shellWord, visible, warn } from "../output.ts
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { askVaults, readPaperKey, vaultsOf } from "./client.ts";
+import { askVaults, boundIn, loadFormat, readPaperKey, vaultsOf } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
@@ -14,6 +14,7 @@ import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_opti
 interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   as?: string;
+  cache?: string;
 }
 
 const KEY_HELP = "the file with the paper key (default: ask, or read the standard input)";
@@ -25,6 +26,11 @@ export function defineRestore(command: Command): void {
     .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", KEY_HELP)
     .option("--as <name>", "the name of the restored volume")
+    .option(
+      "--cache <size>",
+      "restore the names now, fetch contents when they are read, and keep at most so much",
+    )
+    .option("--single-writer", "with --cache: accept a bucket without conditional writes")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
@@ -34,7 +40,8 @@ its home.
 
 Examples:
   lux9 vault restore /media/usb/backup
-  lux9 vault restore photos attic --as photos-again`)
+  lux9 vault restore photos attic --as photos-again
+  lux9 vault restore s3://backups/home --endpoint https://s3.example.org --cache 20GB`)
     .action(restore);
 }
 
@@ -49,7 +56,7 @@ export function defineCheck(command: Command): void {
     .option("--key <file>", KEY_HELP)
     .option("--json", "as JSON")
     .details(`
-It restores each volume into the home, verifies it, and deletes it again, so it needs room for the largest one. It changes
+It restores each volume into the home, verifies it, and deletes it again, leaving out contents that would not fit. It changes
 nothing in the vault; lux9 vault sync --heal repairs that.
 
 Examples:
@@ -61,13 +68,15 @@ Examples:
 async function restore(
   first: string,
   second: string | undefined,
-  { key = "-", as, json, ...where }: Options,
+  { key = "-", as, cache, json, ...where }: Options,
 ): Promise<void> {
   const [volume, name] = second === undefined ? [undefined, first] : [first, second];
+  const bytes = cache === undefined ? undefined : boundIn(cache);
   const paperKey = await readPaperKey(key);
   // An older node refuses an unknown verb, but would ignore an unknown key and restore.
   const command = {
-    do: where.dryRun ? "preview" : "restore",
+    do: where.dryRun ? "preview" : bytes ? "restore-bounded" : "restore",
+    ...bytes && { bytes, recipient: await (await loadFormat()).paperRecipient(paperKey) },
     volume,
     vault: vaultWithSettings(name, where),
     as,
@@ -79,9 +88,13 @@ async function restore(
     rows,
     json,
     ({ volume, at = [] }) =>
-      `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${
-        shellWord(name)
-      } --key - goes on storing it there`,
+      bytes
+        ? `restored at ${
+          at.join(" ")
+        }\nIts contents stay in the vault until they are read. An older lux9 cannot open that vault now`
+        : `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${
+          shellWord(name)
+        } --key - goes on storing it there`,
   );
 }
 

@@ -12,12 +12,15 @@ import { definePurge } from "./purge.ts";
 import { defineRemove } from "./remove.ts";
 import { defineRetention } from "./retention.ts";
 import { defineVerify } from "./verify.ts";
+import { defineCache, definePin } from "./cache.ts";
 
 const COMMANDS: readonly SubcommandRow[] = [
   ["create", "make a volume and mount it at /vol/NAME", defineCreate],
   ["ls", "list the volumes of the node", defineList],
   ["info", "show the state of a volume", defineInfo],
   ["local", "keep folders such as node_modules on this node", defineLocal],
+  ["cache", "keep only so much of a volume's contents on this node", defineCache],
+  ["pin", "always keep a file or folder on this node", definePin],
   ["verify", "check a volume for damage", defineVerify],
   ["gc", "delete old history and unused contents", defineGc],
   ["purge", "erase a file or folder from history", definePurge],

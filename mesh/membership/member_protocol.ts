@@ -21,7 +21,7 @@ export const MESSAGE_BYTES_MAX = 1024 * 1024;
  * Rules and messages that this version knows beyond `MEMBER_PROTOCOL`. A node uses one only with members that name it, so versions mix without a
  * new protocol number.
  */
-export const ABILITIES = ["attest", "vault", "resume"] as const;
+export const ABILITIES = ["attest", "vault", "resume", "claims"] as const;
 
 export const aboutSchema = z.object({
   protocol: z.number().int().min(1),

@@ -208,9 +208,9 @@ export class MeshVolume {
    * Calls `act` as soon as another node has all changes and contents of this replica. Returns false if none has within
    * seconds.
    */
-  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
+  async ifKeptElsewhere(act: () => Promise<void>, { needsWhole = false } = {}): Promise<boolean> {
     for (const untilMs = performance.now() + KEPT_MS; performance.now() < untilMs;) {
-      if (await this.#antiEntropy.survey.ifKeptElsewhere(act)) return true;
+      if (await this.#antiEntropy.survey.ifKeptElsewhere(act, needsWhole)) return true;
       // The jitter keeps two nodes that try at the same time from blocking each other for ever.
       await sleep(LOOK_MS * (1 + Math.random()));
     }
@@ -219,6 +219,12 @@ export class MeshVolume {
 
   /** Makes the replica whole or on demand. `evicts`: also frees the contents that are here. */
   async choose(contents: ContentsChoice, evicts = false): Promise<void> {
+    if (evicts && this.store.cache.isBounded) {
+      throw new NineError(
+        "EINVAL",
+        "This copy has a bound, and evicts by itself: lux9 volume cache changes it",
+      );
+    }
     await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);
     this.#antiEntropy.wantContents();
     // The questions tell the other holders, which may count on this copy.

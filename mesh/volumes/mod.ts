@@ -7,3 +7,5 @@
 export { MeshVolumes } from "./mesh_volumes.ts";
 export type { CopyStatus, VolumeStatus } from "./status.ts";
 export type { VolumeHost } from "./volume_host.ts";
+
+export type { MeshVolume } from "./mesh_volume.ts";

@@ -3,9 +3,9 @@ import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
 /**
- * Fetched bytes are read at once. If a read still fails after this many fetches, more waiting will not help.
+ * Fetched bytes are read at once, unless a small cache evicts them first. If a read still fails after this many fetches, more waiting will not help.
  */
-const TRIES_MAX = 3;
+const TRIES_MAX = 16;
 /** A change re-cuts the contents around it, and hardly ever farther than this. */
 const AROUND_BYTES = 1024 * 1024;
 

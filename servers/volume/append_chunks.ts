@@ -17,7 +17,11 @@ export async function appendChunks(
 ): Promise<void> {
   const [tree, { inode }, { offset }] = [trees.get(store)!, place, chunks];
   const contents = inode.contents!;
-  for (let waits; (waits = store.behind() ?? fetchAround(store, contents, [offset, offset], call));) {
+  for (
+    let waits;
+    (waits = store.behind() ?? store.cache?.roomToWrite(call) ??
+      fetchAround(store, contents, [offset, offset], call));
+  ) {
     await waits;
   }
   if (contents.size !== offset) {

@@ -71,6 +71,12 @@ export interface VolumeStore {
   /** Resolves when the running merge of other replicas' changes is visible. Undefined if none is running. */
   paused?(): Promise<void> | undefined;
   readonly openWrites?: OpenWrites;
+  readonly cache?: {
+    readonly isBounded: boolean;
+    readonly isFull: boolean;
+    /** A promise that a writer of contents must wait for while the bound is reached. */
+    roomToWrite(call: { readonly signal: AbortSignal }): Promise<void> | undefined;
+  };
   /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
   nodeNames?(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */

@@ -82,7 +82,9 @@ export function volume(
     const [ino, eid] = [store.nextIno(), store.nextEid()];
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
-    const whole = what.whole?.bytes.length && store.takesWholeFiles ? what.whole : undefined;
+    const whole = what.whole?.bytes.length && store.takesWholeFiles && !store.cache?.isFull
+      ? what.whole
+      : undefined;
     checkTime(dir, whole?.atime);
     checkTime(dir, whole?.mtime);
     const [atime, mtime] = [within(whole?.atime) ?? now, within(whole?.mtime) ?? now];
@@ -148,9 +150,13 @@ export function volume(
       const cut = change.size !== undefined && change.size > 0 && change.size !== size
         ? change.size
         : undefined;
-      const waits = contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call);
-      const act = () => whenReady(() => setattr(tree, place, change, call));
-      return waits ? waits.then(act) : act();
+      // In one turn with the change: after any wait, an eviction may have taken the fetched bytes.
+      const act = (): Later<void> => {
+        const waits = store.behind() ??
+          (contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call));
+        return waits ? waits.then(act) : setattr(tree, place, change, call);
+      };
+      return act();
     },
 
     open(place, flags, call) {
@@ -214,7 +220,10 @@ export function volume(
       });
     },
     lend: (place, _handle, offset, length) =>
-      tree.open.beforeReading(place) ? undefined : place.inode.contents?.lend(offset, length),
+      // An eviction may punch a hole under bytes that are still being sent.
+      tree.open.beforeReading(place) || store.cache?.isBounded
+        ? undefined
+        : place.inode.contents?.lend(offset, length),
     locks(place, handle, isLocked) {
       if (isLocked) tree.open.locking(place, handle, isLocked);
       return undefined;
@@ -222,11 +231,14 @@ export function volume(
     write(place, handle, offset, data, call) {
       const contents = place.inode.contents!;
       const at = handle.append ? contents.size : offset;
-      const waits = store.behind() ?? fetchAround(store, contents, [at, at + data.byteLength], call);
+      const waits = store.behind() ?? store.cache?.roomToWrite(call) ??
+        fetchAround(store, contents, [at, at + data.byteLength], call);
       if (waits === undefined) return writeThrough(place, handle, offset, data, call);
       const own = data.slice();
       const again = (): Later<number> => {
-        const waits = store.behind() ?? fetchAround(store, contents, [at, at + own.byteLength], call);
+        const at = handle.append ? contents.size : offset;
+        const waits = store.behind() ?? store.cache?.roomToWrite(call) ??
+          fetchAround(store, contents, [at, at + own.byteLength], call);
         return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);
       };
       return waits.then(again);

@@ -48,6 +48,7 @@ export const mesh = declareService({
       vaults,
       /** Filled in by the service `folders`. */
       folders,
+      copyOf: (volume: string) => nodeMesh.value?.volumes?.copyOf(volume),
       catchUp: async (volume: string, signal: AbortSignal) =>
         await nodeMesh.value?.volumes?.copyOf(volume)?.catchUp(signal) ?? [],
       /** Whether a member keeps all contents of a volume, by its last news. */

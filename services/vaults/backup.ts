@@ -5,13 +5,15 @@ import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { LACKING_MAX, paperName } from "./head/mod.ts";
-import { runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
+import { type Claim, claimOf, type Head, LACKING_MAX, paperName } from "./head/mod.ts";
+import { incarnationOf, runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
 import { folderName, type VaultStore } from "./store/mod.ts";
-import { type BackupFile, writeBackup } from "./backup_file.ts";
+import { type BackupFile, backupName, writeBackup } from "./backup_file.ts";
 import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
 import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
+import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
+import { lacksOnlyHistory, passFrom } from "./absent_contents.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -26,19 +28,39 @@ const RETRY = { firstMs: 2000, lastMs: 60_000 };
 /** An audit lists all objects, and reads a few. */
 const AUDIT_MS = 86_400_000;
 const AUDIT_OBJECTS = 8;
+
+/** How often a bounded volume looks again for contents that the vault lacks. */
+const LACKING_MS = 5 * 60_000;
 const OPENING_MS = 15_000;
 const LOOK_MS = 100;
 /** A node that stops has this long to store its last changes. */
 const LAST_MS = 8000;
 
-export type Request = Pick<UpdateJob, "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit"> & {
-  readonly creates?: boolean;
-};
+export type Request =
+  & Pick<
+    UpdateJob,
+    "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit" | "claim" | "forgets" | "checkpoints"
+  >
+  & {
+    readonly creates?: boolean;
+  };
 
 /** Keeps one volume and one vault equal. */
 export class Backup {
   readonly #turn = new Serial();
+  readonly #evicting = new Serial();
   readonly #stop = new AbortController();
+  readonly reader: VaultReader = new VaultReader({
+    signal: this.#stop.signal,
+    open: (signal) => this.#openToRead(signal),
+    known: (store) => ({
+      seen: this.file.memory.head,
+      writers: this.#members()?.writers,
+      self: incarnationOf(store),
+    }),
+  });
+  /** A command is about to make the volume rely on this vault. */
+  #isClaiming = false;
   #wake = new AbortController();
   #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
   /** The heads and members at the end of the last update. */
@@ -59,7 +81,18 @@ export class Backup {
     readonly work: string,
     public file: BackupFile,
     readonly homeSecret: () => Promise<Uint8Array>,
+    /** Called when more of a bounded volume may be safe in the vault. */
+    readonly onStored: () => void,
   ) {}
+
+  get name(): string {
+    return nameOf(this.host, this.file.place);
+  }
+
+  /** Whether the vault has this replica's claim. */
+  get isClaimed(): boolean {
+    return claimOf(this.file.memory.head, this.file.incarnation ?? "") !== undefined;
+  }
 
   /** Updates the vault in the background from now on. */
   start(): void {
@@ -75,15 +108,53 @@ export class Backup {
   async sync(request: Request = {}): Promise<{ incidents: string[]; gaps: Gap[] }> {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
-    const incidents = await this.#run({ audit: AUDIT_OBJECTS, ...request });
+    const incidents = await this.#run({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
     if (!this.#hasChanges()) return { incidents, gaps: [] };
-    if (!this.#mayWrite()) {
+    if (!this.mayWrite()) {
       const reason = "this node only reads the volume, so a node that may change it must store the changes";
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
     if (this.#applied >= last && !this.#store?.store.isFull) return { incidents, gaps: [] };
     const reason = "it cannot record its latest writes, as on a full disk: see lux9 status";
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
+  }
+
+  /** Updates the vault now, without an audit. */
+  async send(request: Request): Promise<void> {
+    await this.#run(request);
+  }
+
+  /** Records the replica's claim, and then calls `act`. The vault is read whole before it gets the only copy of anything. */
+  async claiming(isRestored: boolean, act: () => Promise<void>): Promise<void> {
+    if (this.isClaimed && this.#takesEvicted) return await act();
+    try {
+      const claim = { name: this.#nodeName, isForced: isRestored };
+      await this.#run({ claim, ...!isRestored && { audit: Infinity, checkpoints: "now" } });
+      await act();
+    } finally {
+      this.#isClaiming = false;
+    }
+  }
+
+  /** Evicts contents that the vault's present head keeps for the replica. A checkpoint that drops packs never runs meanwhile. */
+  async evict({ cache }: VolumeStore): Promise<number> {
+    while (this.#bytes !== undefined && this.file.memory.isFreeing) await pause(LOOK_MS);
+    return await this.#evicting.run(() => {
+      const { isFreeing, damaged } = this.file.memory;
+      if (isFreeing || damaged) {
+        throw new NineError("EAGAIN", this.#trouble?.reason ?? "its last update has not ended well");
+      }
+      return cache.evict(this.reader);
+    });
+  }
+
+  /** The claims of other replicas in a locked vault. */
+  async otherClaims(store: VaultStore, signal: AbortSignal): Promise<Claim[]> {
+    let found: Pick<Head, "claims"> | undefined;
+    for (const secret of await this.#secrets()) {
+      found ??= await unless(["EIO"], runJob("describe", { secret }, { store, signal }));
+    }
+    return (found ?? this.file.memory.head)?.claims?.filter(({ by }) => by !== this.file.incarnation) ?? [];
   }
 
   /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
@@ -109,12 +180,12 @@ export class Backup {
   /** With `flushes`, first tries to store the last changes. */
   async stop(flushes: boolean): Promise<void> {
     if (
-      flushes && this.host.isLasting && this.#trouble === undefined && this.#mayWrite() && this.#hasChanges()
+      flushes && this.host.isLasting && this.#trouble === undefined && this.mayWrite() && this.#hasChanges()
     ) {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await this.#turn.idle;
+    await Promise.all([this.#turn.idle, this.reader.ended]);
     this.#store?.forget();
   }
 
@@ -143,6 +214,16 @@ export class Backup {
       ...head?.checkpoint && { time: date(head.time) },
       ..."bucket" in place && { requests: this.host.buckets.requestsOf(place) },
       ...head && { paperKey: paperName(head.paper) },
+      ...this.#takesEvicted && { takesEvicted: true },
+      ...head?.claims &&
+        {
+          claims: head.claims.map(({ by, name, time }) => ({
+            id: by.slice(0, 8),
+            node: name,
+            time: date(time),
+            isThis: by === this.file.incarnation,
+          })),
+        },
       ...incident && { incident: { time: date(incident.time), text: incident.text } },
     };
   }
@@ -151,21 +232,52 @@ export class Backup {
   #incomplete(): { state: "failed"; reason: string } | undefined {
     const { volume, memory: { head, hasUnreadable } } = this.file;
     if (!head?.lacking.length || !hasUnreadable && this.#hasOfferedAll) return;
-    const reason = hasUnreadable
+    const reason = head.damaged
+      ? "The vault has lost contents that have left this node: lux9 vault check names the files"
+      : hasUnreadable
       ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
       : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them";
     return { state: "failed", reason };
   }
 
-  /** Whether the volume has the contents of all current files. Then a vault that lacks some lacks only history. */
-  async #hasAll(store: VolumeStore): Promise<boolean> {
-    if (!store.hasAbsent) return true;
-    const { OwnHolding }: typeof import("../../mesh/copies/mod.ts") = await import(
-      import.meta.resolve("../../mesh/copies/mod.ts")
-    );
-    const own = new OwnHolding(store);
-    await own.count();
-    return own.now().hasAll;
+  get #takesEvicted(): boolean {
+    return this.#store?.store.cache.settings.vault === backupName(this.file);
+  }
+
+  get #nodeName(): string {
+    return this.host.mesh()?.kept.self?.name ?? Deno.hostname();
+  }
+
+  /** The claim ends only when the replica has all contents again, history included. */
+  #claimFor({ index }: VolumeStore): UpdateJob["claim"] {
+    if (this.#takesEvicted) return { name: this.#nodeName };
+    return this.isClaimed && !this.#isClaiming && index.meta("contents") !== "on-demand" &&
+        index.lacking() === 0
+      ? "none"
+      : undefined;
+  }
+
+  async #openToRead(signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {
+    const { volume, place, folder } = this.file;
+    const [store, mesh, secrets] = [await this.#volume(), this.host.mesh(), await this.#secrets()];
+    if ("node" in place) this.#checkShare(shareOf(mesh, volume)?.id);
+    const vault = await connect(this.host, place, signal);
+    try {
+      if ("path" in place) await this.#heads(vault);
+      const isOlder = "node" in place && !mesh?.about(place.node)?.abilities?.includes("claims");
+      await orAborted(vault.lock(folder, isOlder ? "read" : "peek"), signal);
+    } catch (thrown) {
+      vault.close();
+      throw thrown;
+    }
+    return { vault, store, job: { secrets, work: this.work } };
+  }
+
+  /** The first one signs. */
+  async #secrets(): Promise<Uint8Array[]> {
+    const [own, mesh] = [await this.homeSecret(), this.host.mesh()];
+    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
+    return this.#members() ? [...member, own] : [own, ...member];
   }
 
   async #loop(): Promise<void> {
@@ -218,22 +330,34 @@ export class Backup {
     const vault = await connect(this.host, place, signal);
     try {
       const heads = () => orAborted(this.#heads(vault), signal);
-      const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
+      const isAudit = performance.now() >
+        this.#auditMs +
+          (store.cache.isBounded && !this.#hasOfferedAll && !this.file.memory.head?.damaged
+            ? LACKING_MS
+            : AUDIT_MS);
       const isSame = !request?.creates && JSON.stringify([await heads(), this.#members()]) === this.#settled;
       // Contents may have arrived without a change.
-      const isDue = this.#mayWrite() &&
-        (this.#hasChanges() || !this.#hasOfferedAll && this.#seq !== store.index.seq);
-      if (request === undefined && isSame && !isAudit && !isDue) return;
+      const isDue = this.mayWrite() &&
+        (this.#hasChanges() || this.#claimFor(store) === "none" ||
+          !this.#hasOfferedAll && this.#seq !== store.index.seq);
+      if (request === undefined && isSame && !isAudit && !isDue) {
+        return;
+      }
       this.#settled = undefined;
       this.#bytes = 0;
-      const mode = !this.#mayWrite() ? "read" : request?.creates ? "create" : "write";
+      const mode = !this.mayWrite() ? "read" : request?.creates ? "create" : "write";
       await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
       const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
       [this.#applied, this.#seq] = [store.index.applied, store.index.seq];
       await runJob("update", job, {
         ...{ store: vault, signal, exchange: () => store.exchange() },
-        remember: (memory) => this.save({ memory }),
+        pass: passFrom(store, signal),
+        remember: async (memory) => {
+          await this.save({ memory, incarnation: job.volume.incarnation });
+          if (memory.isFreeing) await this.#evicting.idle;
+          else if (store.cache.isDue) this.onStored();
+        },
         notice: (text) => (incidents.push(text), this.#notice(text)),
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
       }).finally(() => request === undefined && this.#rest(beganMs));
@@ -241,7 +365,8 @@ export class Backup {
       // A full list stands for more contents, which only a checkpoint finds.
       const isListed = lacking < LACKING_MAX ||
         job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll);
-      this.#hasOfferedAll = lacking === 0 || isListed && mode !== "read" && await this.#hasAll(store);
+      this.#hasOfferedAll = lacking === 0 ||
+        isListed && mode !== "read" && await lacksOnlyHistory(store, this.file.memory.head!.lacking);
       this.#settled = JSON.stringify([await heads(), job.members]);
       if (job.audit !== undefined) this.#auditMs = performance.now();
     } finally {
@@ -260,12 +385,11 @@ export class Backup {
       }
       await pause(LOOK_MS, signal);
     }
-    const own = [await this.homeSecret()];
-    const [mesh, members] = [this.host.mesh(), this.#members()];
-    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
+    const [secrets, members] = [await this.#secrets(), this.#members()];
+    this.#isClaiming ||= typeof wishes.claim === "object";
     return {
       ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
-      ...{ secrets: members ? [...member, ...own] : [...own, ...member], ...wishes },
+      ...{ secrets, claim: this.#claimFor(store), ...wishes },
     };
   }
 
@@ -281,7 +405,7 @@ export class Backup {
     return share && membersOf(this.host, share, this.file.volume);
   }
 
-  #mayWrite(): boolean {
+  mayWrite(): boolean {
     return this.#members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
   }
 
@@ -343,7 +467,8 @@ export class Backup {
     const { index } = store;
     return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
       index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
-      this.#mayWrite() && index.meta("contents") !== "on-demand" && snapshotsDigest(store) !== snapshots;
+      this.mayWrite() && (index.meta("contents") !== "on-demand" || store.cache.isBounded) &&
+        snapshotsDigest(store) !== snapshots;
   }
 
   #failed(thrown: unknown): void {

@@ -8,6 +8,8 @@ const BACKUP = z.object({
   /** The volume's name here, and its id. */
   volume: z.string(),
   id: z.string(),
+  /** The replica's name in claims, as of the last update. */
+  incarnation: z.string().optional(),
   place: z.union([
     z.object({ path: z.string() }),
     z.object({ node: z.string() }),

@@ -8,3 +8,5 @@ export { NodeVaults, type VaultPlan } from "./node_vaults.ts";
 export type { RestoreRow } from "./restores.ts";
 export { volumeHost } from "../mesh/volume_host.ts";
 export { Buckets } from "./buckets.ts";
+
+export type { BoundPlan } from "./cache/caches.ts";

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { z } from "zod";
 import type { Duplex } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
@@ -8,15 +7,16 @@ import type { Key } from "../../mesh/member/mod.ts";
 import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { folderGap, type Gap } from "../../lib/stages/mod.ts";
-import { HEAD_SCHEMA } from "./head/mod.ts";
 import { folderName } from "./store/mod.ts";
 import { Backup } from "./backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
-import { connect, isSamePlace, lockWhenFree, nameOf, type Place, shareOf, vaultsThere } from "./places.ts";
-import { Restores } from "./restores.ts";
+import { connect, isSamePlace, lockWhenFree, type Place, shareOf, vaultsThere } from "./places.ts";
+import { type RestoreRow, Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
 import { type VaultRow, withGaps } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
+import { Caches } from "./cache/caches.ts";
+import { COMMAND, type Command, type VaultArgument } from "./commands.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
@@ -24,30 +24,6 @@ const DISCOVER_MS = 60_000;
 const WEEK_MS = 7 * 86_400_000;
 /** How long a report waits for a vault's disk. */
 const LOOK_MS = 1000;
-
-/** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
-const VAULT = z.object({
-  name: z.string(),
-  path: z.string().startsWith("/").optional(),
-  settings: z.record(z.string(), z.unknown()).optional(),
-});
-const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
-
-/** A line of `/vaults.ctl`. */
-const COMMAND = z.discriminatedUnion("do", [
-  z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT }),
-  z.object({
-    ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
-    ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
-  }),
-  z.object({ do: z.literal("sync"), volume: z.string().optional(), heals: z.boolean().optional() }),
-  z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
-  z.object({
-    ...{ do: z.enum(["restore", "check", "preview"]), vault: VAULT, paperKey: PAPER_KEY },
-    ...{ volume: z.string().optional(), as: z.string().optional() },
-  }),
-]);
-type Command<Do> = Extract<z.infer<typeof COMMAND>, { do: Do }>;
 
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {
@@ -58,6 +34,7 @@ export interface VaultPlan {
 /** The vaults of one node. */
 export class NodeVaults {
   readonly restores: Restores;
+  readonly caches: Caches;
   readonly #backups = new Map<string, Backup>();
   readonly #server: VaultServer;
   readonly #stop = new AbortController();
@@ -68,6 +45,7 @@ export class NodeVaults {
   #timer: ReturnType<typeof setInterval> | undefined;
 
   private constructor(readonly host: VaultsHost) {
+    this.caches = new Caches(host, () => this.#active, this.#stop.signal);
     this.#server = new VaultServer(`${host.folder}/stored`);
     this.restores = new Restores(
       host,
@@ -141,7 +119,11 @@ export class NodeVaults {
     const signal = AbortSignal.any([by, this.#stop.signal]);
     if ("vault" in command && command.vault.settings) {
       const { name: bucket, settings } = command.vault;
-      const use = command.do === "plan" ? "add" : command.do === "restore" ? "restore" : "check";
+      const use = command.do === "plan" || command.do === "restore-bounded"
+        ? "add"
+        : command.do === "restore"
+        ? "restore"
+        : "check";
       await this.host.buckets.learn(bucket, settings, {
         use,
         isUsed: this.#uses(this.#active, { bucket }),
@@ -157,6 +139,22 @@ export class NodeVaults {
         return await orAborted(this.#sync(command, signal), signal);
       case "rm":
         return await this.#remove(command, signal);
+      case "forget":
+        for (const backup of this.#named(command, false)) {
+          await orAborted(backup.send({ forgets: command.id, checkpoints: "now" }), signal);
+        }
+        return {};
+      case "bound":
+        return await orAborted(
+          this.caches.bound({ ...command, place: command.to && this.#placeOf(command.to) }),
+          signal,
+        );
+      case "unbound":
+        return await this.caches.unbound(command.volume, signal).then(() => ({}));
+      case "pin":
+        return await this.caches.pin(command.volume, command.path, command.removes, signal).then(() => ({}));
+      case "restore-bounded":
+        return await this.#restoreBounded(command, signal);
       default: {
         const [place, isCheck] = [this.#placeOf(command.vault), command.do === "check"];
         const own = this.#active.find(({ file }) =>
@@ -206,9 +204,10 @@ export class NodeVaults {
   /** `recipient` is that of a paper key that the user has seen. Without `paperKey` it is new. */
   async #add(
     { volume, vault, recipient, paperKey }: Command<"add">,
+    folder?: string,
   ): Promise<VaultRow & { incidents: string[] }> {
     const { backup, isNew } = await this.#turn.run(async () => {
-      const file = await this.#fileFor(volume, vault);
+      const file = { ...await this.#fileFor(volume, vault), ...folder && { folder } };
       const before = this.#backups.get(backupName(file));
       if (before && !before.file.isRemoved && before.file.volume === volume) {
         return { backup: before, isNew: false };
@@ -265,16 +264,53 @@ export class NodeVaults {
     }));
   }
 
-  #remove({ volume, vault, drops }: Command<"rm">, signal: AbortSignal): Promise<object> {
-    return this.#turn.run(async () => {
-      const backups = [...this.#backups.values()].filter(({ file }) =>
-        file.volume === volume && (drops || !file.isRemoved) &&
-        (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))
+  /** Restores the names, and goes on using the vault for the contents. */
+  #restoreBounded(command: Command<"restore-bounded">, signal: AbortSignal): Promise<RestoreRow[]> {
+    const place = this.#placeOf(command.vault);
+    if ("node" in place) {
+      throw new NineError(
+        "EINVAL",
+        "A vault node serves only shared volumes: run lux9 subscribe VOLUME --contents on-demand, and then lux9 volume cache",
       );
-      if (backups.length === 0) {
-        throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+    }
+    return this.restores.run({
+      ...command,
+      place,
+      isCheck: false,
+      signal,
+      bounded: {
+        workOf: async (folder) => {
+          const name = backupName({ place, folder });
+          const file = this.#backups.get(name)?.file;
+          if (file) await this.#checkNoTwin({ ...file, volume: "The restored volume" }, command.vault.name);
+          return `${this.host.folder}/links/${name}`;
+        },
+        finish: async (volume, folder) => {
+          await this.#add({ ...command, do: "add", volume }, folder);
+          await this.caches.bound({ volume, bytes: command.bytes, place, isRestored: true });
+        },
+      },
+    });
+  }
+
+  #named({ volume, vault }: Command<"rm" | "forget">, withRemoved: boolean): Backup[] {
+    const backups = [...this.#backups.values()].filter(({ name, file }) =>
+      file.volume === volume && (withRemoved || !file.isRemoved) &&
+      (name === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))
+    );
+    if (backups.length === 0) {
+      throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+    }
+    return backups;
+  }
+
+  #remove(command: Command<"rm">, signal: AbortSignal): Promise<object> {
+    const { drops = false } = command;
+    return this.#turn.run(async () => {
+      for (const backup of this.#named(command, drops)) {
+        await this.caches.checkUnused(backup, drops);
+        await (drops ? this.#drop(backup, signal) : this.#leave(backup));
       }
-      for (const backup of backups) await (drops ? this.#drop(backup, signal) : this.#leave(backup));
       return {};
     });
   }
@@ -290,6 +326,16 @@ export class NodeVaults {
     const store = await connect(this.host, backup.file.place, signal);
     try {
       await lockWhenFree(store, backup.file.folder, "write", signal);
+      const [claim] = await backup.otherClaims(store, signal);
+      if (claim) {
+        throw new NineError(
+          "EBUSY",
+          `${backup.name} may have the only copy of contents of ${claim.name}: end the bound there. ` +
+            `If that node is gone for good: lux9 vault rm ${backup.file.volume} ${backup.name} --forget ${
+              claim.by.slice(0, 8)
+            }`,
+        );
+      }
       await this.#leave(backup);
       await store.drop();
     } finally {
@@ -310,13 +356,19 @@ export class NodeVaults {
 
   #enter(file: BackupFile, starts = true): Backup {
     const name = backupName(file);
-    const backup = new Backup(this.host, `${this.host.folder}/links/${name}`, file, () => this.#homeSecret());
+    const backup = new Backup(
+      this.host,
+      `${this.host.folder}/links/${name}`,
+      file,
+      () => this.#homeSecret(),
+      () => void this.caches.evict(file.volume).catch(() => {}),
+    );
     this.#backups.set(name, backup);
     if (starts && !file.isRemoved) backup.start();
     return backup;
   }
 
-  async #fileFor(volume: string, vault: z.infer<typeof VAULT>): Promise<BackupFile> {
+  async #fileFor(volume: string, vault: VaultArgument): Promise<BackupFile> {
     const place = this.#placeOf(vault);
     const id = String((await this.host.volumes.store(volume)).index.meta("volume"));
     const share = shareOf(this.host.mesh(), volume);
@@ -350,7 +402,7 @@ export class NodeVaults {
     );
   }
 
-  #placeOf({ name, path }: z.infer<typeof VAULT>): Place {
+  #placeOf({ name, path }: VaultArgument): Place {
     if (path === undefined) return { bucket: name };
     const mesh = this.host.mesh();
     const member = mesh?.kept.members.find((one) => one.name === name);

@@ -36,6 +36,11 @@ export interface RestoreRequest {
   readonly isCheck: boolean;
   /** Reads only the heads, and builds nothing. */
   readonly isPreview?: boolean;
+  /** Leaves the contents in the vault. `workOf` names the local folder for its catalog, and `finish` sets the bound. */
+  readonly bounded?: {
+    workOf(folder: string): Promise<string>;
+    finish(volume: string, folder: string): Promise<void>;
+  };
   readonly signal: AbortSignal;
 }
 
@@ -156,7 +161,7 @@ export class Restores {
   }
 
   #one(
-    { place, paperKey, isCheck, signal }: RestoreRequest,
+    { place, paperKey, isCheck, bounded, signal }: RestoreRequest,
     folder: string,
     name: string,
   ): Promise<Omit<RestoreRow, "volume" | "vault">> {
@@ -169,12 +174,23 @@ export class Restores {
         { paperKey },
         signal,
         isCheck,
+        await bounded?.workOf(folder),
       );
       const row = { time: dateOf(time), files, bytes, problems };
       if (isCheck) return row;
       await this.#checkFree(name);
       await volumes.mount(name, (await this.#install(name))[0]);
-      return { ...row, at: volumes.placesOf(name) };
+      const unfinished = await bounded?.finish(name, folder).then(
+        () => [],
+        (
+          thrown,
+        ) => [
+          `The names are restored, but the contents need lux9 vault add and lux9 volume cache: ${
+            reasonOf(thrown)
+          }`,
+        ],
+      ) ?? [];
+      return { ...row, problems: [...problems, ...unfinished], at: volumes.placesOf(name) };
     });
   }
 
@@ -191,11 +207,19 @@ export class Restores {
     opener: Opener,
     signal: AbortSignal,
     readsAll: boolean,
+    boundedWork?: string,
   ): Promise<Restored> {
     this.bytes = 0;
     return this.#with(place, folder, signal, (store) => {
       // Only now, with the lock: an update that ran meanwhile has seen a newer head.
-      const job = { opener, into: `${this.#scratch}/volume`, seen: this.seen(place, folder), readsAll };
+      const job = {
+        opener,
+        into: `${this.#scratch}/volume`,
+        seen: this.seen(place, folder),
+        readsAll,
+        work: boundedWork ?? `${this.#scratch}/work`,
+        ...boundedWork && { isOnDemand: true },
+      };
       return runJob("restore", job, {
         store,
         signal,

@@ -27,12 +27,12 @@ export const vaults = declareService({
   streams: { vault: /^$/ },
   async start(node, needs) {
     const folder = `${node.home}/vaults`;
+    const { volumes } = needs.volumes;
     let isStopped = false;
     const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
     const loaded = new AtFirstUse(async () => {
       const { Buckets, NodeVaults, volumeHost } = await loadVaults();
-      const { volumes } = needs.volumes;
       return await NodeVaults.open({
         folder,
         onTrouble,
@@ -42,6 +42,7 @@ export const vaults = declareService({
 
         isLasting: node.launch?.onlySocket === undefined,
         mesh: () => needs.mesh.running,
+        copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
         flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
         isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
@@ -69,6 +70,15 @@ export const vaults = declareService({
     needs.mesh.vaults.firstCopy = async (...args) =>
       hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
+
+    volumes.vaults = {
+      fetch: async (volume, attempt) =>
+        await (await loaded.settled())?.caches.fetch(volume, attempt) ?? false,
+      evict: async (volume) => (await load()).caches.evict(volume),
+    };
+    for (const name of volumes.names()) {
+      if (exists(`${volumes.folder}/${name}/cache.json`)) volumes.vaults.evict(name).catch(onTrouble);
+    }
 
     const file = (text: (vaults: NodeVaults) => Promise<string>) => ({
       mode: 0o400,

@@ -1,5 +1,5 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { VolumeHost } from "../../mesh/volumes/mod.ts";
+import type { MeshVolume, VolumeHost } from "../../mesh/volumes/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import type { Buckets } from "./buckets.ts";
 
@@ -12,6 +12,8 @@ export interface VaultsHost {
   /** False for a node that runs for one command, which does nothing unasked. */
   readonly isLasting: boolean;
   mesh(): RunningMesh | undefined;
+  /** Undefined unless the mesh exchanges the volume now. */
+  copyOf(volume: string): Pick<MeshVolume, "choose" | "ifKeptElsewhere"> | undefined;
   foldersOf(volume: string): Promise<FolderFacts[]>;
   /** Waits for the stages before the volume. Returns those that failed, or are unknown. */
   flush(volume: string, signal: AbortSignal): Promise<Gap[]>;

@@ -80,6 +80,11 @@ export class Volumes {
   readonly leaving = new Subscribers<[name: string]>();
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
+  /** Filled in by the service `vaults`, which starts later. See `VolumeStoreOptions`. */
+  vaults: {
+    fetch(volume: string, attempt: () => Promise<boolean>): Promise<boolean>;
+    evict(volume: string): Promise<void>;
+  } | undefined;
   readonly #open = new Map<string, Promise<Open>>();
   /** The volumes that are opened at their first use. */
   readonly #deferred = new Map<string, Served>();
@@ -306,6 +311,8 @@ export class Volumes {
       onReceived: (span) => this.options.onReceived?.(name, store, span),
       onTrouble: (message) => onTrouble(name, message),
       mergeRefusal: () => this.options.mergeRefusal?.(name),
+      fromVaults: async (attempt) => await this.vaults?.fetch(name, attempt) ?? false,
+      onCacheDue: async () => await this.vaults?.evict(name),
       onRested,
       restMs,
     });

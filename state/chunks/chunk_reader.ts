@@ -133,7 +133,7 @@ export class ChunkReader {
     const isWanted = start < size && end > 0;
     if (id === undefined || !isWanted && !(withLists && depth > 0)) return;
     if (this.#index.find(id) === undefined) return yield { id: id.slice(), depth, size };
-    if (depth === 0) return;
+    if (depth === 0 || depth === 1 && !isWanted) return;
     // A few chunks can make up a content of 2^53 bytes, so each list is visited only once.
     if (!isWanted || start <= 0 && end >= size) {
       const name = `${isWanted} ${depth} ${size} ${id}`;
@@ -147,8 +147,10 @@ export class ChunkReader {
       // The list is damaged, or its writer referred to a chunk that is not a list. Its entries are unknown.
       return;
     }
-    for (let i = 0; i < list.count; i++) {
+    const isRange = depth === 1 || !withLists;
+    for (let i = isRange && start > 0 ? list.at(start) : 0; i < list.count; i++) {
       const from = list.start(i);
+      if (isRange && from >= end) return;
       const part = { id: list.id(i), depth: depth - 1, size: list.ends[i] - from };
       yield* this.lacking(part, start - from, end - from, withLists, seen);
     }

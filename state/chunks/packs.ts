@@ -105,7 +105,7 @@ export interface PackMark {
  * index.
  */
 export class PackWriter extends Packs {
-  readonly #packBytes: number;
+  #packBytes: number;
   #file: DiskFile | undefined;
   #pack: number;
   #end = 0;
@@ -127,6 +127,13 @@ export class PackWriter extends Packs {
   /** The pack that is appended to. It is never removed. */
   get current(): number {
     return this.#pack;
+  }
+
+  /** A cache evicts pack by pack, so it needs many small ones. */
+  fit(cacheBytes: number | undefined): void {
+    this.#packBytes = cacheBytes === undefined
+      ? PACK_BYTES
+      : Math.min(PACK_BYTES / 4, Math.max(1 << 20, cacheBytes / 64));
   }
 
   /** Begins a new pack, so that the current one can be collected. */
@@ -277,6 +284,11 @@ export class PackWriter extends Packs {
   /** The size of a pack, dead chunks included. */
   bytes(pack: number): number {
     return this.file(pack).size();
+  }
+
+  /** The size of a pack without its holes. */
+  allocated(pack: number): number {
+    return Math.min(this.bytes(pack), this.disk.stat?.(this.path(pack)).allocated ?? Infinity);
   }
 
   /** Reopens the last pack and appends after all its bytes, indexed or not. */

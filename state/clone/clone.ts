@@ -245,6 +245,10 @@ export class Clone implements Disposable {
     return this.contents === "whole" && !this.#isAsked && this.#reader?.isEnded === true;
   }
 
+  get hasAllRows(): boolean {
+    return this.#reader?.isEnded === true;
+  }
+
   /** The position from which packs are needed, since an earlier attempt may have received some. */
   async contentsFrom(onTurn: () => void): Promise<PackPlace> {
     this.#isAsked = true;
@@ -381,6 +385,8 @@ export class Clone implements Disposable {
 
   #row(table: number, values: Value[]): void {
     this.#rows++;
+    // A stored state has the rows of chunks, whatever this replica has chosen.
+    if (CLONED[table] === "chunk" && this.contents !== "whole") return;
     if (CLONED[table] === "meta" && !isMeta(values)) {
       throw new NineError(
         "EINVAL",

@@ -1,3 +1,4 @@
+import type { ContentsChoice } from "../copies/mod.ts";
 import { Clone, type Cloned } from "./clone.ts";
 import { NineError } from "../../os/mod.ts";
 
@@ -15,12 +16,16 @@ export interface StoredState {
 export async function restoreClone(
   folder: string,
   { messages, chunk }: StoredState,
-  { keys, isReader }: { readonly keys: readonly Uint8Array[]; readonly isReader: boolean },
+  { keys, isReader, contents }: {
+    readonly contents: ContentsChoice;
+    readonly keys: readonly Uint8Array[];
+    readonly isReader: boolean;
+  },
 ): Promise<Cloned> {
-  using clone = new Clone(folder, "whole");
+  using clone = new Clone(folder, contents);
   clone.admitted = isReader ? keys : [...keys, Uint8Array.fromHex(clone.key)];
   for await (const message of messages) clone.take(message);
-  if (!clone.isAsking) throw new NineError("EINVAL", "The stored state ends before its last row");
-  await clone.fill(chunk);
+  if (!clone.hasAllRows) throw new NineError("EINVAL", "The stored state ends before its last row");
+  if (contents === "whole") await clone.fill(chunk);
   return await clone.finish();
 }

@@ -7,6 +7,7 @@ import {
   metaOf,
   packKept,
   recordsByAge,
+  rowsOf,
   transaction,
   unpackKept,
   unpackNode,
@@ -23,6 +24,9 @@ import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mo
 const DAY_SEC = 24 * 3600;
 /** A pack is rewritten if less than this fraction of it is live. */
 const LIVE_MIN = 0.5;
+
+/** After an eviction, a pack is left alone if this fraction of its blocks is in use. */
+const USED_MIN = 15 / 16;
 /** Other packs get holes, of whole blocks and of this size at least. */
 const BLOCK_BYTES = 4096;
 const HOLE_BYTES_MIN = 16_384;
@@ -113,6 +117,7 @@ export class Collector {
         packKept({ from, points: (points as { seq: number }[]).map(({ seq }) => seq) }),
       );
       if (!this.#isMore) this.#forgetMoments(from);
+      if (gone > 0) this.#countThinning();
       this.#db.exec("DROP TABLE kept; DROP TABLE whole");
       return gone;
     });
@@ -185,7 +190,15 @@ export class Collector {
     transaction(this.#db, () => {
       this.#isMore = !purge.apply(this.#chunks, this.#rowsMax);
       this.#db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, 1)").run(IS_ERASING);
+      this.#countThinning();
     });
+  }
+
+  /** Tells a vault that it may have contents to free. */
+  #countThinning(): void {
+    this.#db.exec(
+      "INSERT INTO meta(key, value) VALUES('thinned', 1) ON CONFLICT(key) DO UPDATE SET value = value + 1",
+    );
   }
 
   /**
@@ -219,6 +232,27 @@ export class Collector {
       changed.push(pack);
     }
     for (const pack of changed) this.#contents.reader.forgetPack(pack);
+    return changed;
+  }
+
+  /** Like `move` without the mark phase: it takes the packs from which chunks were evicted. */
+  compact(onDamage: (reason: string) => void): number[] {
+    const { store: { packs }, room, reader } = this.#contents;
+    this.#fetched.flush();
+    this.#isMore = false;
+    const rows = rowsOf<{ pack: number; bytes: number }>(
+      this.#db,
+      "SELECT pack, sum(length) AS bytes FROM chunk NOT INDEXED GROUP BY pack",
+    );
+    const used = new Map(Array.from(rows, ({ pack, bytes }) => [pack, bytes]));
+    const changed = packs.list().filter((pack) => (used.get(pack) ?? 0) < packs.allocated(pack) * USED_MIN);
+    for (const pack of changed) {
+      const bytes = used.get(pack) ?? 0;
+      // A copy would make chunks look recently used, so it is only for remains.
+      const isCopied = bytes < packs.bytes(pack) * (1 - USED_MIN) || !packs.canPunch(pack);
+      if (isCopied && (bytes === 0 || room.takeSpare(bytes))) this.#move(pack, () => true, onDamage);
+      reader.forgetPack(pack);
+    }
     return changed;
   }
 

@@ -59,6 +59,10 @@ export class FetchedChunks {
     return true;
   }
 
+  isPending(id: Uint8Array): boolean {
+    return this.#pending.has(id.toHex());
+  }
+
   /** The bytes of a chunk that is not indexed yet. */
   pending(id: Uint8Array): Uint8Array | undefined {
     const place = this.#pending.get(id.toHex())?.place;

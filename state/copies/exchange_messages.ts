@@ -49,6 +49,8 @@ export type Wish = {
   isBrief?: boolean;
   /** Large contents may follow their records, in later sessions. */
   yields?: boolean;
+  /** The other side is a vault: it reads whole packs, and is asked after the replicas. */
+  isVault?: boolean;
   /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
   contents?: ContentsChoice;
   /** With `choose`: evict the contents of files that have not changed since this transaction. */
@@ -66,6 +68,7 @@ const wish = object<Wish>({
   heals: optional(flag, false),
   isBrief: optional(flag),
   yields: optional(flag),
+  isVault: optional(flag),
   contents: optional(oneOf(CONTENTS)),
   evictsUpTo: optional(count),
 });

@@ -69,6 +69,7 @@ const BEFORE_ALL_PACKS: PackPlace = { pack: 0, offset: 0 };
 interface ExchangeSession {
   readonly id: number;
   session?: Session;
+  isFetching?: boolean;
   /** A dry run, which ends once the amounts to exchange are known. */
   isDry: boolean;
   /** The snapshot that a clone or state transfer reads from. */
@@ -94,7 +95,7 @@ export class ExchangeSessions {
     this.#options = options;
     this.demands = new Demands(
       options.demandStore,
-      (id, unmet) => options.post({ kind: "demanded", id, unmet }),
+      (id, unmet, passed) => options.post({ kind: "demanded", id, unmet, passed }),
     );
   }
 
@@ -108,7 +109,7 @@ export class ExchangeSessions {
       this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
       // A session keeps no part of a message. Left to the garbage collector, a transfer would cause many full collections.
-      if (exchange.session && payload.byteLength > FREED_BYTES_MIN) {
+      if ((exchange.session || exchange.isFetching) && payload.byteLength > FREED_BYTES_MIN) {
         (payload.buffer as ArrayBuffer).transfer(0);
       }
     }).catch(this.#failing(exchange));
@@ -166,14 +167,14 @@ export class ExchangeSessions {
     if (wish.do === "choose") return await this.#choose(exchange, wish);
     if (wish.do === "state") return this.#sendState(exchange);
     if (wish.do === "rejoin") return this.#rejoin(exchange);
-    if (wish.do === "fetch") return this.#serveDemands(exchange);
+    if (wish.do === "fetch") return this.#serveDemands(exchange, wish.isVault);
     const { name, peer, heals, isBrief, isDry, contents, settles, yields } = wish;
     // If that fails, as on a full disk, exchange the versions that exist.
     if (settles) await this.#options.settle().catch(() => {});
     // The exchange may have ended during the wait.
     if (this.#open.get(exchange.id) !== exchange) return;
     const store = this.#options.store({
-      ...{ name, peer, heals, isBrief, yields, take: this.#options.take },
+      ...{ name, peer, heals, isBrief, yields, isOrdered: wish.isVault, take: this.#options.take },
       ...isDry ? {} : { contents },
     });
     exchange.session = new Session(store);
@@ -225,8 +226,9 @@ export class ExchangeSessions {
   }
 
   /** Serves on-demand requests in both directions until the carrier closes the exchange. */
-  #serveDemands(exchange: ExchangeSession): void {
+  #serveDemands(exchange: ExchangeSession, isLast = false): void {
     let isSaying = false;
+    exchange.isFetching = true;
     const say = async () => {
       if (isSaying) return;
       isSaying = true;
@@ -238,7 +240,7 @@ export class ExchangeSessions {
         isSaying = false;
       }
     };
-    const peer = this.demands.meet(() => say().catch(this.#failing(exchange)));
+    const peer = this.demands.meet(() => say().catch(this.#failing(exchange)), { isLast });
     exchange.hears = (message) => Promise.resolve(peer.receive(message));
     exchange.whenForgotten = () => peer.leave();
   }

@@ -1,4 +1,4 @@
-import { decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
+import { decodeDescriptor, type Descriptor, isSameId } from "../chunks/mod.ts";
 import { type FoundRow, type HeldFiles, ROOT_INO } from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
@@ -8,6 +8,7 @@ import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 import { PutOffContents } from "./put_off_contents.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
@@ -18,7 +19,7 @@ const FOUND = "found";
 
 /** How this replica presents itself in one exchange. `contents` changes its choice permanently. */
 export type CopyOptions =
-  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer" | "yields">
+  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer" | "yields" | "isOrdered">
   & { readonly contents?: ContentsChoice };
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
@@ -27,6 +28,7 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
   documents(): DocumentKeeper;
   /** Turns pending writes into versions, in a transaction of its own. */
   settleAll(): void;
+  isBounded(): boolean;
   /** Runs `act` in a transaction that becomes a point in the volume's history. */
   within(act: () => void): void;
   /** Makes the index show what the tree shows for these nodes. `held` lists the open files. */
@@ -56,6 +58,9 @@ export class ReplicaKeeper {
   store({ contents: choice, ...options }: CopyOptions): SyncStore & Disposable {
     const { index, contents, copies, absent, fetched, nowSec, beShared, write, rights } = this.#options;
     const before = index.meta(CHOICE) ?? "whole";
+    if (choice === "whole" && this.#options.isBounded()) {
+      throw new NineError("EINVAL", "This copy has a bound: lux9 volume cache VOLUME none makes it whole");
+    }
     if (choice !== undefined && choice !== before) write(() => index.setMeta(CHOICE, choice));
     return new ReplicaStore({
       ...{ ...options, index, contents, copies, absent, fetched, nowSec, write, rights },
@@ -71,9 +76,18 @@ export class ReplicaKeeper {
     const { contents, fetched } = this.#options;
     return {
       lackingOf: ({ descriptor, start, end, withLists }) => {
+        const lacking =
+          () => [...contents.reader.lacking(decodeDescriptor(descriptor), start, end, withLists)];
+        const { came = [], awaited = [] } = Object.groupBy(
+          lacking(),
+          ({ id }) => fetched.isPending(id) ? "came" : "awaited",
+        );
+        // Indexing costs two syncs, so data waits for the rest of its range.
+        if (came.length === 0 || awaited.length > 0 && came.every(({ depth }) => depth === 0)) return awaited;
         fetched.flush();
-        return contents.reader.lacking(decodeDescriptor(descriptor), start, end, withLists);
+        return lacking();
       },
+      matches: (id, bytes) => isSameId(contents.store.idOf(bytes), id),
       putChunk: (id, bytes) => fetched.put(id, bytes, undefined),
       chunk: (id) => contents.chunk(id),
     };

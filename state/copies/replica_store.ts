@@ -72,6 +72,8 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   readonly isOnDemand: boolean;
   /** Large contents may follow their records. */
   readonly yields?: boolean;
+  /** Missing contents are requested file by file. */
+  readonly isOrdered?: boolean;
   readonly putOff: PutOffContents;
   /** Makes all commits durable. */
   durable(): void;
@@ -213,6 +215,11 @@ export class ReplicaStore implements SyncStore, Disposable {
     const ordered = this.nowMs ? this.#options.putOff.take(this) : [];
     if (ordered === undefined) return;
     yield* ordered;
+    for (const content of this.#options.isOrdered ? absent.contentsIfMany(!isOnDemand) : []) {
+      for (const piece of this.#options.contents.reader.lacking(decodeDescriptor(content))) {
+        if (!isOnDemand || absent.isWanted(piece.id)) yield piece;
+      }
+    }
     // Includes chunks that arrived for a cancelled read. They are not requested again, but are entered with
     // the rest.
     yield* absent.all(!isOnDemand);

@@ -1,5 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { statementsOf } from "./statements.ts";
+import { unpackNode } from "./node_row.ts";
 
 /**
  * A chunk that a content needs and that is not stored here. With depth 0 it is `size` bytes of data,
@@ -20,6 +21,7 @@ export interface FoundRow extends AbsentRow {
 export const PURGED = 2;
 /** Rows read per query. */
 const PAGE_ROWS = 4096;
+const FEW = 32;
 const NOTHING = new Uint8Array(0);
 
 /** The table of absent chunks. */
@@ -75,6 +77,27 @@ export class AbsentRows {
     }
   }
 
+  /**
+   * The files' contents in the order of their creation, if many chunks are wanted. `all` goes by id, and in that order a
+   * vault would read a whole pack for each chunk.
+   */
+  *contentsIfMany(withLater: boolean): Generator<Uint8Array> {
+    if (this.all(withLater).drop(FEW).next().done) return;
+    for (const page of [this.#sql.nodes, this.#sql.pastNodes]) {
+      for (let after = 0;;) {
+        const rows = page.all(after, PAGE_ROWS) as { at: number; ino: number; data: Uint8Array }[];
+        yield* rows.flatMap(({ ino, data }) => unpackNode(ino, data).content ?? []);
+        if (rows.length < PAGE_ROWS) break;
+        after = rows[rows.length - 1].at;
+      }
+    }
+  }
+
+  /** Whether a chunk is absent, and not left until it is read. */
+  isWanted(id: Uint8Array): boolean {
+    return this.#sql.isWanted.get(id) !== undefined;
+  }
+
   /** Deletes the rows of chunks that are no longer live. */
   keepOnly(isLive: (id: Uint8Array) => boolean): void {
     for (const { id } of this.#pages(this.#sql.page)) if (!isLive(id)) this.#sql.take.get(id);
@@ -82,9 +105,14 @@ export class AbsentRows {
 }
 
 const SQL = {
+  nodes: "SELECT ino AS at, ino, data FROM node WHERE ino > ? ORDER BY ino LIMIT +?",
+  pastNodes: "SELECT rowid AS at, ino, data FROM node_past WHERE rowid > ? ORDER BY rowid LIMIT +?",
+  isWanted: "SELECT 1 FROM absent WHERE id = ? AND later = 0",
   any: "SELECT 1 FROM absent LIMIT 1",
   add: "INSERT INTO absent(id, depth, size, later) VALUES(?, ?, ?, ?) " +
-    "ON CONFLICT(id) DO UPDATE SET later = min(later, excluded.later)",
+    "ON CONFLICT(id) DO UPDATE SET later = min(later, excluded.later), " +
+    // A list that nothing referred to is evicted like data.
+    "size = iif(excluded.depth > depth, excluded.size, size), depth = max(depth, excluded.depth)",
   take: "DELETE FROM absent WHERE id = ? RETURNING depth, size, later",
   page: "SELECT id, depth, size FROM absent WHERE id > ? ORDER BY id LIMIT +?",
   unpurged: `SELECT id, depth, size FROM absent WHERE later <> ${PURGED} AND id > ? ORDER BY id LIMIT +?`,

@@ -78,12 +78,12 @@ export function* packRows(
 /** Parses rows as their bytes arrive. Throws EINVAL for malformed input. */
 export class RowsReader {
   readonly #widths: readonly number[];
-  readonly #onRow: (table: number, values: Value[]) => void;
+  readonly #onRow: (table: number, values: Value[], bytes: Uint8Array) => void;
   #rest: Buffer = Buffer.alloc(0);
   #isEnded = false;
 
   /** `widths`: how many columns each table has. */
-  constructor(widths: readonly number[], onRow: (table: number, values: Value[]) => void) {
+  constructor(widths: readonly number[], onRow: (table: number, values: Value[], bytes: Uint8Array) => void) {
     this.#widths = widths;
     this.#onRow = onRow;
   }
@@ -144,7 +144,7 @@ export class RowsReader {
         at += length;
       } else throw bad(`A value of kind ${tag} came, and there are kinds up to ${BYTES}`);
     }
-    this.#onRow(table, values);
+    this.#onRow(table, values, bytes.subarray(start, at));
     return at;
   }
 }

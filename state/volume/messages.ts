@@ -42,6 +42,27 @@ export interface KeeperOptions {
   readonly copyDays?: number;
   /** The home's key file, whose key new replicas sign with. Without it, each replica gets its own key. */
   readonly keyFile?: string;
+  /** The bound of a replica that is a cache. */
+  readonly cacheBytes?: number;
+}
+
+/** A round of eviction from such a replica. `offer` and `evict` alternate, and the message `compact` ends it. */
+export type EvictionStep =
+  | { readonly do: "settle" }
+  | {
+    readonly do: "count";
+    readonly packs: readonly number[];
+    readonly pins: readonly string[];
+    readonly upTo: number | undefined;
+  }
+  | { readonly do: "offer"; readonly bytes: number }
+  | { readonly do: "evict"; readonly ids: readonly Uint8Array[] };
+
+export interface EvictionResults {
+  readonly settle: void;
+  readonly count: number;
+  readonly offer: { readonly ids: readonly Uint8Array[]; readonly bytes: number };
+  readonly evict: number;
 }
 
 /** The files whose writes stay in the log because packs had no room, and how many bytes each needs. */
@@ -117,6 +138,9 @@ export type ToWorker =
     readonly purged: readonly string[] | undefined;
   }
   | ({ readonly kind: "question"; readonly id: number } & Question)
+  | { readonly kind: "eviction"; readonly id: number; readonly step: EvictionStep }
+  /** Like `collect`, but it only frees the space that no chunk uses. */
+  | { readonly kind: "compact" }
   /** Once everything is applied, checkpoint the database and truncate its WAL. */
   | { readonly kind: "shrink" }
   /** Files of the log were removed: close them. */
@@ -126,7 +150,7 @@ export type ToWorker =
   /** The rights have changed. */
   | { readonly kind: "rights"; readonly rights: Rights | undefined }
   /** These options have changed. */
-  | { readonly kind: "settings"; readonly settings: Pick<KeeperOptions, "merge" | "copyDays"> }
+  | { readonly kind: "settings"; readonly settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes"> }
   /** Merge these changes, once the main isolate has blocked local ones. */
   | { readonly kind: "receive"; readonly news: News }
   /** A frame of an exchange with another replica. The first frame begins the exchange. */
@@ -144,6 +168,8 @@ export type ToWorker =
     readonly end: number;
     readonly withLists: boolean;
   }
+  /** Like `demand`, for chunks that go on to a vault: they come with the answer, and are not stored. */
+  | { readonly kind: "pass"; readonly id: number; readonly ids: readonly Uint8Array[] }
   /** The client no longer waits. */
   | { readonly kind: "undemand"; readonly id: number }
   /** Local changes are blocked, and the log is durable up to `last`. Clients hold `files` open. */
@@ -222,7 +248,12 @@ export type FromWorker =
    * The demanded bytes have arrived, unless `unmet`: no peer is connected ("nobody"), or none has them
    * ("nowhere").
    */
-  | { readonly kind: "demanded"; readonly id: number; readonly unmet?: "nobody" | "nowhere" }
+  | {
+    readonly kind: "demanded";
+    readonly id: number;
+    readonly unmet?: "nobody" | "nowhere";
+    readonly passed?: readonly (Uint8Array | undefined)[];
+  }
   /** Conflict files appeared or disappeared. `of` is the path of the winning file. */
   | {
     readonly kind: "conflicts";

@@ -19,6 +19,8 @@ export {
 } from "./exchange_port.ts";
 export {
   COPY_DAYS,
+  type EvictionResults,
+  type EvictionStep,
   type FromWorker,
   type KeeperOptions,
   type LostWrite,
@@ -36,3 +38,5 @@ export type { VolumeStoreOptions } from "./options.ts";
 export type { PurgeReport, Question, Usage, UsageReport } from "./reports.ts";
 export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
+
+export type { CacheStatus } from "./cache/content_cache.ts";

@@ -19,6 +19,13 @@ export interface VolumeStoreOptions {
   ) => void;
   /** Asked before each merge of other replicas' changes. If it returns a reason, the merge fails with EBUSY. */
   readonly mergeRefusal?: () => string | undefined;
+  /**
+   * Called when no replica has some contents. It connects one vault after the other, until `attempt` returns true,
+   * and returns whether it did. It throws if a vault that may have them cannot be read.
+   */
+  readonly fromVaults?: (attempt: () => Promise<boolean>) => Promise<boolean>;
+  /** Called when a bounded volume needs `cache.evict`, and resolves after that. */
+  readonly onCacheDue?: () => Promise<void>;
   /** The owner and group of a new volume's root directory. */
   readonly owned?: { readonly uid: Principal; readonly gid: Principal };
   readonly retention?: Bounds;

@@ -1,3 +1,4 @@
+import type { CacheStatus } from "./cache/content_cache.ts";
 import { DISK_FULL, realDisk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
@@ -19,6 +20,7 @@ export interface StatusOptions {
   /** The disk space that the writes waiting in the log need. */
   readonly waitingBytes: number;
   readonly retention: Retention;
+  readonly cache: CacheStatus | undefined;
 }
 
 export function statusOf(options: StatusOptions): Record<string, unknown> {
@@ -41,6 +43,7 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
     contents: index.meta("contents") ?? "whole",
     copies: index.copies(nowSec, copyRetentionSec),
     retention,
+    ...options.cache && { cache: options.cache },
     isAtRest,
     ...(isFull ? { disk: DISK_FULL } : {}),
     ...(waitingBytes > 0 ? { waitingBytes } : {}),
@@ -49,7 +52,7 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
 }
 
 /** The size of all packs, not counting holes. */
-function packBytes(folder: string): number {
+export function packBytes(folder: string): number {
   const disk = realDisk(folder);
   return disk.list(PACKS).reduce((sum, name) => {
     try {

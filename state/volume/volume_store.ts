@@ -1,7 +1,6 @@
 import { Errno, NineError, type Principal } from "../../9p/mod.ts";
-import { ChunkReader, type Content, decodeDescriptor, Packs } from "../chunks/mod.ts";
-import { diskFull, realDisk } from "../disk/mod.ts";
-import { PACKS } from "../guard/mod.ts";
+import { ChunkReader, type Content, decodeDescriptor } from "../chunks/mod.ts";
+import { diskFull } from "../disk/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { LeftFile, Logged, Operation } from "../operation/mod.ts";
 import { type IndexReader, isPartName } from "../store/mod.ts";
@@ -27,11 +26,13 @@ import type { FreeSpace } from "./space/free_space.ts";
 import { LogWriter } from "./space/log_writer.ts";
 import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./supervision/state_worker.ts";
-import { statusOf } from "./status.ts";
+import { packBytes, statusOf } from "./status.ts";
 import { VolumeEvents } from "./volume_events.ts";
 import { IndexView } from "./index/index_view.ts";
 import { WorkerListener } from "./worker_listener.ts";
-import { LentSpools } from "../ingest/mod.ts";
+import { bytesOf, LentSpools } from "../ingest/mod.ts";
+import { ContentCache } from "./cache/content_cache.ts";
+import { UsedPacks } from "./cache/used_packs.ts";
 
 /** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
 const CHANGES_NO_FILE = new Set<Operation["kind"]>(["receive", "settle", "forget", "snapshot", "unsnapshot"]);
@@ -57,6 +58,8 @@ export class VolumeStore {
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;
   readonly contents: ChunkReader;
+  readonly cache: ContentCache;
+  readonly #packs: UsedPacks;
   readonly log: Log;
   /** The number of the last operation before this opening. */
   readonly openedAfter: number;
@@ -147,6 +150,9 @@ export class VolumeStore {
       isCarried: () => this.#exchanges.isAny,
       meet: (search) => this.events.wanted.emitAndWait(search),
       waitMs: options.waitMs,
+      fromVaults: options.fromVaults,
+      aheadBytes: () => this.cache.aheadBytes,
+      onFetched: (bytes) => this.cache.add(bytes, true),
     });
     const parts = {
       ...{ log, state, progress: this.#progress, gate: this.#gate, openWrites },
@@ -174,8 +180,15 @@ export class VolumeStore {
     const { index } = this;
     this.#nextIno = even(Number(index.lastIno()));
     this.#nextEid = even(Number(index.lastEid()));
+    this.#packs = new UsedPacks(folder);
+    this.cache = new ContentCache({
+      ...{ state, packs: this.#packs, questions: this.#questions },
+      packBytes: () => packBytes(folder),
+      compact: () => this.#collections.compact(),
+      onDue: async () => await options.onCacheDue?.(),
+    });
     this.contents = new ChunkReader({
-      packs: new Packs(realDisk(folder), PACKS),
+      packs: this.#packs,
       index: {
         find: (id) => this.index.chunks.find(id),
         isAbsent: (id) => this.index.chunks.isAbsent(id),
@@ -188,6 +201,7 @@ export class VolumeStore {
       endSegment: () => log.endSegment(),
       shrink: (settles) => this.#shrinker.shrink(settles),
       begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
+      beginCompacting: () => state.say({ kind: "compact" }),
       isBoundedBySize: () => this.#retention.bytesMax !== undefined,
     });
     this.#listener = new WorkerListener({
@@ -246,6 +260,8 @@ export class VolumeStore {
     if (operation.kind === "chunks") this.spools.use(operation.spool);
     const logged = this.#writer.append(operation);
     if (operation.kind === "file") this.#progress.lastFile = logged.number;
+    if (operation.kind === "write" || operation.kind === "file") this.cache.add(operation.bytes.byteLength);
+    else if (operation.kind === "chunks" && this.cache.isBounded) this.cache.add(bytesOf(operation.table));
     this.#groupCommit.begin();
     if (operation.kind !== "receive") this.#idleWatch.changed();
     this.#collections.changed();
@@ -288,8 +304,14 @@ export class VolumeStore {
     withLists = false,
   ): Promise<void> {
     const { size } = decodeDescriptor(content);
+    if (this.cache.isBounded) await this.cache.roomToFetch(signal);
     this.#space.admitBeside(Math.min(end, size) - Math.min(start, size));
     await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
+  }
+
+  /** The bytes of chunks, from here or from elsewhere, without keeping them. */
+  pass(ids: readonly Uint8Array[], signal: AbortSignal): ReturnType<OnDemand["pass"]> {
+    return this.#onDemand.pass(ids, signal);
   }
 
   sync(ino?: number): Promise<void> {
@@ -451,6 +473,7 @@ export class VolumeStore {
       isFull: this.isFull,
       waitingBytes: this.#space.waiting.values().reduce((sum, bytes) => sum + bytes, 0),
       retention: this.#retention,
+      cache: this.cache.status(),
     });
   }
 
@@ -470,6 +493,7 @@ export class VolumeStore {
   async close(): Promise<void> {
     this.#end();
     await this.log.sync();
+    if (this.cache.isBounded) await this.#packs.byLastUse().catch(() => {});
     await this.state.settled();
     // If the Worker cannot start, the operations are applied at the next start of the node.
     if (!this.state.isRunning && this.log.last > this.index.applied) {
@@ -494,6 +518,8 @@ export class VolumeStore {
   #end(): void {
     this.events.closing.emit();
     this.spools.close();
+    this.cache.close();
+    this.#questions.close();
     this.#incoming.close();
     this.#collections.close();
     this.#shrinker.close();

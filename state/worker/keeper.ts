@@ -13,6 +13,7 @@ import {
 } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
 import type {
+  EvictionStep,
   KeeperOptions,
   LeftFile,
   LostWrite,
@@ -33,7 +34,7 @@ import {
   Transactions,
   UnsettledWrites,
 } from "../apply/mod.ts";
-import { Collector, FreePages } from "../collect/mod.ts";
+import { CacheEviction, Collector, FreePages } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
 import { addRoot, nameVolume } from "./new_volume.ts";
@@ -65,6 +66,8 @@ export class Keeper implements Disposable {
   readonly #copies: ReplicaRows;
   /** This replica's exchange with its peers. */
   readonly copy: ReplicaKeeper;
+  /** The round of eviction that runs. */
+  eviction: CacheEviction | undefined;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
   readonly #checkpoints: Checkpoints;
@@ -124,6 +127,7 @@ export class Keeper implements Disposable {
     const chunks = this.#chunks = new ChunkRowsWriter(this.#db);
     this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);
     undone.defer(() => this.#contents.close());
+    this.#contents.store.packs.fit(options.cacheBytes);
     this.#transactions = new Transactions({
       ...{ db: this.#db, index: this.#index, contents: this.#contents, guard },
       begin: () => {
@@ -147,6 +151,7 @@ export class Keeper implements Disposable {
       documents: () => this.#incarnation.documents,
       nowSec: () => surroundings.nowSec(),
       settleAll: () => this.#settleAll(),
+      isBounded: () => this.#options.cacheBytes !== undefined,
       within: (act) => this.#within(act),
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
@@ -297,9 +302,10 @@ export class Keeper implements Disposable {
     this.#rights = rights;
   }
 
-  configure(settings: Pick<KeeperOptions, "merge" | "copyDays">): void {
+  configure(settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes">): void {
     this.#options = { ...this.#options, ...settings };
     this.#incarnation.configure(settings);
+    this.#contents.store.packs.fit(this.#options.cacheBytes);
   }
 
   /** Whether the journal has this record. */
@@ -444,6 +450,34 @@ export class Keeper implements Disposable {
       this.makeDurable();
       return isLeft;
     };
+  }
+
+  beginEviction(step: Extract<EvictionStep, { do: "count" }>): CacheEviction {
+    this.#fetched.flush();
+    return this.eviction = new CacheEviction({
+      ...step,
+      db: this.#db,
+      index: this.#index,
+      chunks: this.#chunks,
+      reader: this.#contents.reader,
+    });
+  }
+
+  /** Evicts chunks that the round has offered, and returns their bytes. Local changes must be blocked. */
+  evict(ids: readonly Uint8Array[]): number {
+    let bytes = 0;
+    this.#transactions.write(() => void (bytes = this.eviction?.evict(ids, this.#fetched.spared()) ?? 0));
+    this.#contents.reader.forgetPlaces();
+    this.makeDurable();
+    return bytes;
+  }
+
+  /** Ends the round. The result is that of `collect`. */
+  compact(): ReturnType<Keeper["collect"]> {
+    this.eviction = undefined;
+    this.#guard.recordCheckpoint();
+    const problems: string[] = [];
+    return { packs: this.#collector.compact((reason) => problems.push(reason)), problems, isMore: false };
   }
 
   /**

@@ -56,6 +56,7 @@ export function keeperExchanges(
     demandStore: {
       lackingOf: (demand) => keeper().copy.demandStore.lackingOf(demand),
       chunk: (id) => keeper().copy.demandStore.chunk(id),
+      matches: (id, bytes) => keeper().copy.demandStore.matches!(id, bytes),
       putChunk: (id, bytes) => keeper().copy.demandStore.putChunk(id, bytes),
     },
     conflicts: (all) => all ? keeper().conflicts.withNamed() : keeper().conflicts.all(),

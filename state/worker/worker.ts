@@ -11,6 +11,7 @@ import { PageChecks } from "./page_checks.ts";
 import { removeRejoin } from "../copies/mod.ts";
 import { errorMessage } from "./error_message.ts";
 import type { FromWorker, Together, ToWorker } from "../volume/mod.ts";
+import { runEvictionStep } from "./eviction_steps.ts";
 
 /** Deno types `self` as a window here. */
 const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
@@ -121,6 +122,13 @@ function take(message: ToWorker): void {
       return checks.again();
     case "question":
       return answer(message);
+    case "eviction":
+      return void Promise.try(() => runEvictionStep(message.step, currentKeeper(), exclusiveWork)).then(
+        (report) => scope.postMessage({ kind: "answer", id: message.id, report }),
+        (thrown) => scope.postMessage({ kind: "answer", id: message.id, error: errorMessage(thrown) }),
+      );
+    case "compact":
+      return scope.postMessage({ kind: "moved", ...currentKeeper().compact() });
     case "shrink":
       isShrinkDue = true;
       return applySome();
@@ -150,6 +158,8 @@ function take(message: ToWorker): void {
       return exchanges.frame(message);
     case "demand":
       return exchanges.demands.add(message.id, message);
+    case "pass":
+      return exchanges.demands.pass(message.id, message.ids);
     case "undemand":
       return exchanges.demands.remove(message.id);
     case "exchangeRead":

@@ -1,6 +1,6 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";
-import type { PurgeReport, Retention, UsageReport } from "../../../state/volume/mod.ts";
+import type { CacheStatus, PurgeReport, Retention, UsageReport } from "../../../state/volume/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import { ask } from "./order.ts";
 
@@ -31,6 +31,8 @@ export interface VolumeStatus {
   /** Folders of the machine that keep the local files of directories which are gone. */
   readonly localOrphans?: readonly string[];
   readonly retention: Retention;
+  /** Only with a bound or a pin. */
+  readonly cache?: CacheStatus;
   /** Begins with `disk full`, while that is so. */
   readonly disk?: string;
   /** Bytes of answered writes that stay in the log until the disk has room. */

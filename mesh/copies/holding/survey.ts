@@ -135,16 +135,17 @@ export class Survey {
   /**
    * Calls `act` if a peer has all changes and all current contents of this replica, and returns whether it did. Meanwhile
    * peers are told that this replica is incomplete, so two replicas never evict their contents for each other.
+   * `needsWhole`: a peer that only happens to have all contents now does not count.
    */
-  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
+  async ifKeptElsewhere(act: () => Promise<void>, needsWhole = false): Promise<boolean> {
     if (this.own.isClosed) return false;
     this.#leaving++;
     try {
       const { store } = this.#options;
       await within(SURVEY_MS, Promise.resolve(store.lag()));
       const answers: Holding[] = [];
-      const isKept = ({ hasAll, has }: Holding) =>
-        !this.own.isClosed && hasAll && has === store.index.heads();
+      const isKept = ({ hasAll, has, contents }: Holding) =>
+        !this.own.isClosed && hasAll && (contents === "whole" || !needsWhole) && has === store.index.heads();
       await this.#askUntil(this.#options.holders.sources(), KEPT_MS, async (questions) => {
         const answer = await questions.askAnew();
         answers.push(answer);

@@ -29,6 +29,7 @@ export class BucketStore implements VaultStore {
   #folder: string | undefined;
   #found: Found = { isDamaged: false };
   #lease: Lease | undefined;
+  #isPeeking = false;
   /** A failed one stays, so that no head can follow it. */
   readonly #uploads = new Map<string, Promise<unknown>>();
   /** The objects that were put since the last head. */
@@ -50,6 +51,7 @@ export class BucketStore implements VaultStore {
   }
 
   async lock(folder: string, mode: LockMode): Promise<void> {
+    if (mode === "peek") return void ([this.#folder, this.#isPeeking] = [folder, true]);
     const found = this.#found = await this.#find(folder, mode === "create");
     if (mode === "write" && found.state?.isSingleWriter && found.state.writer !== this.s3.settings.writer) {
       throw new NineError(
@@ -64,6 +66,7 @@ export class BucketStore implements VaultStore {
 
   /** A writer does not see the trash, so no later head names an object that another node may be deleting. */
   async list(group: string): Promise<string[]> {
+    if (group === HEADS && this.#isPeeking) this.#found = await this.#find(this.#folder!, false);
     if (group === HEADS) return headsOf(this.#found);
     const { keys, trash } = await this.#listed();
     return keys.filter((key) => key.startsWith(`${group}/`) && !trash.has(key)).map((key) => key.slice(2));

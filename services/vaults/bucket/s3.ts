@@ -11,6 +11,9 @@ const TRIES = 6;
 const RETRY = { firstMs: 200, lastMs: 5000 };
 const SILENT_MS = 10_000;
 const SILENT_TRIES = 3;
+
+/** A client may be waiting for the object. */
+const SILENT_READS = 2;
 /** `fetch` shows no progress of an upload, so it gets time by its size. Each time-out halves the rate that is expected. */
 const UPLOAD_BYTES_PER_MS = { first: 100, least: 2 };
 /** S3 refuses a signature that is 15 minutes off. */
@@ -126,7 +129,9 @@ export class S3 {
           throw new NineError("EACCES", `${text}. The system's authorities must have signed its certificate`);
         }
         if (thrown instanceof DOMException) silences++;
-        if (tries === TRIES || silences === SILENT_TRIES) throw new NineError("EHOSTUNREACH", text);
+        if (tries === TRIES || silences === (request.method === "GET" ? SILENT_READS : SILENT_TRIES)) {
+          throw new NineError("EHOSTUNREACH", text);
+        }
       }
       await pause(backOffMs(RETRY, tries, Math.random()), signal);
     }

@@ -99,6 +99,7 @@ export class Copy {
       update(job, {
         store: wrap(locked),
         replica: replicaOf(store),
+        pass: async (ids) => (await store.pass(ids, new AbortController().signal)).chunks,
         remember: (memory) => Promise.resolve(void (this.memory = memory)),
         notice: (text) => Promise.resolve(void this.notices.push(text)),
       }));

@@ -1,10 +1,11 @@
 import { NineError } from "../../../os/mod.ts";
-import { FRAME, type Frame, packFrame, type VolumeStore } from "../../../state/volume/mod.ts";
+import { FRAME, type Frame, type VolumeStore } from "../../../state/volume/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
 
 /** An exchange with a replica's state Worker. */
 export interface Port {
-  write(bytes: Uint8Array): void | Promise<void>;
+  /** Takes over the payload's buffer. */
+  write(frame: Frame): void | Promise<void>;
   /** Undefined at the end. */
   next(): Promise<Frame | undefined>;
   close(): void;
@@ -17,7 +18,7 @@ export function replicaOf(store: VolumeStore, signal: AbortSignal = new AbortCon
   return async () => {
     const port = await store.exchange();
     return {
-      write: (bytes) => port.write(bytes),
+      write: (frame) => port.give([frame]),
       // A signal of its own for each call, as the port never removes its listener.
       next: () => port.next(AbortSignal.any([signal])),
       close: () => port.close(),
@@ -64,7 +65,7 @@ export class Conversation implements Disposable {
 
   async #write(frame: Frame): Promise<void> {
     // After the end of the exchange, `receive` tells why it ended.
-    await Promise.try(() => this.port.write(packFrame(frame))).catch(() => {});
+    await Promise.try(() => this.port.write(frame)).catch(() => {});
   }
 }
 

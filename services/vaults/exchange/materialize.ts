@@ -1,13 +1,12 @@
 import { NineError, unless } from "../../../os/mod.ts";
 import { restoreClone } from "../../../state/clone/mod.ts";
-import { STATE } from "../../../state/copies/mod.ts";
+import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
 import { cloningFolder, VolumeStore } from "../../../state/volume/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { replicaOf } from "./conversation.ts";
 import { Damaged } from "./objects.ts";
 import type { OpenVault } from "./open_vault.ts";
 import { runSession } from "./session.ts";
-import { keyOf } from "./stored_chunks.ts";
 
 export interface Materialized {
   /** Open; the caller closes it. */
@@ -24,6 +23,7 @@ export async function materialize(
   vault: OpenVault,
   folder: string,
   isReader: boolean,
+  contents: ContentsChoice,
 ): Promise<Materialized> {
   const { head, objects } = vault;
   const { checkpoint } = head;
@@ -39,8 +39,12 @@ export async function materialize(
     }
   }
   const chunks = await vault.chunks();
-  const state = { messages: messages(), chunk: (id: Uint8Array) => chunks.read(keyOf(id)) };
-  await restoreClone(folder, state, { keys: head.writers.map((key) => Uint8Array.fromHex(key)), isReader });
+  const state = { messages: messages(), chunk: (id: Uint8Array) => chunks.read(id) };
+  await restoreClone(folder, state, {
+    keys: head.writers.map((key) => Uint8Array.fromHex(key)),
+    isReader,
+    contents,
+  });
   // Read-only for now: a record of its own would need a session to be known in the vault.
   const store = await VolumeStore.open(folder, {
     rights: { isReader: true, members: new Map(), changers: new Set() },

@@ -12,10 +12,15 @@ const STEPS_MAX = 6;
  * Gives a replica all that the vault has, where the log cannot: the replica was away for too long, or the two have forked.
  * The vault becomes a temporary replica in `scratch`, which the usual recovery between replicas then handles.
  */
-export async function mergeState(vault: OpenVault, replica: Replica, scratch: string): Promise<void> {
+export async function mergeState(
+  vault: OpenVault,
+  replica: Replica,
+  scratch: string,
+  isWhole: boolean,
+): Promise<void> {
   await using stack = new AsyncDisposableStack();
   stack.defer(() => removeReplica(scratch));
-  const { store } = await materialize(vault, scratch, true);
+  const { store } = await materialize(vault, scratch, true, isWhole ? "whole" : "on-demand");
   stack.defer(() => store.close());
   const stored = replicaOf(store);
   for (let steps = 1;; steps++) {

@@ -7,3 +7,5 @@ export type { Port, Replica } from "./conversation.ts";
 export type { LockedStore } from "./objects.ts";
 export { describe, type Described, type Opener, restore, type Restored, type RestoreJob } from "./restore.ts";
 export { update, type UpdateHost, type UpdateJob } from "./update.ts";
+
+export { type Known, type ReadHost, type ReadJob, serveReads } from "./serve_reads.ts";

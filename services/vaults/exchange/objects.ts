@@ -25,8 +25,13 @@ export class Objects {
   /** Written, and in no head yet. */
   readonly uncommitted = new Set<string>();
 
-  /** `cache` is a local folder for the objects that most exchanges need. They stay sealed there. */
-  constructor(readonly store: LockedStore, readonly cache?: string) {}
+  /** The objects that most exchanges need lie here too, sealed. */
+  readonly cache: string | undefined;
+
+  /** `work` is a local folder for this volume and vault. */
+  constructor(readonly store: LockedStore, readonly work?: string) {
+    this.cache = work && `${work}/cache`;
+  }
 
   /** Undefined if it is damaged. */
   async read(ref: Ref): Promise<Uint8Array | undefined> {

@@ -1,14 +1,17 @@
 import { NineError } from "../../../os/mod.ts";
-import { checksumOf, type Opened, openHead, type Pack, sealHead } from "../format/mod.ts";
-import type { Head, Ref } from "../head/mod.ts";
+import { checksumOf, type Opened, openHead, sealHead } from "../format/mod.ts";
+import { FORMAT, type Head, type Ref } from "../head/mod.ts";
 import { GROUPS, HEAD, HEADS } from "../store/mod.ts";
 import type { LockedStore, Objects } from "./objects.ts";
 import { StoredChunks } from "./stored_chunks.ts";
+import { Catalog } from "./catalog.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
 
 /** A long upload writes a head after this many bytes, so that it resumes there. */
 const RESUME_BYTES = 256 * 1024 * 1024;
 /** A vault with more heads is damaged; an interrupted change leaves four. */
 const HEADS_MAX = 16;
+const READS_MAX = 4;
 
 export interface FoundHead {
   /** The newest intact head, if the identities open it. */
@@ -46,32 +49,37 @@ export interface Writer {
 }
 
 /** A volume in a locked vault. Objects are never changed: a change adds some, replaces the head, and removes the unused. */
-export class OpenVault {
+export class OpenVault implements AsyncDisposable {
   #chunks: Promise<StoredChunks> | undefined;
-  /** The packs of `head`, once the catalog is loaded. */
-  #packs: readonly Ref[] = [];
-  #isDropping = false;
+  /** The packs that the next commit drops. */
+  #dropped: ReadonlySet<string> | undefined;
+  /** A commit has failed, and may be in force all the same. */
+  isInDoubt = false;
 
   constructor(readonly objects: Objects, public head: Head, readonly writer?: Writer) {}
 
   chunks(): Promise<StoredChunks> {
-    return this.#chunks ??= StoredChunks.load(this.objects, this.head.catalog).then((chunks) => {
-      this.#packs = chunks.packs.map(({ ref }) => ref);
-      return chunks;
-    });
+    return this.#chunks ??= Catalog.load(this.objects, this.head.catalog).then((catalog) =>
+      new StoredChunks(catalog)
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    (await this.#chunks?.catch(() => undefined))?.catalog[Symbol.dispose]();
   }
 
   /** Writes a pack if one is full. */
   async flush(): Promise<void> {
     const chunks = await this.chunks();
     await chunks.flush();
-    if (chunks.unsavedBytes >= RESUME_BYTES && !this.#isDropping) await this.commit({ time: this.head.time });
+    if (chunks.unsavedBytes >= RESUME_BYTES && !this.#dropped) await this.commit({ time: this.head.time });
   }
 
-  /** Drops the other packs at the next `commit`, which must bring a state that does not need them. */
-  async keepPacks(isKept: (pack: Pack) => boolean): Promise<void> {
-    (await this.chunks()).keepOnly(isKept);
-    this.#isDropping = true;
+  /** Drops packs at the next `commit`, which must bring a state that does not need them. */
+  async dropPacks(names: ReadonlySet<string>): Promise<void> {
+    const { catalog, used } = await this.chunks();
+    await catalog.drop(this.#dropped = names, { keepsDamagedParts: !!this.head.claims?.length });
+    used.clear();
   }
 
   /** Writes the next head, with the chunks that were added. */
@@ -80,27 +88,37 @@ export class OpenVault {
     if (this.writer === undefined) throw new NineError("EROFS", "This node may not change the volume");
     const { secret, key, onCommit } = this.writer;
     const chunks = await this.#chunks;
-    const before = this.#refs();
+    await chunks?.save();
+    const before = [...refsOf(this.head).map(({ name }) => name), ...this.#dropped ?? []];
+    const claims = (changes.claims ?? this.head.claims ?? []).map((claim) => ({
+      ...claim,
+      released: claim.released.filter((name) => !chunks?.used.has(name)),
+    }));
     const serial = this.head.serial + 1;
     const head: Head = {
       ...{ ...this.head, time: Math.floor(Date.now() / 1000), ...changes, serial },
       lineage: [...new Map(this.head.lineage).set(key, serial)],
-      catalog: await chunks?.save() ?? this.head.catalog,
+      catalog: chunks?.catalog.parts ?? this.head.catalog,
+      ...claims.length > 0 ? { format: FORMAT, claims } : { format: 1, claims: undefined },
     };
     const sealed = await sealHead(head, secret);
     const name = `${String(serial).padStart(12, "0")}-${checksumOf(sealed)}`;
     const old = await store.list(HEADS);
-    const packs = chunks?.packs.map(({ ref }) => ref) ?? [];
+
     // From here on the new head may be in force, even if the call fails.
-    for (const each of [...refsOf(head), ...packs]) uncommitted.delete(each.name);
+    for (const { name } of refsOf(head)) uncommitted.delete(name);
+    for (const { name } of chunks?.catalog.packs ?? []) uncommitted.delete(name);
+    this.isInDoubt = true;
     await store.put(`${name}.head`, sealed);
     await store.put(`${name}.spare`, sealed);
     for (const file of old) await store.remove(file);
-    [this.head, this.#packs, this.#isDropping] = [head, packs, false];
+    [this.head, this.#dropped, this.isInDoubt] = [head, undefined, false];
     await onCommit(head, name);
-    const used = new Set(this.#refs().map(({ name }) => name));
-    for (const { name } of before) if (!used.has(name)) await store.remove(name);
-    await this.objects.keepCached(head.catalog);
+    const used = new Set(refsOf(head).map(({ name }) => name));
+    for (const name of new Set([...before, ...chunks?.catalog.replaced.splice(0) ?? []])) {
+      if (!used.has(name)) await store.remove(name);
+    }
+    await chunks?.catalog.tidy();
   }
 
   /**
@@ -108,26 +126,28 @@ export class OpenVault {
    * that the head does not use, as an interrupted change leaves them.
    */
   async audit(count: number, suspects: ReadonlySet<string> = new Set()): Promise<string[]> {
-    await this.chunks();
-    const unused = new Set<string>();
-    for (const group of GROUPS) for (const name of await this.objects.store.list(group)) unused.add(name);
-    const unread: Ref[] = [];
-    for (const ref of this.#refs()) {
-      if (!unused.delete(ref.name)) this.objects.damage.set(ref.name, "missing");
-      else if (suspects.has(ref.name)) await this.objects.read(ref);
-      else if (!this.objects.sound.has(ref.name)) unread.push(ref);
+    const { objects } = this;
+    const all = [
+      ...refsOf(this.head).map((ref) => ({ name: ref.name, ref })),
+      ...(await this.chunks()).catalog.packs,
+    ];
+    const [unused, unread] = [[] as string[], [] as { readonly ref: Ref }[]];
+    const groups = Map.groupBy(all, ({ name }) => name[0]);
+    for (const group of GROUPS) {
+      const found = new Set(await objects.store.list(group));
+      for (const each of groups.get(group) ?? []) {
+        const { name } = each;
+        if (!found.delete(name)) objects.damage.set(name, "missing");
+        else if (suspects.has(name)) await objects.read(each.ref);
+        else if (!objects.sound.has(name)) unread.push(each);
+      }
+      for (const name of found) unused.push(name);
     }
-    for (let left = Math.min(count, unread.length); left > 0; left--) {
-      const at = Math.floor(Math.random() * unread.length);
-      await this.objects.read(unread[at]);
-      unread[at] = unread.at(-1)!;
-      unread.pop();
-    }
-    return [...unused];
-  }
-
-  #refs(): Ref[] {
-    return [...refsOf(this.head), ...this.#packs];
+    const chosen = count >= unread.length
+      ? unread
+      : Array.from({ length: count }, () => unread.splice(Math.floor(Math.random() * unread.length), 1)[0]);
+    await mapConcurrently(chosen, READS_MAX, async ({ ref }) => void await objects.read(ref));
+    return unused;
   }
 }
 

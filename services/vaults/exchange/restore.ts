@@ -6,11 +6,13 @@ import { type Head, regression } from "../head/mod.ts";
 import { materialize, removeReplica } from "./materialize.ts";
 import { type LockedStore, Objects } from "./objects.ts";
 import { findHead, OpenVault } from "./open_vault.ts";
+import { checkContents } from "./check_contents.ts";
+import { roomAt } from "../../../state/disk/mod.ts";
 
 /** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
 export type Opener = { readonly paperKey: string } | {
   readonly secret: Uint8Array;
-  readonly writers: readonly string[];
+  readonly writers?: readonly string[];
 };
 
 export interface RestoreJob {
@@ -21,6 +23,10 @@ export interface RestoreJob {
   readonly seen?: Head;
   /** Also reads the objects that the restore does not need. */
   readonly readsAll?: boolean;
+  /** Leaves the contents in the vault. A check does so by itself if they would not fit. */
+  readonly isOnDemand?: boolean;
+  /** A local folder for the catalog. */
+  readonly work?: string;
 }
 
 export interface Described {
@@ -29,6 +35,7 @@ export interface Described {
   /** The date of the state, in seconds since 1970, and the key of its writer. */
   readonly time: number;
   readonly by: string;
+  readonly claims: Head["claims"];
 }
 
 export interface Restored extends Described {
@@ -53,18 +60,26 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   if (job.seen !== undefined && job.seen.volume !== opened.head.volume) {
     throw new NineError("EINVAL", "The vault has another volume in this one's place");
   }
-  const vault = new OpenVault(new Objects(store), opened.head);
+  await using vault = new OpenVault(new Objects(store, job.work), opened.head);
   try {
-    const { store: replica, problem } = await materialize(vault, job.into, false);
+    const isOnDemand = job.isOnDemand ?? (job.readsAll === true && !await fits(vault));
+    const { store: replica, problem } = await materialize(
+      vault,
+      job.into,
+      false,
+      isOnDemand ? "on-demand" : "whole",
+    );
     const volume = replica.index.meta("volume");
     await replica.close();
     if (volume !== opened.head.volume) {
       throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
     }
-    await vault.audit(job.readsAll ? Infinity : 0);
-    const { bytes, problems } = verify(job.into);
+    if (!isOnDemand) await vault.audit(job.readsAll ? Infinity : 0);
+    const { bytes: verified, problems } = verify(job.into);
     const files = fileCountIn(job.into);
-    const lacking = lackingIn(job.into);
+    const { bytes, lacking } = isOnDemand
+      ? await checkContents(vault, job.into, job.readsAll === true)
+      : { bytes: verified, lacking: lackingIn(job.into) };
     return {
       ...{ ...describedBy(opened), files, bytes, lacking },
       ...problem !== undefined && { time: opened.head.checkpoint!.time },
@@ -84,6 +99,13 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   }
 }
 
+/** The user of a bound has said that the contents take too much room. */
+async function fits(vault: OpenVault): Promise<boolean> {
+  const { packs, index: { folder } } = (await vault.chunks()).catalog;
+  if (folder === undefined) return true;
+  return !vault.head.claims && packs.reduce((sum, { ref }) => sum + ref.bytes, 0) < roomAt(folder).free / 2;
+}
+
 async function headFor(store: LockedStore, opener: Opener): Promise<{ opened?: Opened; isDamaged: boolean }> {
   const isPaper = "paperKey" in opener;
   const { name, opened, isDamaged } = await findHead(store, [
@@ -92,9 +114,9 @@ async function headFor(store: LockedStore, opener: Opener): Promise<{ opened?: O
   if (name === undefined) {
     throw new NineError("EIO", `The vault's head is ${isDamaged ? "damaged" : "missing"}`);
   }
-  return { isDamaged, ...opened && (isPaper || opener.writers.includes(opened.by)) && { opened } };
+  return { isDamaged, ...opened && (isPaper || (opener.writers?.includes(opened.by) ?? true)) && { opened } };
 }
 
-function describedBy({ head: { volume, name, time }, by }: Opened): Described {
-  return { volume, name, time, by };
+function describedBy({ head: { volume, name, time, claims }, by }: Opened): Described {
+  return { volume, name, time, by, claims };
 }

@@ -18,11 +18,10 @@ import { type Head, LACKING_MAX, type Numbers, type Vector } from "../head/mod.t
 import { Conversation, type Replica } from "./conversation.ts";
 import type { OpenVault } from "./open_vault.ts";
 import { LogWriter, recordsBeyond } from "./record_log.ts";
-import { keyOf } from "./stored_chunks.ts";
-import { rootsOf, uploadOf } from "./uploads.ts";
+import { type Pass, repliesTo, rootsOf, uploadOf } from "./uploads.ts";
 
 const STATEMENTS_MAX = 256;
-const REPLY_BYTES = 1024 * 1024;
+
 /** No digest of statements equals this, so the replica always sends its own. */
 const NO_DIGEST = new Uint8Array(16);
 
@@ -33,6 +32,7 @@ export interface SessionOptions {
   readonly peer?: string;
   /** Records up to these have their contents in the vault already. */
   readonly complete?: Numbers;
+  readonly pass?: Pass;
 }
 
 export type Outcome =
@@ -52,7 +52,12 @@ export async function runSession(
   replica: Replica,
   options: SessionOptions,
 ): Promise<Outcome> {
-  using talk = await Conversation.begin(replica, { do: "sync", settles: true, peer: options.peer });
+  using talk = await Conversation.begin(replica, {
+    do: "sync",
+    settles: true,
+    isVault: true,
+    peer: options.peer,
+  });
   const hello = unpackMessage(await talk.expect());
   if (hello.kind !== "hello") throw new NineError("EIO", `The volume began an exchange with ${hello.kind}`);
   return await new Session(vault, head, talk, hello, options).run();
@@ -186,9 +191,7 @@ class Session {
         this.#isLast = message.isLast;
         return await this.#advance();
       case "chunks":
-        this.#upload!.fetching.receive(message);
-        this.#isNews ||= message.chunks.some(({ bytes }) => bytes !== undefined);
-        await this.vault.flush();
+        await this.#takeChunks(message.chunks);
         return await this.#advance();
     }
   }
@@ -204,17 +207,26 @@ class Session {
 
   async #serve(ids: readonly Uint8Array[]): Promise<void> {
     const stored = await this.vault.chunks();
-    let [chunks, filled] = [[] as Of<"chunks">["chunks"][number][], 0];
-    for (const id of ids) {
-      const bytes = await stored.read(keyOf(id));
-      if (chunks.length > 0 && filled + (bytes?.length ?? 0) > REPLY_BYTES) {
-        await this.#send({ kind: "chunks", chunks });
-        [chunks, filled] = [[], 0];
-      }
-      chunks.push({ id, bytes });
-      filled += bytes?.length ?? 0;
+    for await (const reply of repliesTo(ids, (id) => stored.read(id))) await this.#send(reply);
+  }
+
+  async #takeChunks(chunks: Of<"chunks">["chunks"]): Promise<void> {
+    const stored = await this.vault.chunks();
+    const take = async (chunks: Of<"chunks">["chunks"]) => {
+      this.#isNews ||= chunks.some(({ id, bytes }) => bytes !== undefined && !stored.has(id));
+      this.#upload!.fetching.receive({ kind: "chunks", chunks });
+      await this.vault.flush();
+    };
+    await take(chunks.filter(({ bytes }) => bytes !== undefined));
+    const elsewhere: Uint8Array[] = [];
+    for (const { id } of chunks.filter(({ bytes }) => bytes === undefined)) {
+      // A list that the replica never fetched.
+      const bytes = await stored.read(id);
+      if (bytes) await take([{ id, bytes: bytes.slice() }]);
+      else elsewhere.push(id);
     }
-    await this.#send({ kind: "chunks", chunks });
+    const found = elsewhere.length > 0 ? await this.options.pass?.(elsewhere) : [];
+    for (const [i, id] of elsewhere.entries()) await take([{ id, bytes: found?.[i] }]);
   }
 
   /** Stores each batch of records once its chunks are stored, and says when nothing is left. */
@@ -270,7 +282,8 @@ class Session {
 
   async #changes(): Promise<Partial<Head> | undefined> {
     const { head, hello } = this;
-    if (!this.#isNews) return undefined;
+    const isSupplied = this.#lacking.length < head.lacking.length && head.lacking.length < LACKING_MAX;
+    if (!this.#isNews && !isSupplied) return undefined;
     const key = hello.key.toHex();
     const statements = [...this.#statements.values()].sort((a, b) => b.time - a.time).slice(
       0,

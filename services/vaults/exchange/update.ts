@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { NineError } from "../../../os/mod.ts";
 import { signingKey } from "../../../lib/signing/mod.ts";
 import { identityOf } from "../format/mod.ts";
-import { FORMAT, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
+import { type Claim, claimOf, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
 import { writeCheckpoint } from "./checkpoint.ts";
 import { admit, type Replica } from "./conversation.ts";
 import { mergeState } from "./merge_state.ts";
@@ -10,6 +10,15 @@ import { Damaged, type LockedStore, Objects } from "./objects.ts";
 import { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
 import { type Outcome, runSession } from "./session.ts";
 import { sweep } from "../store/mod.ts";
+import type { Pass } from "./uploads.ts";
+import {
+  checkNoOlderWriter,
+  olderWriters,
+  unitedCatalog,
+  withClaim,
+  withClaimsOf,
+  without,
+} from "./claims.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;
@@ -26,7 +35,12 @@ export interface UpdateJob {
     readonly folder: string;
     /** The key that the replica signs records with. */
     readonly key: string;
+    /** Its name in claims. */
+    readonly incarnation: string;
     readonly isWhole: boolean;
+    readonly isBounded: boolean;
+    /** Grows when it deletes history. */
+    readonly thinned: number;
     /** The number of chunks that it lacks, not counting those on demand. */
     readonly lacking: number;
     /** Changes when a snapshot is made or removed. Empty if there is none. */
@@ -48,6 +62,12 @@ export interface UpdateJob {
   readonly audit?: number;
   /** A local folder for this volume and vault. */
   readonly work: string;
+  /** Makes or keeps the replica's claim, under its node's name; or ends it. `isForced`: although older nodes have written. */
+  readonly claim?: { readonly name: string; readonly isForced?: boolean } | "none";
+  /** The first digits of a claim to remove, or of an older node that is gone. */
+  readonly forgets?: string;
+  /** Writes a checkpoint that is not due: in any case, or if that can free contents. */
+  readonly checkpoints?: "now" | "to free";
 }
 
 export interface UpdateHost {
@@ -57,12 +77,13 @@ export interface UpdateHost {
   remember(memory: Memory): Promise<void>;
   /** Reports that the vault has lost, changed or withheld something. */
   notice(text: string): Promise<void>;
+  readonly pass: Pass;
 }
 
 /** Brings a replica and a locked vault to the same state, and repairs the vault if the replica can. */
 export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
   const identities = [...job.secrets.map(identityOf), ...job.paperKey ? [job.paperKey] : []];
-  const run = new Update(job, host);
+  await using run = new Update(job, host);
   try {
     await run.run(await findHead(host.store, identities));
   } catch (thrown) {
@@ -72,7 +93,10 @@ export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
   }
 }
 
-class Update {
+class Update implements AsyncDisposable {
+  #vault: OpenVault | undefined;
+  /** The catalog has the parts of two heads, and may name packs that are gone. */
+  #isUnited = false;
   readonly #objects: Objects;
   readonly #keys: string[];
   readonly #mayWrite: boolean;
@@ -83,7 +107,7 @@ class Update {
   #isRebuilt = false;
 
   constructor(readonly job: UpdateJob, readonly host: UpdateHost) {
-    this.#objects = new Objects(host.store, `${job.work}/cache`);
+    this.#objects = new Objects(host.store, job.work);
     this.#keys = job.secrets.map((secret) => signingKey(secret).publicKey.toHex());
     this.#mayWrite = job.members?.writers.includes(this.#keys[0]) ?? true;
     this.#memory = job.memory;
@@ -91,14 +115,15 @@ class Update {
 
   async run(found: FoundHead): Promise<void> {
     const { job } = this;
-    const head = await this.#startingHead(found);
+    const seen = this.#memory.head;
+    const head = await this.#withClaims(await this.#startingHead(found), seen);
     const readers = this.#readersFor(head);
     const digest = readersDigest(readers);
     const paper = job.replacesPaper ? job.paper! : head.paper;
     const isRekeyed = paper !== head.paper ||
       digest !== readersDigest(head.readers) && digest !== this.#memory.readers;
     this.#isHeadDue ||= isRekeyed;
-    const vault = new OpenVault(this.#objects, { ...head, paper, readers }, {
+    const vault = this.#vault = new OpenVault(this.#objects, { ...head, paper, readers }, {
       ...{ secret: job.secrets[0], key: this.#keys[0] },
       onCommit: (head, headName) => {
         this.#isHeadDue = false;
@@ -108,21 +133,36 @@ class Update {
     // A first upload that is interrupted goes on without the command that knew the paper key.
     if (head.serial === 0) await vault.commit({});
     // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
-    if (this.#isRebuilt) await this.#remember({ damaged: this.#memory.damaged ?? [] });
+    if (this.#isRebuilt || this.#isUnited) await this.#remember({ damaged: this.#memory.damaged ?? [] });
     const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
-    const unused = audit === undefined ? undefined : await vault.audit(audit, new Set(this.#memory.damaged));
+    const unused = audit === undefined
+      ? undefined
+      : await vault.audit(audit, new Set([...this.#memory.damaged ?? [], ...head.damaged ?? []]));
+    if (audit === undefined) {
+      for (const name of head.damaged ?? []) this.#objects.damage.set(name, "missing");
+    }
+    // With the catalog here, a claim outlasts a vault that loses this head.
+    if (this.#claim(head)) await vault.chunks();
     // A rebuild may fail, and the objects of the head that is still in force are not known here.
-    if (unused && this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
+    if (
+      unused && this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0 &&
+      !head.claims?.some(({ isStale }) => isStale)
+    ) {
       await sweep(this.host.store, unused);
     }
     const by = found.opened?.by;
     const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&
       await this.#exchange(vault, by !== undefined && job.members?.writers.includes(by) ? by : undefined);
     await this.#finish(vault, isEven);
-    await this.#remember({ readers: digest, damaged: undefined });
+    await this.#remember({ readers: digest, damaged: undefined, isFreeing: undefined });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#vault?.[Symbol.asyncDispose]();
   }
 
   async removeUncommitted(): Promise<void> {
+    if (this.#vault?.isInDoubt === false) await this.#remember({ isFreeing: undefined });
     for (const name of this.#objects.uncommitted) await this.host.store.remove(name);
   }
 
@@ -130,15 +170,27 @@ class Update {
   async #finish(vault: OpenVault, isEven: boolean): Promise<void> {
     const { volume } = this.job;
     // The loss of objects that a rebuild no longer needs is no news.
-    const damage = this.#isRebuilt ? undefined : this.#objects.damageText;
+    const known = new Set(vault.head.damaged);
+    const isDamageKnown = known.symmetricDifference(this.#objects.damage).size === 0;
+    const damage = this.#isRebuilt || isDamageKnown ? undefined : this.#objects.damageText;
     if (damage !== undefined) {
       await this.host.notice(damage);
       await this.#remember({ damaged: [...this.#objects.damage.keys()] });
     }
     const isNeeded = !isEven || damage !== undefined;
-    if (this.#mayWrite && volume.isWhole && (isNeeded || this.#isCheckpointDue(vault.head))) {
-      const { hasUnreadable } = await writeCheckpoint(vault, { ...volume, replica: this.host.replica });
-      return await this.#remember({ snapshots: volume.snapshots, hasUnreadable });
+    const mayCheckpoint = this.#mayWrite &&
+      (volume.isWhole || this.#isCache || vault.head.checkpoint === undefined);
+    if (
+      mayCheckpoint && (isNeeded || this.#isUnited || !isDamageKnown || this.#isCheckpointDue(vault.head))
+    ) {
+      if (this.#claim(vault.head)) await this.#remember({ isFreeing: true });
+      const { replica, pass } = this.host;
+      const { hasUnreadable } = await writeCheckpoint(vault, {
+        ...volume,
+        replica,
+        ...!volume.isWhole && { pass },
+      });
+      return await this.#remember({ snapshots: volume.snapshots, hasUnreadable, thinned: volume.thinned });
     }
     // The date is that of the state, so it stays while the vault lacks changes.
     const date = isEven ? {} : { time: vault.head.time };
@@ -148,6 +200,57 @@ class Update {
       "EAGAIN",
       "The vault waits for a node that may change the volume and has all its contents",
     );
+  }
+
+  get #isCache(): boolean {
+    return this.job.volume.isBounded || typeof this.job.claim === "object";
+  }
+
+  #claim(head: Head | undefined): Claim | undefined {
+    return claimOf(head, this.job.volume.incarnation);
+  }
+
+  /** The head with the claims that the job asks for. */
+  async #withClaims(found: Head, seen: Head | undefined): Promise<Head> {
+    if (!this.#mayWrite) return found;
+    const { claim, forgets, volume: { incarnation } } = this.job;
+    const writers = this.#keys.filter((key, i) =>
+      i === 0 || found.lineage.some(([writer]) => writer === key)
+    );
+    let head: Head = { ...found, upgraded: [...new Set([...found.upgraded ?? [], ...writers])] };
+    this.#isHeadDue ||= olderWriters(found).some((key) => writers.includes(key));
+    if (forgets !== undefined) head = without(head, forgets, incarnation);
+    if (claim !== "none" && this.#hasLostClaim(head)) {
+      if (!this.#claim(head)) {
+        await this.host.notice("Another node had removed this node's claim, so evicted history may be gone");
+      }
+      this.#isUnited = true;
+      head = withClaim({ ...head, catalog: unitedCatalog(head, seen!) }, incarnation, {
+        ...this.#claim(seen)!,
+        released: [],
+        isStale: undefined,
+      });
+    } else if (typeof claim === "object" && (this.#claim(head)?.isStale ?? !this.#claim(head))) {
+      if (!claim.isForced) checkNoOlderWriter({ ...head, readers: this.#readersFor(head) });
+      head = withClaim(head, incarnation, {
+        name: claim.name,
+        time: Math.floor(Date.now() / 1000),
+        released: [],
+      });
+    } else if (claim === "none" && this.#claim(head)) head = withClaim(head, incarnation, undefined);
+    this.#isHeadDue ||= forgets !== undefined || head.claims !== found.claims;
+    return head;
+  }
+
+  #hasLostClaim(head: Head): boolean {
+    return this.#claim(this.#memory.head) !== undefined && (this.#claim(head)?.isStale ?? !this.#claim(head));
+  }
+
+  /** Keeps the packs that claimants of another state rely on. */
+  #unite(head: Head, other: Head): Head {
+    const united = withClaimsOf(head, other, this.job.volume.incarnation);
+    this.#isUnited ||= united !== head;
+    return united;
   }
 
   /** Decides which head to go on from, and reports one that is damaged, old or signed by the wrong key. */
@@ -173,7 +276,7 @@ class Update {
       }
       await host.notice(text);
       this.#isRebuilt = true;
-      return seen;
+      return this.#unite(seen, seen);
     }
     const { head, by } = opened;
     if (head.volume !== job.volume.id) {
@@ -188,12 +291,18 @@ class Update {
     if (old !== undefined) {
       // The log brings the later changes again, but only a checkpoint brings the snapshots.
       await this.#remember({ snapshots: SNAPSHOTS_UNKNOWN });
-      return { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers };
+      return this.#unite(
+        { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers },
+        seen!,
+      );
     }
     if (seen !== undefined && seen.paper !== head.paper) {
       await host.notice("Another node has changed the vault's paper key");
     }
-    if (name !== this.#memory.headName) await this.#remember({ head, headName: name });
+    // The last head with the claim names the packs that the replica relies on.
+    if (
+      name !== this.#memory.headName && !(this.#mayWrite && job.claim !== "none" && this.#hasLostClaim(head))
+    ) await this.#remember({ head, headName: name });
     return head;
   }
 
@@ -208,7 +317,8 @@ class Update {
 
   /**
    * The writer has lost its right, as by a revocation. The replica takes the records that still count, which are signed by
-   * their authors. Nothing else of the head is used: its catalog and checkpoint may be made up.
+   * their authors. Nothing else of the head is used: its catalog and checkpoint may be made up. But with claims its packs
+   * may have the only copy of those records' contents, so they stay.
    */
   async #withoutTrust(head: Head, by: string): Promise<Head> {
     const seen = this.#memory.head;
@@ -217,7 +327,7 @@ class Update {
       throw new NineError("EACCES", `${text}: a node that has used the vault before must come online`);
     }
     await this.host.notice(text);
-    const vault = new OpenVault(new Objects(this.host.store), head);
+    await using vault = new OpenVault(new Objects(this.host.store), head);
     if (this.job.members) {
       await runSession(vault, head, this.host.replica, { stores: false, peer: by }).catch(() => {});
     }
@@ -225,7 +335,7 @@ class Update {
     // Other nodes may have seen this head, so the next one follows it. But a made-up serial must not use up the numbers.
     const isPlausible = [head.serial, ...head.lineage.map(([, serial]) => serial)]
       .every((serial) => serial < seen.serial + SERIALS_UNSEEN_MAX);
-    return isPlausible ? { ...seen, ...continued(head, seen) } : seen;
+    return this.#unite(isPlausible ? { ...seen, ...continued(head, seen) } : seen, head);
   }
 
   #readersFor(head: Head): string[] {
@@ -244,7 +354,11 @@ class Update {
     let isMerged = false;
     let refusal: string | undefined;
     for (let sessions = 0; sessions < SESSIONS_MAX; sessions++) {
-      const outcome = await runSession(vault, vault.head, host.replica, { stores: this.#mayWrite, peer })
+      const outcome = await runSession(vault, vault.head, host.replica, {
+        stores: this.#mayWrite,
+        peer,
+        ...this.#isCache && { pass: host.pass },
+      })
         .catch((thrown): Outcome => {
           // The checkpoint may still have the changes of a damaged bundle.
           if (thrown instanceof Damaged) return { kind: "apart" };
@@ -259,7 +373,7 @@ class Update {
       } else if (outcome.kind === "behind" || outcome.kind === "apart" && isMerged) return false;
       else if (outcome.kind === "apart") {
         isMerged = true;
-        await mergeState(vault, host.replica, `${job.work}/merge`).catch((thrown) => {
+        await mergeState(vault, host.replica, `${job.work}/merge`, job.volume.isWhole).catch((thrown) => {
           if (!(thrown instanceof Damaged)) throw thrown;
         });
       }
@@ -270,12 +384,18 @@ class Update {
     );
   }
 
-  #isCheckpointDue({ checkpoint, addedBytes, lacking }: Head): boolean {
-    const { volume, audit } = this.job;
+  #isCheckpointDue(head: Head): boolean {
+    const [{ volume, audit, checkpoints }, { checkpoint, addedBytes, lacking }] = [this.job, head];
+    const claim = this.#claim(head);
+    const mayFree = claim && volume.thinned !== (this.#memory.thinned ?? 0);
+    if (
+      checkpoints === "now" ||
+      mayFree && (checkpoints || Math.abs(Date.now() / 1000 - claim.time) > CHECKPOINT_SEC)
+    ) return true;
     const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
     return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
       addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
-      lacking.length >= LACKING_MAX && (volume.lacking === 0 || audit !== undefined) ||
+      lacking.length >= LACKING_MAX && (volume.isWhole && volume.lacking === 0 || audit !== undefined) ||
       // Only a checkpoint tells damaged contents from those that were purged or have expired.
       lacking.length > 0 && audit !== undefined &&
         (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||
@@ -302,7 +422,7 @@ function continued(one: Head, other: Head): Pick<Head, "serial" | "lineage"> {
 
 function newHead({ id, name }: UpdateJob["volume"], paper: string): Head {
   return {
-    ...{ format: FORMAT, volume: id, name, time: 0, serial: 0, lineage: [], paper, readers: [] },
+    ...{ format: 1, volume: id, name, time: 0, serial: 0, lineage: [], paper, readers: [] },
     ...{
       log: [],
       floor: [],

@@ -1,8 +1,33 @@
 import { decodeDescriptor, List } from "../../../state/chunks/mod.ts";
 import type { SignedRecord } from "../../../state/record/mod.ts";
-import { contentsIn, Fetching, type Piece } from "../../../state/sync/mod.ts";
+import { contentsIn, Fetching, type Message, type Piece } from "../../../state/sync/mod.ts";
 import { unpackPuts } from "../../../state/tree/mod.ts";
 import { keyOf, type StoredChunks } from "./stored_chunks.ts";
+
+const REPLY_BYTES = 1024 * 1024;
+
+type Chunks = Extract<Message, { kind: "chunks" }>;
+
+/** Gets chunks that a replica lacks from its peers and its other vaults. */
+export type Pass = (ids: readonly Uint8Array[]) => Promise<readonly (Uint8Array | undefined)[]>;
+
+/** The messages that answer a replica's request for chunks. */
+export async function* repliesTo(
+  ids: readonly Uint8Array[],
+  read: (id: Uint8Array) => Promise<Uint8Array | undefined>,
+): AsyncGenerator<Chunks> {
+  let [chunks, filled] = [[] as Chunks["chunks"][number][], 0];
+  for (const id of ids) {
+    const bytes = await read(id);
+    if (chunks.length > 0 && filled + (bytes?.length ?? 0) > REPLY_BYTES) {
+      yield { kind: "chunks", chunks };
+      [chunks, filled] = [[], 0];
+    }
+    chunks.push({ id, bytes });
+    filled += bytes?.length ?? 0;
+  }
+  yield { kind: "chunks", chunks };
+}
 
 /** The top chunks of the contents that records refer to. */
 export function rootsOf(records: readonly SignedRecord[]): Piece[] {
@@ -30,12 +55,12 @@ export function uploadOf(chunks: StoredChunks, roots: readonly Piece[]): Fetchin
     return pieces;
   };
   return new Fetching({
-    hasChunk: (id) => lists.has(keyOf(id)) ? lists.get(keyOf(id)) !== undefined : chunks.has(keyOf(id)),
+    hasChunk: (id) => lists.has(keyOf(id)) ? lists.get(keyOf(id)) !== undefined : chunks.has(id),
     piecesOf: ({ id, depth, size }) => noted(new List(lists.get(keyOf(id))!, size).parts(depth)),
     putChunk(id, bytes) {
       const key = keyOf(id);
       if (lists.has(key)) lists.set(key, bytes);
-      if (!chunks.has(key)) chunks.add(key, bytes);
+      if (!chunks.has(id)) chunks.add(id, bytes);
       return true;
     },
   }, noted(roots));

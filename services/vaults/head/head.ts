@@ -1,6 +1,10 @@
 import { z } from "zod";
 
-export const FORMAT = 1;
+/** Only a head with claims has format 2, which keeps out the releases that would free claimed packs. */
+export const FORMAT = 2;
+
+/** A claim releases at most this many packs at a time. */
+export const RELEASED_MAX = 4096;
 /** Bounds the work that a made-up head can cause: each recipient costs a key agreement. */
 export const RECIPIENTS_MAX = 2048;
 
@@ -14,8 +18,20 @@ const REF = z.object({ name: hex(16), key: hex(32), bytes: count.max(16 * 1024 *
 const NUMBERS = z.array(z.tuple([author, count]));
 const VECTOR = z.array(z.tuple([author, z.object({ number: count.min(1), hash: hex(32) })]));
 
+/** A bounded replica relies on every pack that it has not released. */
+const CLAIM = z.object({
+  /** The replica's incarnation, which a copied home does not keep, and its node's name. */
+  by: hex(8),
+  name: z.string().max(255),
+  /** When it last released packs. */
+  time: count.max(2 ** 40),
+  released: z.array(hex(16)).max(RELEASED_MAX),
+  /** The vault has lost a state, so the replica may rely on packs that the catalog lacks. */
+  isStale: z.boolean().optional(),
+});
+
 export const HEAD_SCHEMA = z.object({
-  format: z.literal(FORMAT),
+  format: z.literal([1, FORMAT]),
   /** The volume's id, and its name on the node that first stored it. */
   volume: z.string().min(1).max(64),
   name: z.string().max(255),
@@ -46,10 +62,16 @@ export const HEAD_SCHEMA = z.object({
   copies: z.array(KEY),
   /** The keys of the replicas that have stored something. Each admits the others: one that came from a vault has met none. */
   writers: z.array(KEY),
+  claims: z.array(CLAIM).max(256).optional(),
+  /** Damaged objects that stay in the catalog for the claims. */
+  damaged: z.array(hex(16)).optional(),
+  /** The keys of `lineage` whose nodes read format 2. An earlier release drops this field. */
+  upgraded: z.array(KEY).optional(),
 });
 
 /** The root of a volume in a vault. It has the keys of all objects, and each change replaces it. */
 export type Head = z.infer<typeof HEAD_SCHEMA>;
+export type Claim = z.infer<typeof CLAIM>;
 export type Ref = z.infer<typeof REF>;
 export type Numbers = z.infer<typeof NUMBERS>;
 export type Vector = z.infer<typeof VECTOR>;
@@ -61,3 +83,7 @@ export function paperName(recipient: string): string {
 
 /** A head lists this many lacking contents. If there are more, it takes a checkpoint to find them. */
 export const LACKING_MAX = 512;
+
+export function claimOf(head: Head | undefined, by: string): Claim | undefined {
+  return head?.claims?.find((claim) => claim.by === by);
+}

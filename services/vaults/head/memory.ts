@@ -15,6 +15,10 @@ export const MEMORY = z.object({
   damaged: z.array(z.string()).optional(),
   /** This node's last checkpoint lacks chunks that are damaged here. */
   hasUnreadable: z.boolean().optional(),
+  /** How often the replica had deleted history by this node's last checkpoint. */
+  thinned: z.number().optional(),
+  /** A checkpoint of this node may be dropping packs, so the replica must not evict their chunks. */
+  isFreeing: z.boolean().optional(),
 });
 
 /** A node's record of a volume in a vault. Without it, an old state would look like a current one. */

@@ -4,6 +4,8 @@
  * @module
  */
 export {
+  type Claim,
+  claimOf,
   FORMAT,
   type Head,
   HEAD_SCHEMA,
@@ -12,6 +14,7 @@ export {
   paperName,
   RECIPIENTS_MAX,
   type Ref,
+  RELEASED_MAX,
   type Vector,
 } from "./head.ts";
 export { MEMORY, type Memory, regression } from "./memory.ts";

@@ -3,6 +3,8 @@ import type {
   Described,
   LockedStore,
   Opener,
+  ReadHost,
+  ReadJob,
   Restored,
   RestoreJob,
   UpdateHost,
@@ -14,12 +16,17 @@ export interface Jobs {
   update: [UpdateJob, void];
   describe: [Opener, Described | undefined];
   restore: [RestoreJob, Restored];
+  read: [ReadJob, void];
 }
 
 /** The functions of the main isolate that a job calls. A port is an exchange with the volume. */
-export interface Calls extends LockedStore, Pick<UpdateHost, "remember" | "notice"> {
+export interface Calls
+  extends
+    LockedStore,
+    Pick<UpdateHost, "remember" | "notice" | "pass">,
+    Pick<ReadHost, "known" | "nextQuestion"> {
   openPort(): Promise<number>;
-  writePort(port: number, bytes: Uint8Array): Promise<void>;
+  writePort(port: number, frame: Frame): Promise<void>;
   readPort(port: number): Promise<Frame | undefined>;
   closePort(port: number): Promise<void>;
 }

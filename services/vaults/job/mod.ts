@@ -4,6 +4,6 @@
  *
  * @module
  */
-export type { Described, Opener, Restored, UpdateJob } from "../exchange/mod.ts";
-export { runJob } from "./run_job.ts";
-export { snapshotsDigest, volumeFacts } from "./volume_facts.ts";
+export type { Described, Known, Opener, ReadJob, Restored, UpdateJob } from "../exchange/mod.ts";
+export { type JobHost, runJob } from "./run_job.ts";
+export { incarnationOf, snapshotsDigest, volumeFacts } from "./volume_facts.ts";

@@ -1,15 +1,16 @@
 import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, startWorker } from "../../../os/mod.ts";
-import type { ExchangePort } from "../../../state/volume/mod.ts";
+import type { ExchangePort, Frame } from "../../../state/volume/mod.ts";
 import type { LockedStore } from "../exchange/mod.ts";
 import type { Calls, FromWorker, Jobs, Result, ToWorker } from "./messages.ts";
-import { resultOf, valueOf } from "./result.ts";
-import { sweep } from "../store/mod.ts";
+import { bufferOf, resultOf, valueOf } from "./result.ts";
+import { OBJECT, sweep } from "../store/mod.ts";
 
 /** After an abort, a job has this long to close its files before its Worker is ended. */
 const UNWIND_MS = 3000;
 
-export interface JobHost extends Partial<Pick<Calls, "remember" | "notice">> {
+export interface JobHost
+  extends Partial<Pick<Calls, "remember" | "notice" | "pass" | "known" | "nextQuestion">> {
   readonly store: LockedStore;
   readonly signal: AbortSignal;
   exchange?(): Promise<ExchangePort>;
@@ -39,19 +40,22 @@ export async function runJob<Kind extends keyof Jobs>(
     sweep: (unused) => sweep(store, unused),
     remember: (memory) => host.remember!(memory),
     notice: (text) => host.notice!(text),
+    pass: (ids) => host.pass!(ids),
+    known: () => host.known!(),
+    nextQuestion: (answer) => host.nextQuestion!(answer),
     async openPort() {
       const port = await host.exchange!();
       if (isOver) port.close();
       else ports.set(++last, port);
       return last;
     },
-    writePort: async (port, bytes) => await ports.get(port)?.write(bytes),
+    writePort: async (port, frame) => await ports.get(port)?.give([frame]),
     // Closing the port ends the wait, so the signal need never abort.
     readPort: async (port) => await ports.get(port)?.next(new AbortController().signal),
     closePort: (port) => Promise.resolve(ports.get(port)?.close()).then(() => void ports.delete(port)),
   };
   const worker = startWorker(new URL("./worker.ts", import.meta.url), "vault");
-  const say = (message: ToWorker) => isOver || worker.postMessage(message);
+  const say = (message: ToWorker, given: Transferable[] = []) => isOver || worker.postMessage(message, given);
   const end = Promise.withResolvers<Result>();
   worker.onerror = (event) => {
     event.preventDefault();
@@ -64,7 +68,13 @@ export async function runJob<Kind extends keyof Jobs>(
       signal.throwIfAborted();
       return orAborted(call(...data.args), signal);
     });
-    say({ kind: "result", id: data.id, result });
+    const value = "value" in result ? result.value : undefined;
+    // A store may keep its head.
+    const isObject = data.name === "get" && OBJECT.test(data.args[0] as string);
+    say(
+      { kind: "result", id: data.id, result },
+      bufferOf(isObject ? value : data.name === "readPort" && (value as Frame | undefined)?.payload),
+    );
   };
   let timer: ReturnType<typeof setTimeout> | undefined;
   using _listener = onAbort(signal, () => timer = setTimeout(() => end.reject(signal.reason), UNWIND_MS));

@@ -10,9 +10,16 @@ export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume
     ...{ id: String(index.meta("volume")), name, folder },
     key: copyKey(index.meta("secret") as Uint8Array).publicKey.toHex(),
     isWhole: index.meta("contents") !== "on-demand",
+    incarnation: incarnationOf(store),
+    isBounded: store.cache.isBounded,
+    thinned: Number(index.meta("thinned") ?? 0),
     lacking: index.lacking(),
     snapshots: snapshotsDigest(store),
   };
+}
+
+export function incarnationOf({ index }: VolumeStore): string {
+  return (index.meta("incarnation") as Uint8Array).toHex();
 }
 
 export function snapshotsDigest({ index }: VolumeStore): string {

@@ -1,8 +1,19 @@
 /** The Worker of one job. */
 import type { WorkerScope } from "../../../os/mod.ts";
-import { describe, type Opener, restore, type RestoreJob, update, type UpdateJob } from "../exchange/mod.ts";
+import {
+  describe,
+  type Opener,
+  type ReadJob,
+  restore,
+  type RestoreJob,
+  serveReads,
+  update,
+  type UpdateJob,
+} from "../exchange/mod.ts";
 import type { Calls, FromWorker, Result, ToWorker } from "./messages.ts";
-import { resultOf, valueOf } from "./result.ts";
+import { bufferOf, resultOf, valueOf } from "./result.ts";
+import { OBJECT } from "../store/mod.ts";
+import type { Frame } from "../../../state/volume/mod.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
@@ -13,14 +24,17 @@ const main = new Proxy({} as Calls, {
   get: (_, name: keyof Calls) => (...args: unknown[]) =>
     new Promise<Result>((resolve) => {
       waiting.set(++last, resolve);
-      scope.postMessage({ kind: "call", id: last, name, args });
+      const given = name === "writePort"
+        ? (args[1] as Frame).payload
+        : name === "put" && OBJECT.test(args[0] as string) && args[1];
+      scope.postMessage({ kind: "call", id: last, name, args }, bufferOf(given));
     }).then(valueOf),
 });
 
 async function replica() {
   const port = await main.openPort();
   return {
-    write: (bytes: Uint8Array) => main.writePort(port, bytes),
+    write: (frame: Frame) => main.writePort(port, frame),
     next: () => main.readPort(port),
     close: () => void main.closePort(port).catch(() => {}),
   };
@@ -28,7 +42,9 @@ async function replica() {
 
 const JOBS = {
   update: (job: UpdateJob) =>
-    update(job, { store: main, replica, remember: main.remember, notice: main.notice }),
+    update(job, { store: main, replica, remember: main.remember, notice: main.notice, pass: main.pass }),
+  read: (job: ReadJob) =>
+    serveReads(job, { store: main, replica, known: main.known, nextQuestion: main.nextQuestion }),
   describe: (opener: Opener) => describe(main, opener),
   restore: (job: RestoreJob) => restore(job, main),
 };

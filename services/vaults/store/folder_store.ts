@@ -40,6 +40,7 @@ export class FolderStore implements VaultStore {
       await syncFile(this.root);
     }
     await Deno.stat(path);
+    if (mode === "peek") return void (this.#locked = { path, mode: "read" });
     const file = mode === "read"
       // A copy on a disk that cannot be written may lack the file.
       ? await unless(["ENOENT"], Deno.open(`${path}/lock`))
@@ -73,7 +74,9 @@ export class FolderStore implements VaultStore {
       return undefined;
     }
     // Nothing else was ever written, and a fifo would block.
-    return stat.isFile && stat.size <= OBJECT_BYTES_MAX ? await Deno.readFile(path) : new Uint8Array();
+    return stat.isFile && stat.size <= OBJECT_BYTES_MAX
+      ? await unless(["ENOENT"], Deno.readFile(path))
+      : new Uint8Array();
   }
 
   put(name: string, bytes: Uint8Array): Promise<void> {

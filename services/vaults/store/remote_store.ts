@@ -2,10 +2,12 @@ import type { Duplex } from "../../../9p/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { Channel, REPLY, type Request } from "./channel.ts";
 import { FOLDER, HEAD, HEADS, type LockMode, OBJECT, type VaultStore } from "./vault_store.ts";
+import { Serial } from "../../../lib/async/serial.ts";
 
 /** A vault on another node. `serveStore` is the other end. */
 export class RemoteStore implements VaultStore {
   readonly #channel: Channel;
+  readonly #turn = new Serial();
 
   constructor(duplex: Duplex, bytesPerSecond: () => number | undefined = () => undefined) {
     this.#channel = new Channel(duplex, bytesPerSecond);
@@ -52,8 +54,10 @@ export class RemoteStore implements VaultStore {
   }
 
   async #ask(request: Request, sent?: Uint8Array): Promise<Uint8Array | undefined> {
-    await this.#channel.send(request, sent);
-    const { message: { failed, isMissing }, data } = await this.#channel.receive(REPLY);
+    const { message: { failed, isMissing }, data } = await this.#turn.run(async () => {
+      await this.#channel.send(request, sent);
+      return await this.#channel.receive(REPLY);
+    });
     if (failed) throw new NineError(failed.errno, failed.reason);
     return isMissing ? undefined : data;
   }

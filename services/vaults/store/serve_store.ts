@@ -34,7 +34,7 @@ export async function serveStore(
         check(request.name, "read");
         return names(await store.heads(request.name));
       case "lock":
-        check(request.name, request.mode === "read" ? "read" : "write");
+        check(request.name, request.mode === "read" || request.mode === "peek" ? "read" : "write");
         await store.lock(request.name, request.mode);
         locked = request.name;
         return;

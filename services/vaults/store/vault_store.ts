@@ -1,6 +1,6 @@
 /**
  * One connection to a vault. A vault has a folder for each volume. The calls after `lock` concern the locked folder, and
- * one call runs at a time.
+ * only reads may overlap.
  */
 export interface VaultStore {
   folders(): Promise<string[]>;
@@ -22,7 +22,8 @@ export interface VaultStore {
   close(): void;
 }
 
-export const LOCK_MODES = ["read", "write", "create"] as const;
+/** `peek` reads without keeping writers out, so heads may change and objects may go. */
+export const LOCK_MODES = ["peek", "read", "write", "create"] as const;
 export type LockMode = typeof LOCK_MODES[number];
 
 export const FOLDER = /^lux9-[0-9a-f]{32}$/;

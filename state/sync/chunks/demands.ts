@@ -22,6 +22,15 @@ export interface DemandStore extends Pick<SyncStore, "chunk" | "putChunk"> {
    * present once it was put.
    */
   lackingOf(demand: Demand): Iterable<Piece>;
+  /** Whether the bytes have this id. Needed only for `pass`. */
+  matches?(id: Uint8Array, bytes: Uint8Array): boolean;
+}
+
+type Answer = (id: number, unmet?: Unmet, passed?: readonly (Uint8Array | undefined)[]) => void;
+
+interface Passing {
+  readonly ids: readonly Uint8Array[];
+  readonly found: Map<string, Uint8Array | undefined>;
 }
 
 /** Why a demand failed: no peer is connected (`nobody`), or no connected peer has the chunk (`nowhere`). */
@@ -33,11 +42,13 @@ export type Unmet = "nobody" | "nowhere";
  */
 export class Demands {
   readonly #store: DemandStore;
-  readonly #answer: (id: number, unmet?: Unmet) => void;
+  readonly #answer: Answer;
+  readonly #passing = new Map<number, Passing>();
+  readonly #last = new WeakSet<Peer>();
   readonly #waiting = new Map<number, Demand>();
   readonly #peers = new Set<Peer>();
 
-  constructor(store: DemandStore, answer: (id: number, unmet?: Unmet) => void) {
+  constructor(store: DemandStore, answer: Answer) {
     this.#store = store;
     this.#answer = answer;
   }
@@ -47,16 +58,27 @@ export class Demands {
     this.#advance();
   }
 
+  /** Gets chunks without storing them. The answer has those that are here or on a peer. */
+  pass(id: number, ids: readonly Uint8Array[]): void {
+    this.#passing.set(id, { ids, found: new Map(ids.map((id) => [nameOf(id), this.#store.chunk(id)])) });
+    this.#advance();
+  }
+
   /** Cancels a demand. Chunks that were already requested are still stored when they arrive. */
   remove(id: number): void {
+    this.#passing.delete(id);
     this.#waiting.delete(id);
   }
 
   /**
    * Adds a connected peer, until its `leave` is called. Calls `onNews` when there is a message to send to it.
+   * One that `isLast` is asked only for chunks that the others lack.
    */
-  meet(onNews: () => void): Peer {
-    const peer = new Peer(this.#store, {
+  meet(onNews: () => void, { isLast = false }: { isLast?: boolean } = {}): Peer {
+    const peer = new Peer({
+      chunk: (id, room) => this.#store.chunk(id, room),
+      putChunk: (id, bytes) => this.#put(id, bytes),
+    }, {
       onNews,
       onReply: () => this.#advance(),
       onLeave: () => {
@@ -65,7 +87,18 @@ export class Demands {
       },
     });
     this.#peers.add(peer);
+    if (isLast) this.#last.add(peer);
     return peer;
+  }
+
+  #put(id: Uint8Array, bytes: Uint8Array): boolean {
+    const takers = [...this.#passing.values()].filter(({ found }) =>
+      found.has(nameOf(id)) && !found.get(nameOf(id))
+    );
+    if (takers.length === 0) return this.#store.putChunk(id, bytes);
+    if (!this.#store.matches?.(id, bytes)) return false;
+    for (const { found } of takers) found.set(nameOf(id), new Uint8Array(bytes));
+    return true;
   }
 
   #advance(): void {
@@ -75,13 +108,22 @@ export class Demands {
       this.#waiting.delete(id);
       this.#answer(id, unmet);
     }
+    for (const [id, { ids, found }] of [...this.#passing]) {
+      const areAsked = ids.filter((id) => !found.get(nameOf(id))).map((id) => this.#ask(id));
+      if (areAsked.includes(true)) continue;
+      this.#passing.delete(id);
+      this.#answer(id, areAsked.length > 0 ? "nowhere" : undefined, ids.map((id) => found.get(nameOf(id))));
+    }
     // A peer that lacked a chunk just now may have it by the next demand.
-    if (this.#waiting.size === 0) { for (const peer of this.#peers) peer.missing.clear(); }
+    if (this.#waiting.size + this.#passing.size === 0) {
+      for (const peer of this.#peers) {
+        peer.missing.clear();
+      }
+    }
   }
 
   /** Requests a demand's missing chunks. Undefined if none is missing. */
   #askFor(demand: Demand): Unmet | "waits" | undefined {
-    const peers = [...this.#peers];
     let lacking: Piece[];
     try {
       lacking = [...this.#store.lackingOf(demand)];
@@ -89,15 +131,19 @@ export class Demands {
       // A list is invalid or damaged. Answer the demand, and let the read report the error.
       return undefined;
     }
-    for (const { id } of lacking) {
-      const name = nameOf(id);
-      if (peers.some((peer) => peer.isAsked(name))) continue;
-      const able = peers.filter((peer) => !peer.missing.has(name));
-      if (able.length === 0) return "nowhere";
-      // If all peers are busy, the chunk is requested after the next reply.
-      able.find((peer) => peer.hasRoom)?.ask(id);
-    }
+    if (!lacking.every(({ id }) => this.#ask(id))) return "nowhere";
     return lacking.length > 0 ? "waits" : undefined;
+  }
+
+  /** False if every peer lacks the chunk. */
+  #ask(id: Uint8Array): boolean {
+    const name = nameOf(id);
+    const able = [...this.#peers].filter((peer) => !peer.missing.has(name));
+    if (able.some((peer) => peer.isAsked(name))) return true;
+    const first = able.filter((peer) => !this.#last.has(peer));
+    // If all peers are busy, the chunk is requested after the next reply.
+    (first.length > 0 ? first : able).find((peer) => peer.hasRoom)?.ask(id);
+    return able.length > 0;
   }
 }
 
@@ -180,5 +226,5 @@ export class Peer {
 }
 
 function nameOf(id: Uint8Array): string {
-  return String.fromCharCode(...id);
+  return id.toHex();
 }

@@ -1,4 +1,4 @@
-import { NineError } from "../../../os/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 
@@ -10,9 +10,12 @@ const WAITING_MAX = 256;
 const HOW =
   "in a mesh, start a node that lux9 mesh status lists as a copy. Otherwise lux9 sync OTHER --watch fetches contents when they are read, lux9 sync OTHER --contents whole fetches all";
 
+type Demanded = Extract<FromWorker, { kind: "demanded" }>;
+
 interface Waiting {
   readonly key: string;
   readonly came: PromiseWithResolvers<void>;
+  readonly onAnswer: (answer: Demanded) => void;
   readonly timer: ReturnType<typeof setTimeout>;
 }
 
@@ -47,6 +50,11 @@ export interface OnDemandOptions {
    */
   meet?(search: FetchSearch): Promise<void> | undefined;
   readonly waitMs?: number;
+  /** See `VolumeStoreOptions`. */
+  fromVaults?(attempt: () => Promise<boolean>): Promise<boolean>;
+  /** How far to fetch ahead of a sequential reader. */
+  aheadBytes?(): number;
+  onFetched?(bytes: number): void;
 }
 
 /**
@@ -58,29 +66,94 @@ export class OnDemand {
   readonly #waiting = new Map<number, Waiting>();
   readonly #byKey = new Map<string, number>();
   #last = 0;
+  /** Where the last fetch of each of some contents ended. */
+  readonly #ends = new Map<string, number>();
+  #usesVault = false;
 
   constructor(options: OnDemandOptions) {
     this.#options = options;
   }
 
   /** Resolves when the bytes are stored here. Throws EIO, with advice, if no peer delivers them in time. */
-  async fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
+  fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
+    const isSequential = this.#noteRead(wanted);
+    return this.#search(() => {
+      const fetched = this.#fetched(wanted);
+      if (isSequential && this.#usesVault) this.#fetchAhead(wanted);
+      return fetched;
+    }, signal);
+  }
+
+  /** The bytes of chunks from anywhere, without storing them. `failure` is set if a source could not be asked. */
+  async pass(
+    ids: readonly Uint8Array[],
+    signal: AbortSignal,
+  ): Promise<{ chunks: (Uint8Array | undefined)[]; failure?: string }> {
+    const chunks: (Uint8Array | undefined)[] = ids.map(() => undefined);
+    const failure = await this.#search(() => {
+      const left = [...ids.keys()].filter((i) => chunks[i] === undefined);
+      const id = ++this.#last;
+      return this.#ask(
+        String(id),
+        { kind: "pass", id, ids: left.map((i) => ids[i]) },
+        ({ passed }) => left.forEach((at, i) => chunks[at] = passed![i]),
+      );
+    }, signal).then(() => undefined, (thrown) => thrown instanceof NotFound ? undefined : reasonOf(thrown));
+    return { chunks, failure };
+  }
+
+  /** Repeats `ask` with ever more holders, and then with the vaults. */
+  async #search(ask: () => Promise<void>, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
+    let notFound: NotFound | undefined;
+    const attempt = () =>
+      orAborted(Promise.try(ask), signal).then(() => true, (thrown) => {
+        if (!(thrown instanceof NotFound)) throw thrown;
+        notFound = thrown;
+        return false;
+      });
     const untilMs = performance.now() + (this.#options.waitMs ?? WAIT_MS);
-    for (const search = { asked: new Set<string>(), hasMore: false };;) {
+    for (const search = { asked: new Set<string>(), hasMore: false };; search.hasMore = false) {
       const met = this.#options.meet?.(search);
       if (met !== undefined) await orAborted(met, signal);
-      try {
-        return await orAborted(this.#fetched(wanted), signal);
-      } catch (thrown) {
-        if (!(thrown instanceof NotFound) || !search.hasMore || performance.now() > untilMs) throw thrown;
-        search.hasMore = false;
-      }
+      if (await attempt()) return;
+      if (!search.hasMore || performance.now() > untilMs) break;
+    }
+    const found = this.#options.fromVaults?.(() => (this.#usesVault = true, attempt()));
+    if (found && await orAborted(found, signal)) return;
+    throw this.#usesVault
+      ? new NotFound(
+        "EIO",
+        "Neither a vault nor a connected copy has the contents: see lux9 status, and lux9 vault check",
+      )
+      : notFound;
+  }
+
+  /** Whether the read goes on near the end of the last one. */
+  #noteRead({ descriptor, start, end, withLists }: Wanted): boolean {
+    if (withLists) return false;
+    const name = descriptor.toHex();
+    const last = this.#ends.get(name) ?? Infinity;
+    if (this.#ends.size >= WAITING_MAX) this.#ends.clear();
+    this.#ends.set(name, end);
+    return end > FETCH_BYTES && end > last &&
+      start <= last + 2 * FETCH_BYTES + (this.#options.aheadBytes?.() ?? 0);
+  }
+
+  #fetchAhead(wanted: Wanted): void {
+    const from = Math.ceil(wanted.end / FETCH_BYTES) * FETCH_BYTES;
+    const blocks = Math.floor((this.#options.aheadBytes?.() ?? 0) / FETCH_BYTES);
+    // All readers share the window.
+    for (let i = 0; i < blocks && this.#waiting.size <= blocks && from + i * FETCH_BYTES < wanted.size; i++) {
+      const start = from + i * FETCH_BYTES;
+      void this.#fetched({ ...wanted, start, end: start + FETCH_BYTES });
     }
   }
 
   /** Handles the Worker's answer to a fetch. */
-  took({ id, unmet }: Extract<FromWorker, { kind: "demanded" }>): void {
+  took(answer: Demanded): void {
+    const { id, unmet } = answer;
+    this.#waiting.get(id)?.onAnswer(answer);
     const reason = unmet === "nobody"
       ? `The contents are on another copy, and none is connected: ${HOW}`
       : "No connected copy has the contents: start a node of the mesh that has them, or run lux9 sync with such a copy";
@@ -106,7 +179,23 @@ export class OnDemand {
         `${this.#waiting.size} parts of contents are being fetched from other copies; the limit is ${WAITING_MAX}: read again`,
       );
     }
-    const id = ++this.#last;
+    const demand = {
+      kind: "demand",
+      id: ++this.#last,
+      descriptor: descriptor.slice(),
+      start: from,
+      end: to,
+      withLists,
+    } as const;
+    return this.#ask(key, demand, ({ unmet }) => unmet ?? this.#options.onFetched?.(Math.max(0, to - from)));
+  }
+
+  #ask(
+    key: string,
+    message: ToWorker & { readonly id: number },
+    onAnswer: Waiting["onAnswer"],
+  ): Promise<void> {
+    const { id } = message;
     const waitMs = this.#options.waitMs ?? WAIT_MS;
     const timer = setTimeout(() => {
       this.#options.say({ kind: "undemand", id });
@@ -116,16 +205,9 @@ export class OnDemand {
     const came = Promise.withResolvers<void>();
     // All readers may have given up.
     came.promise.catch(() => {});
-    this.#waiting.set(id, { key, came, timer });
+    this.#waiting.set(id, { key, came, timer, onAnswer });
     this.#byKey.set(key, id);
-    this.#options.say({
-      kind: "demand",
-      id,
-      descriptor: descriptor.slice(),
-      start: from,
-      end: to,
-      withLists,
-    });
+    this.#options.say(message);
     return came.promise;
   }
 

@@ -28,6 +28,7 @@ export interface CollectionSchedulerOptions {
   /** Asks the Worker for one round of collection. */
   begin(purged: readonly string[] | undefined): void;
   isBoundedBySize(): boolean;
+  beginCompacting(): void;
 }
 
 /**
@@ -41,6 +42,7 @@ export class CollectionScheduler {
   #running: Promise<void> | undefined;
   #done: PromiseWithResolvers<boolean> | undefined;
   #isMore = false;
+  #isCompacting = false;
   #tookMs = 0;
   #isClosed = false;
 
@@ -54,6 +56,7 @@ export class CollectionScheduler {
   }
 
   collect(): Promise<void> {
+    if (this.#isCompacting) return this.#running!.then(() => this.collect());
     return this.#running ?? this.#run(true, undefined);
   }
 
@@ -61,6 +64,20 @@ export class CollectionScheduler {
   async purge(path: readonly string[]): Promise<void> {
     while (this.#running !== undefined) await this.#running.catch(() => {});
     await this.#run(true, path);
+  }
+
+  /** Frees the space of evicted chunks, and returns whether it could. */
+  async compact(): Promise<boolean> {
+    while (this.#running !== undefined) await this.#running.catch(() => {});
+    // Spools that became packs must first leave the log.
+    const isFreed = this.catchUp(false).then(() =>
+      this.#withRoom(() => this.#once(this.#options.beginCompacting))
+    );
+    this.#isCompacting = true;
+    await (this.#running = isFreed.then(() => {}, () => {}).finally(() =>
+      [this.#running, this.#isCompacting] = [undefined, false]
+    ));
+    return isFreed;
   }
 
   /**
@@ -135,21 +152,21 @@ export class CollectionScheduler {
     for (let round = 1;; round++) {
       const wasFull = space.isFull;
       const isCaughtUp = await this.catchUp(isAsked);
-      const isFreed = await this.#withRoom(() => this.#once(purged));
+      const isFreed = await this.#withRoom(() => this.#once(() => this.#options.begin(purged)));
       if (round < ROUNDS_MAX && (this.#isMore || wasFull && !isCaughtUp && ++behind < TRIES_MAX)) continue;
       if (purged !== undefined && !(isFreed && isCaughtUp)) throw notErased();
       return;
     }
   }
 
-  async #once(purged: readonly string[] | undefined): Promise<boolean> {
-    const { progress, space, shrink, begin } = this.#options;
+  async #once(begin: () => void): Promise<boolean> {
+    const { progress, space, shrink } = this.#options;
     progress.checkAlive();
     if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
     space.makeRoom("freeing");
     const beganMs = performance.now();
     this.#done = Promise.withResolvers();
-    begin(purged);
+    begin();
     const isFreed = await this.#done.promise;
     this.#tookMs = performance.now() - beganMs;
     // Writes that waited in the log may have room now. A failure is reported as trouble.

@@ -1,0 +1,144 @@
+import type { Tree } from "../../9p/mod.ts";
+import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import type { BoundPlan } from "../../services/vaults/mod.ts";
+import type { Command } from "../command_line/command.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { note, print, printJson, visible } from "../output.ts";
+import { locate } from "../paths/locate.ts";
+import { type Where, withWhere } from "../reach.ts";
+import { confirmed } from "../terminal/confirmed.ts";
+import { askVaults, boundIn, vaultArgument, vaultsOf } from "../vaults/client.ts";
+import { inVolume } from "./volume_path.ts";
+
+interface Options extends Where {
+  vault?: string;
+  yes?: boolean;
+  remove?: boolean;
+  json?: boolean;
+}
+
+export function defineCache(command: Command): void {
+  withWhere(command)
+    .argument("<name>", "the volume's name")
+    .argument("[size]", "the bound, as 20GB; none fetches all contents again")
+    .option(
+      "--vault <vault>",
+      "the vault that takes the contents (default: a bucket, else a node, else a folder)",
+    )
+    .option("--yes", "without a vault: accept that history depends on another copy")
+    .option("--json", "as JSON")
+    .option(...DRY_RUN)
+    .details(`
+Contents leave this node by last use once a vault has them, and come back when they are read. That vault is then no
+backup: it may have the only copy. Names, small texts and pinned files stay, and do not count. Without a size, the
+command shows the bound and the pins.
+
+Examples:
+  lux9 volume cache photos 20GB
+  lux9 volume cache photos none`)
+    .action(cache);
+}
+
+export function definePin(command: Command): void {
+  withWhere(command)
+    .argument("<path>", "a file or folder in a volume")
+    .option("--remove", "let its contents leave again")
+    .option("--json", "as JSON")
+    .option(...DRY_RUN)
+    .details(`
+The command waits until the files are on this node. Files that arrive below the path later are fetched too.
+
+Examples:
+  lux9 volume pin /vol/photos/2026
+  lux9 volume pin /vol/photos/2025 --remove`)
+    .action(pin);
+}
+
+async function cache(
+  volume: string,
+  size: string | undefined,
+  { vault, yes, json, ...where }: Options,
+): Promise<void> {
+  const bytes = size === undefined || size === "none" ? undefined : boundIn(size);
+  if (vault !== undefined && bytes === undefined) throw new Exit("usage", "--vault needs a size");
+  await withNode(where, async (tree) => {
+    await volumeOf(tree, volume);
+    if (size === "none") {
+      if (where.dryRun) return would([`end the bound of ${volume}, and fetch all its contents`], json);
+      await askVaults(tree, { do: "unbound", volume });
+    } else if (bytes !== undefined) {
+      const command = {
+        do: "bound",
+        volume,
+        bytes,
+        to: vault && vaultArgument(vault),
+        isPreview: where.dryRun,
+      };
+      const plan = await askVaults<BoundPlan>(tree, command);
+      if (plan.needsConfirmation) {
+        note(
+          `${volume} has no vault that this node writes to. Its contents would leave to a node that keeps all of it, ` +
+            "so its history and snapshots here would depend on that copy and its retention",
+        );
+      }
+      if (where.dryRun) {
+        return would([
+          `keep at most ${bytesText(bytes)} of ${volume} here, and the rest in ${
+            plan.vault ?? "another copy"
+          }`,
+        ], json);
+      }
+      if (plan.needsConfirmation) {
+        confirmed("Go on?", yes, "No bound was set");
+        await askVaults(tree, { ...command, isConfirmed: true });
+      }
+    }
+    await show(tree, volume, json, size !== undefined);
+  });
+}
+
+async function pin(given: string, { remove = false, json, ...options }: Options): Promise<void> {
+  const { paths: [located], where } = await locate([given], options, {
+    prefersHere: true,
+    changes: true,
+    needsVolume: true,
+  });
+  await withNode(where, async (tree) => {
+    const { volume: { name }, path, inside } = inVolume(await volumesOf(tree), located);
+    if (options.dryRun) {
+      return would(
+        [remove ? `let ${path} leave this node` : `fetch ${path}, and keep it on this node`],
+        json,
+      );
+    }
+    await askVaults(tree, { do: "pin", volume: name, path: inside, removes: remove });
+    await show(tree, name, json, false);
+  });
+}
+
+/** `isChecked`: exits with 1 unless the bound holds. */
+async function show(tree: Tree, name: string, json: boolean | undefined, isChecked: boolean): Promise<void> {
+  const { at: [at = ""], cache = { pins: [] } } = await volumeOf(tree, name);
+  const { bytesMax, bytes = 0, pins, areWritersWaiting, trouble } = cache;
+  const vault = (await vaultsOf(tree)).vaults.find(({ volume, takesEvicted }) =>
+    volume === name && takesEvicted
+  )?.vault;
+  const lines = [
+    bytesMax === undefined
+      ? `${name} has no bound on this node`
+      : `${name} keeps ${bytesText(bytes)} of at most ${bytesText(bytesMax)} here, and the rest in ${
+        vault ?? "another copy"
+      }`,
+    ...pins.map((pin) => `pinned: ${pin === "/" ? at || pin : at.replace(/\/$/, "") + pin}`),
+    ...areWritersWaiting ? ["Writers wait for room"] : [],
+    ...trouble ? [trouble] : [],
+  ];
+  if (json) printJson({ volume: name, vault, ...cache });
+  else for (const line of lines) print(visible(line));
+  if (isChecked && trouble && bytes > (bytesMax ?? Infinity)) {
+    throw new Exit("failed", "The bound is set, and writers wait until the contents can leave");
+  }
+}

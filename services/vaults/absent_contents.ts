@@ -1,0 +1,51 @@
+/** A backup's dealings with the contents that its replica does not have. */
+import { Slice } from "../../lib/async/turns.ts";
+import { decodeDescriptor } from "../../state/chunks/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import { type Head, LACKING_MAX } from "./head/mod.ts";
+import type { JobHost } from "./job/mod.ts";
+
+/** Few enough to cross a slow link before a fetch times out. */
+const PASSED_AT_ONCE = 32;
+const SLOW_FAILURE_MS = 2000;
+const FILES_AT_ONCE = 500;
+
+/** For one update. It waits only once for a source that is away, and then stores the rest. */
+export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass"] {
+  let isGivenUp = false;
+  return async (ids) => {
+    const found: (Uint8Array | undefined)[] = [];
+    while (found.length < ids.length && !isGivenUp) {
+      const beganMs = performance.now();
+      const { chunks, failure } = await store.pass(
+        ids.slice(found.length, found.length + PASSED_AT_ONCE),
+        signal,
+      );
+      found.push(...chunks);
+      isGivenUp = failure !== undefined && performance.now() - beganMs > SLOW_FAILURE_MS;
+    }
+    return found;
+  };
+}
+
+/** Whether the contents that a vault lacks after an update are only history. */
+export async function lacksOnlyHistory(store: VolumeStore, lacking: Head["lacking"]): Promise<boolean> {
+  if (!store.hasAbsent) return true;
+  // A cache lacks most contents, and has offered those that it could get.
+  const ids = store.cache.isBounded ? new Set(lacking.map(({ id }) => id)) : undefined;
+  if (ids && lacking.length >= LACKING_MAX) return false;
+  const isLacking = (content: Uint8Array, size: number) =>
+    ids
+      ? store.contents.ids(decodeDescriptor(content)).some((id) => ids.has(id.toHex()))
+      : store.lacks(content, 0, size);
+  const slice = new Slice();
+  for (let after = 0;;) {
+    const rows = store.index.nodesAfter(after, FILES_AT_ONCE);
+    for (const { nlink, content, size } of rows) {
+      if (nlink > 0 && content !== null && isLacking(content, size)) return false;
+      await slice.breathe();
+    }
+    if (rows.length < FILES_AT_ONCE) return true;
+    after = rows.at(-1)!.ino;
+  }
+}

@@ -1,0 +1,289 @@
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { Backup } from "../backup.ts";
+import { backupName } from "../backup_file.ts";
+import { isSamePlace, nameOf, type Place, shareOf } from "../places.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import { type Destination, Evictor } from "./evictor.ts";
+import { checkRoomFor, fetchPins, keepPins } from "./pins.ts";
+
+const PINS_MAX = 1000;
+
+export interface BoundRequest {
+  readonly volume: string;
+  readonly bytes: number;
+  readonly place?: Place;
+  /** The user accepts that history depends on another copy. */
+  readonly isConfirmed?: boolean;
+  readonly isPreview?: boolean;
+  /** The volume has just come from that vault. */
+  readonly isRestored?: boolean;
+}
+
+/** The answer to a `BoundRequest`. */
+export interface BoundPlan {
+  /** Absent if the contents leave to a whole copy. */
+  readonly vault?: string;
+  /** Nothing was changed. */
+  readonly needsConfirmation?: boolean;
+}
+
+interface Watched {
+  readonly evictor: Evictor;
+  /** Commands change a volume's settings one at a time. */
+  readonly turn: Serial;
+  hasPins?: boolean;
+}
+
+/** The bounds and pins of a node's volumes, and their reads from vaults. */
+export class Caches {
+  readonly #watched = new WeakMap<VolumeStore, Watched>();
+
+  constructor(
+    readonly host: VaultsHost,
+    readonly backups: () => readonly Backup[],
+    readonly stop: AbortSignal,
+  ) {}
+
+  /** See `fromVaults` of `VolumeStoreOptions`. */
+  async fetch(volume: string, attempt: () => Promise<boolean>): Promise<boolean> {
+    const reasons: string[] = [];
+    for (const backup of this.#backupsOf(volume).sort((a, b) => Number(b.isClaimed) - Number(a.isClaimed))) {
+      try {
+        if (await backup.reader.fetch(attempt)) return true;
+      } catch (thrown) {
+        reasons.push(`${backup.name} cannot be read: ${reasonOf(thrown)}`);
+      }
+    }
+    if (reasons.length === 0) return false;
+    throw new NineError("EIO", `The contents are not on this node, and ${reasons.join("; ")}`);
+  }
+
+  /** Evicts if the volume needs it, and from now on keeps its pins. */
+  async evict(volume: string): Promise<void> {
+    const { evictor } = await this.#watch(volume);
+    if (evictor.store.cache.isDue) await evictor.evict();
+  }
+
+  async bound(
+    { volume, bytes, place, isConfirmed, isPreview, isRestored }: BoundRequest,
+  ): Promise<BoundPlan> {
+    const { evictor, evictor: { store }, turn } = await this.#watch(volume);
+    return await turn.run(async () => {
+      await this.#checkFormat(store);
+      const before = this.#claimedFor(volume, store);
+      const backup = place === undefined && before ? before : this.#vaultFor(volume, place);
+      if (backup === undefined && !this.host.copyOf(volume)) {
+        throw new NineError(
+          "EINVAL",
+          `The contents of ${volume} have nowhere to go: run lux9 vault add ${volume} VAULT, or share it with a node that keeps all of it`,
+        );
+      }
+      if (backup) this.#checkMembers(backup);
+      const wasConfirmed = store.cache.isBounded && store.cache.settings.vault === undefined;
+      const plan = {
+        vault: backup?.name,
+        ...!backup && !isConfirmed && !wasConfirmed && { needsConfirmation: true },
+      };
+      if (isPreview || plan.needsConfirmation) return plan;
+      const configure = async () => {
+        await this.#choose(volume, store, "on-demand");
+        await store.cache.configure({ bytesMax: bytes, vault: backup && backupName(backup.file) });
+      };
+      await (backup ? backup.claiming(isRestored === true, configure) : configure());
+      // An old vault that is away keeps its claim until the command is repeated.
+      for (const old of this.#backupsOf(volume)) {
+        if (old !== backup && old.isClaimed && backup?.file.memory.head?.lacking.length === 0) {
+          await old.send({ claim: "none" }).catch(() => {});
+        }
+      }
+      await evictor.evict();
+      return plan;
+    });
+  }
+
+  /** Ends the bound, and fetches all contents again. The claim ends once they are here. */
+  async unbound(volume: string, signal: AbortSignal): Promise<void> {
+    const { evictor: { store }, turn } = await this.#watch(volume);
+    await orAborted(
+      turn.run(async () => {
+        const claimed = this.#backupsOf(volume).filter(({ isClaimed }) => isClaimed);
+        if (!store.cache.isBounded && claimed.length === 0) return;
+        await checkRoomFor(store, "/", signal);
+        await store.cache.configure({ bytesMax: undefined, vault: undefined });
+        await this.#choose(volume, store, "whole");
+        let failure = "lux9 status shows the progress";
+        for (const backup of this.#backupsOf(volume)) {
+          if (store.index.lacking() > 0) await backup.send({}).catch((thrown) => failure = reasonOf(thrown));
+        }
+        if (claimed.length > 0 && store.index.lacking() > 0) {
+          throw new NineError(
+            "EIO",
+            `${volume} has no bound now, but still lacks contents, so its vault keeps the claim: ${failure}`,
+          );
+        }
+        for (const backup of claimed) await backup.send({});
+      }),
+      signal,
+    );
+  }
+
+  /** Adds a pin and waits for its files, or removes one. */
+  async pin(volume: string, path: string, removes: boolean, signal: AbortSignal): Promise<void> {
+    const { evictor, evictor: { store }, turn } = await this.#watch(volume);
+    await turn.run(async () => {
+      const { pins } = store.cache.settings;
+      const others = pins.filter((pin) => pin !== path);
+      if (removes && others.length === pins.length) {
+        throw new NineError("ENOENT", `${volume} has no pin ${path}: lux9 volume cache ${volume} lists them`);
+      }
+      if (others.length >= PINS_MAX) {
+        throw new NineError(
+          "EINVAL",
+          `${volume} has ${PINS_MAX} pins, which is the limit: pin a folder above them`,
+        );
+      }
+      await store.lag();
+      if (!removes) await checkRoomFor(store, path, signal);
+      await store.cache.configure({ pins: removes ? others : [...others, path].sort() });
+      if (removes) store.cache.troubles.pins = undefined;
+    });
+    try {
+      if (!removes) await fetchPins(store, AbortSignal.any([signal, evictor.signal]), [path]);
+    } finally {
+      await this.#watch(volume);
+    }
+    if (store.cache.isBounded) await evictor.evict();
+  }
+
+  /** Throws EBUSY if the volume relies on the vault. */
+  async checkUnused(backup: Backup, drops: boolean): Promise<void> {
+    const { volume, id } = backup.file;
+    const store = this.host.volumes.has(volume)
+      ? await this.host.volumes.store(volume).catch(() => undefined)
+      : undefined;
+    if (
+      store?.index.meta("volume") !== id ||
+      store.cache.settings.vault !== backupName(backup.file) && !(drops && backup.isClaimed)
+    ) return;
+    throw new NineError(
+      "EBUSY",
+      `${backup.name} may have the only copy of contents of ${volume}: lux9 volume cache ${volume} none fetches them, ` +
+        `and lux9 volume cache ${volume} SIZE --vault OTHER moves them to another vault`,
+    );
+  }
+
+  async #watch(volume: string): Promise<Watched> {
+    const store = await this.host.volumes.store(volume);
+    const watched = this.#watched.getOrInsertComputed(store, () => {
+      const closed = new AbortController();
+      store.events.closing.once(() => closed.abort(new NineError("EBADF", "The volume was closed")));
+      return {
+        evictor: new Evictor(
+          store,
+          () => this.#destination(volume, store),
+          AbortSignal.any([this.stop, closed.signal]),
+        ),
+        turn: new Serial(),
+      };
+    });
+    if (this.host.isLasting && !watched.hasPins && store.cache.settings.pins.length > 0) {
+      watched.hasPins = true;
+      void keepPins(store, watched.evictor.signal);
+    }
+    return watched;
+  }
+
+  #destination(volume: string, store: VolumeStore): Destination {
+    const backup = this.#claimedFor(volume, store);
+    if (backup) {
+      return {
+        name: backup.name,
+        evict: () => backup.evict(store),
+        send: (all) => backup.send(all ? { checkpoints: "now" } : {}),
+      };
+    }
+    if (store.cache.settings.vault !== undefined) {
+      throw new NineError(
+        "ENOENT",
+        `This node no longer knows the vault of ${volume}: run lux9 vault add, and then lux9 volume cache`,
+      );
+    }
+    return {
+      name: "another copy",
+      // The mesh does that by itself.
+      send: () => Promise.resolve(),
+      evict: async () => {
+        // Counting makes versions of open files, without which no copy can confirm them.
+        let bytes = await store.cache.evict();
+        const evict = async () => void (bytes = await store.cache.evict({ upTo: store.index.seq }));
+        if (
+          !store.cache.isDue || await this.host.copyOf(volume)?.ifKeptElsewhere(evict, { needsWhole: true })
+        ) return bytes;
+        throw new NineError("EAGAIN", `no connected node keeps all of ${volume} and has the latest changes`);
+      },
+    };
+  }
+
+  #backupsOf(volume: string): Backup[] {
+    return this.backups().filter(({ file }) => file.volume === volume);
+  }
+
+  #claimedFor(volume: string, store: VolumeStore): Backup | undefined {
+    return this.#backupsOf(volume).find(({ file }) => backupName(file) === store.cache.settings.vault);
+  }
+
+  /** By default the kind of vault that is likeliest to be there: a folder may be on a disk that gets unplugged. */
+  #vaultFor(volume: string, place: Place | undefined): Backup | undefined {
+    const backups = this.#backupsOf(volume).filter((backup) => backup.mayWrite());
+    if (place === undefined) {
+      return ["bucket", "node", "path"].flatMap((kind) =>
+        backups.filter(({ file }) => kind in file.place)
+      )[0];
+    }
+    const backup = backups.find(({ file }) => isSamePlace(file.place, place));
+    if (backup) return backup;
+    throw new NineError(
+      "ENOENT",
+      `This node does not store ${volume} in ${nameOf(this.host, place)}: see lux9 vault ls`,
+    );
+  }
+
+  async #checkFormat(store: VolumeStore): Promise<void> {
+    // The Worker migrates a volume that has rested since the update.
+    if (!store.takesWholeFiles) await store.collect();
+    if (store.takesWholeFiles) return;
+    throw new NineError(
+      "EBUSY",
+      "An update is on trial, and the version before it cannot read evicted contents: try again after lux9 update status shows it confirmed",
+    );
+  }
+
+  /** The holders of a volume use a vault node by themselves, also those that have never written to it. */
+  #checkMembers({ name, file: { volume, place } }: Backup): void {
+    const mesh = this.host.mesh();
+    if (!("node" in place) || mesh === undefined) return;
+    const holders = shareOf(mesh, volume)?.holders;
+    const older = mesh.kept.members.filter(({ key }) => {
+      const abilities = key === place.node || holders?.has(key) ? mesh.about(key)?.abilities : undefined;
+      return abilities?.includes("vault") && !abilities.includes("claims");
+    });
+    if (older.length === 0) return;
+    throw new NineError(
+      "EPROTO",
+      `An older lux9 on ${
+        older.map(({ name }) => name).join(", ")
+      } uses ${name}, and cannot open a vault that has a claim: upgrade it first`,
+    );
+  }
+
+  async #choose(volume: string, store: VolumeStore, contents: "whole" | "on-demand"): Promise<void> {
+    if ((store.index.meta("contents") ?? "whole") === contents) return;
+    const { chooseContents }: typeof import("../../../mesh/copies/mod.ts") = await import(
+      import.meta.resolve("../../../mesh/copies/mod.ts")
+    );
+    await (this.host.copyOf(volume)?.choose(contents) ?? chooseContents(store, contents));
+  }
+}

@@ -1,0 +1,120 @@
+import { Serial } from "../../../lib/async/serial.ts";
+import { NineError } from "../../../os/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { type Known, type ReadJob, runJob } from "../job/mod.ts";
+import type { VaultStore } from "../store/mod.ts";
+
+const IDLE_MS = 30_000;
+
+/** Reads fail at once for this long after a failure, instead of each waiting for the vault's retries. */
+const FAILED_MS = 2000;
+
+export interface VaultReaderOptions {
+  readonly signal: AbortSignal;
+  /** The vault, ready to be read. */
+  open(signal: AbortSignal): Promise<{ vault: VaultStore; store: VolumeStore; job: ReadJob }>;
+  known(store: VolumeStore): Known;
+}
+
+interface Run {
+  readonly idle: ReturnType<typeof setTimeout>;
+  /** The answer to the last question. The first tells that the job is ready. */
+  answer: PromiseWithResolvers<readonly boolean[] | string>;
+  /** Set while the job waits for a question. Without one, it ends. */
+  next?: (ids: readonly Uint8Array[] | undefined) => void;
+  /** The objects that are on their way. */
+  reads: number;
+}
+
+/** Keeps a job running that answers a replica's reads from one vault, for as long as there are any. */
+export class VaultReader {
+  readonly #turn = new Serial();
+  #run: Run | undefined;
+  #failure: { readonly thrown: unknown; readonly untilMs: number } | undefined;
+  /** Resolves when no job runs. */
+  ended: Promise<unknown> = Promise.resolve();
+
+  constructor(readonly options: VaultReaderOptions) {}
+
+  /** Calls `attempt` while the vault is one of the replica's peers. Throws if the vault cannot be read. */
+  async fetch(attempt: () => Promise<boolean>): Promise<boolean> {
+    await this.#ready();
+    if (await attempt()) return true;
+    // This tells a vault that lacks the contents from a job that has failed.
+    await this.#ask([]);
+    return false;
+  }
+
+  /** Which chunks the vault's present head keeps for this replica. */
+  async has(ids: readonly Uint8Array[]): Promise<readonly boolean[]> {
+    const answer = await this.#ask(ids);
+    if (typeof answer === "string") throw new NineError("EAGAIN", answer);
+    return answer;
+  }
+
+  #ask(ids: readonly Uint8Array[]): Promise<readonly boolean[] | string> {
+    return this.#turn.run(async () => {
+      const run = await this.#ready();
+      if (run !== this.#run) {
+        throw this.#failure?.thrown ?? new NineError("EAGAIN", "The volume ended the exchange early");
+      }
+      run.answer = Promise.withResolvers();
+      run.next!(ids);
+      run.next = undefined;
+      return await run.answer.promise;
+    });
+  }
+
+  async #ready(): Promise<Run> {
+    if (this.#failure && performance.now() < this.#failure.untilMs) throw this.#failure.thrown;
+    const run = this.#run ??= this.#start();
+    run.idle.refresh();
+    await run.answer.promise;
+    return run;
+  }
+
+  #start(): Run {
+    const forget = () => this.#run === run && (this.#run = undefined);
+    const run: Run = {
+      answer: Promise.withResolvers(),
+      reads: 0,
+      idle: setTimeout(
+        () => run.next && run.reads === 0 ? (forget(), run.next(undefined)) : run.idle.refresh(),
+        IDLE_MS,
+      ),
+    };
+
+    const ended = this.#serve(run).then(
+      () => new NineError("EAGAIN", "The volume ended the exchange early"),
+      (thrown) => (this.#failure = { thrown, untilMs: performance.now() + FAILED_MS }, thrown),
+    ).then((thrown) => {
+      forget();
+      clearTimeout(run.idle);
+      run.answer.reject(thrown);
+    });
+    this.ended = Promise.all([this.ended, ended]).then(() => {});
+    return run;
+  }
+
+  async #serve(run: Run): Promise<void> {
+    const { signal, open, known } = this.options;
+    const { vault, store, job } = await open(signal);
+    const refuse = () => Promise.reject(new NineError("EROFS", "The vault is open for reading"));
+    try {
+      await runJob("read", job, {
+        ...{ signal, exchange: () => store.exchange(), known: () => Promise.resolve(known(store)) },
+        store: {
+          ...{ list: (group) => vault.list(group), put: refuse, remove: refuse },
+          get: (name) => (run.reads++, run.idle.refresh(), vault.get(name).finally(() => run.reads--)),
+        },
+        nextQuestion: (answer = []) =>
+          new Promise((resolve) => {
+            run.next = resolve;
+            run.answer.resolve(answer);
+          }),
+      });
+    } finally {
+      vault.close();
+    }
+  }
+}

@@ -1,0 +1,54 @@
+import { z } from "zod";
+import { HEAD_SCHEMA } from "./head/mod.ts";
+
+/** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
+const VAULT = z.object({
+  name: z.string(),
+  path: z.string().startsWith("/").optional(),
+  settings: z.record(z.string(), z.unknown()).optional(),
+});
+const BOUND = z.int().min(1e6);
+const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
+
+/** A line of `/vaults.ctl`. */
+export const COMMAND = z.discriminatedUnion("do", [
+  z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT }),
+  z.object({
+    ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
+    ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
+  }),
+  z.object({ do: z.literal("sync"), volume: z.string().optional(), heals: z.boolean().optional() }),
+  z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
+  z.object({ do: z.literal("forget"), volume: z.string(), vault: VAULT, id: z.string().max(64) }),
+  z.object({
+    do: z.literal("bound"),
+    volume: z.string(),
+    bytes: BOUND,
+    to: VAULT.optional(),
+    isConfirmed: z.boolean().optional(),
+    isPreview: z.boolean().optional(),
+  }),
+  z.object({ do: z.literal("unbound"), volume: z.string() }),
+  z.object({
+    do: z.literal("pin"),
+    volume: z.string(),
+    path: z.string().startsWith("/").max(4096),
+    removes: z.boolean(),
+  }),
+  z.object({
+    ...{
+      do: z.literal("restore-bounded"),
+      vault: VAULT,
+      paperKey: PAPER_KEY,
+      recipient: HEAD_SCHEMA.shape.paper,
+    },
+    ...{ volume: z.string().optional(), as: z.string().optional(), bytes: BOUND },
+  }),
+  z.object({
+    ...{ do: z.enum(["restore", "check", "preview"]), vault: VAULT, paperKey: PAPER_KEY },
+    ...{ volume: z.string().optional(), as: z.string().optional() },
+  }),
+]);
+export type Command<Do> = Extract<z.infer<typeof COMMAND>, { do: Do }>;
+
+export type VaultArgument = z.infer<typeof VAULT>;

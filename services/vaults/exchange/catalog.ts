@@ -1,0 +1,200 @@
+import { type Pack, packCatalog, unpackCatalog } from "../format/mod.ts";
+import type { Ref } from "../head/mod.ts";
+import { CatalogIndex, type NumberedPack } from "./catalog_index.ts";
+import { Damaged, type Objects } from "./objects.ts";
+
+/** A part has about this many entries at most. */
+const ENTRIES_MAX = 98_304;
+
+/** The last part is written again with the new packs while it is smaller than this. */
+const TAIL_BYTES = 128 * 1024;
+
+export interface Place {
+  readonly pack: NumberedPack;
+  readonly offset: number;
+  readonly length: number;
+}
+
+interface Part {
+  readonly ref: Ref;
+  /** Undefined if the part is damaged. Its chunks are unknown then. */
+  readonly packs: readonly NumberedPack[] | undefined;
+}
+
+/** The catalog of one head: its packs in memory, and their chunks in an index on the disk. */
+export class Catalog implements Disposable {
+  index!: CatalogIndex;
+  /** The parts that `append` and `drop` have written again. */
+  readonly replaced: string[] = [];
+  #parts: Part[] = [];
+  readonly #packs = new Map<number, NumberedPack>();
+
+  private constructor(readonly objects: Objects) {}
+
+  static async load(objects: Objects, parts: readonly Ref[]): Promise<Catalog> {
+    const catalog = new Catalog(objects);
+    await catalog.follow(parts).catch((thrown) => {
+      catalog[Symbol.dispose]();
+      throw thrown;
+    });
+    return catalog;
+  }
+
+  get parts(): Ref[] {
+    return this.#parts.map(({ ref }) => ref);
+  }
+
+  get packs(): IteratorObject<NumberedPack> {
+    return this.#packs.values();
+  }
+
+  get hasDamagedPart(): boolean {
+    return this.#parts.some(({ packs }) => packs === undefined);
+  }
+
+  pack(number: number): NumberedPack | undefined {
+    return this.#packs.get(number);
+  }
+
+  /** Newest first, damaged packs included. */
+  placesOf(id: Uint8Array): Place[] {
+    if (this.#packs.size === 0) return [];
+    try {
+      return this.index.placesOf(id).flatMap(({ pack: number, offset, length }) => {
+        const pack = this.#packs.get(number);
+        return pack ? { pack, offset, length } : [];
+      });
+    } catch (thrown) {
+      // The next job builds it again.
+      if (this.index.folder !== undefined) CatalogIndex.remove(this.index.folder);
+      throw thrown;
+    }
+  }
+
+  /** Becomes the catalog with these parts. A full disk or a damaged index must not stop the backup, so then it moves to memory. */
+  async follow(refs: readonly Ref[]): Promise<void> {
+    const { work } = this.objects;
+    const known = new Map(this.#parts.map(({ ref, packs }) => [ref.name, packs]));
+    const parts: Part[] = [];
+    try {
+      this.index ??= new CatalogIndex(work);
+      for (const ref of refs) {
+        parts.push({
+          ref,
+          packs: known.get(ref.name) ?? this.index.packsOf(ref.name) ?? await this.#indexed(ref),
+        });
+      }
+    } catch (thrown) {
+      const isOfIndex = this.index === undefined ||
+        (thrown as { code?: string }).code === "ERR_SQLITE_ERROR" && this.index.folder !== undefined;
+      if (!isOfIndex) throw thrown;
+      this[Symbol.dispose]();
+      await Promise.try(() => CatalogIndex.remove(work!)).catch(() => {});
+      [this.index, this.#parts] = [new CatalogIndex(), []];
+      return await this.follow(refs);
+    }
+    this.#use(parts);
+  }
+
+  /** Forgets the packs of the damaged parts that only the index still knows, as those parts cannot be written again. */
+  async checkParts(): Promise<void> {
+    const parts: Part[] = [];
+    for (const { ref, packs } of this.#parts) {
+      parts.push({ ref, packs: await this.objects.readCached(ref) && packs });
+    }
+    this.#use(parts);
+  }
+
+  /** These packs with their chunks, from the authenticated parts. */
+  async *listings(isWanted: (name: string) => boolean): AsyncGenerator<Pack> {
+    for (const { ref, packs } of this.#parts) {
+      if (packs?.some(({ name }) => isWanted(name))) {
+        yield* (await this.#need(ref)).filter(({ ref }) => isWanted(ref.name));
+      }
+    }
+  }
+
+  async append(packs: readonly Pack[]): Promise<void> {
+    if (packs.length === 0) return;
+    const { parts } = this;
+    const tail = parts.at(-1);
+    // A damaged part stays, so that the damage is noticed until a checkpoint has repaired it.
+    const before = tail && tail.bytes < TAIL_BYTES ? await this.#read(tail) : undefined;
+    if (before) this.replaced.push(parts.pop()!.name);
+    await this.follow([...parts, ...await this.#write([...before ?? [], ...packs])]);
+  }
+
+  /** Takes packs out. Writes the parts again that change, are small, or are damaged in the vault and cached here. */
+  async drop(
+    names: ReadonlySet<string>,
+    { keepsDamagedParts }: { keepsDamagedParts: boolean },
+  ): Promise<void> {
+    const parts: Ref[] = [];
+    let waiting: Pack[] = [];
+    const flush = async () => parts.push(...await this.#write(waiting.splice(0)));
+    for (const { ref, packs } of this.#parts) {
+      if (packs === undefined) {
+        if (keepsDamagedParts) parts.push(ref);
+      } else if (
+        ref.bytes < 8 * TAIL_BYTES || this.objects.damage.has(ref.name) ||
+        packs.some(({ name }) => names.has(name))
+      ) {
+        this.replaced.push(ref.name);
+        waiting = waiting.concat((await this.#need(ref)).filter(({ ref }) => !names.has(ref.name)));
+        if (waiting.reduce((sum, { chunks }) => sum + chunks.length, 0) > ENTRIES_MAX / 2) await flush();
+      } else {
+        await flush();
+        parts.push(ref);
+      }
+    }
+    await flush();
+    await this.follow(parts);
+  }
+
+  /** Call after a commit: forgets the parts of earlier heads. */
+  async tidy(): Promise<void> {
+    await this.objects.keepCached(this.parts);
+    await Promise.try(() => this.index.keepOnly(this.parts.map(({ name }) => name), [...this.#packs.keys()]))
+      .catch(() => {});
+  }
+
+  [Symbol.dispose](): void {
+    this.index?.[Symbol.dispose]();
+  }
+
+  #use(parts: Part[]): void {
+    this.#parts = parts;
+    this.#packs.clear();
+    for (const { packs = [] } of parts) for (const pack of packs) this.#packs.set(pack.number, pack);
+  }
+
+  async #indexed(part: Ref): Promise<NumberedPack[] | undefined> {
+    const packs = await this.#read(part);
+    return packs && this.index.add(part.name, packs);
+  }
+
+  async #read(part: Ref): Promise<Pack[] | undefined> {
+    const bytes = await this.objects.readCached(part);
+    return bytes && unpackCatalog(bytes);
+  }
+
+  async #need(part: Ref): Promise<Pack[]> {
+    const packs = await this.#read(part);
+    if (packs === undefined) throw new Damaged("A part of the vault's catalog is damaged");
+    return packs;
+  }
+
+  async #write(packs: Pack[]): Promise<Ref[]> {
+    const parts: Ref[] = [];
+    while (packs.length > 0) {
+      let entries = 0;
+      const end = packs.findIndex(({ chunks }) => (entries += 2 + chunks.length) > ENTRIES_MAX);
+      parts.push(
+        await this.objects.write(packCatalog(packs.splice(0, end < 0 ? Infinity : Math.max(1, end))), {
+          isCached: true,
+        }),
+      );
+    }
+    return parts;
+  }
+}

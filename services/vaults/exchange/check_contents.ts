@@ -1,0 +1,67 @@
+import { DatabaseSync } from "node:sqlite";
+import { chunkIds, decodeDescriptor, type IdOf } from "../../../state/chunks/mod.ts";
+import type { LackingFiles } from "../../../state/clone/mod.ts";
+import { IndexWriter, metaOf, nodesIn } from "../../../state/store/mod.ts";
+import type { Piece } from "../../../state/sync/mod.ts";
+import { DATABASE } from "../../../state/volume/mod.ts";
+import { partsOf } from "./checkpoint_chunks.ts";
+import { OpenPacks } from "./open_packs.ts";
+import type { OpenVault } from "./open_vault.ts";
+import { keyOf } from "./stored_chunks.ts";
+
+const NAMED_MAX = 20;
+
+/**
+ * For a closed replica without contents: the size of its files, and those that the vault cannot give. Unless it `readsAll`,
+ * it follows the lists only in a vault that is known to lack something.
+ */
+export async function checkContents(
+  vault: OpenVault,
+  folder: string,
+  readsAll: boolean,
+): Promise<{ bytes: number; lacking: LackingFiles }> {
+  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  const chunks = await vault.chunks();
+  if (readsAll) await verifyPacks(vault, chunkIds(metaOf(db, "key") as Uint8Array));
+  await vault.audit(readsAll ? Infinity : 0, new Set(vault.head.damaged));
+  const followsLists = readsAll || vault.objects.damage.size + vault.head.lacking.length > 0;
+
+  async function isStored(piece: Piece, entered: Set<string>): Promise<boolean> {
+    if (piece.depth === 0 || !followsLists || entered.has(keyOf(piece.id))) {
+      return chunks.placesOf(piece.id).length > 0;
+    }
+    entered.add(keyOf(piece.id));
+    const list = await chunks.read(piece.id);
+    for (const part of list ? partsOf(list, piece) : []) if (!await isStored(part, entered)) return false;
+    return list !== undefined;
+  }
+
+  const [index, paths] = [new IndexWriter(db), [] as string[]];
+  let [bytes, count] = [0, 0];
+  for (const { ino, nlink, content } of nodesIn(db)) {
+    if (content === null || nlink === 0) continue;
+    const { id, depth, size } = decodeDescriptor(content);
+    bytes += size;
+    // A text that the replica has merged itself is in no vault.
+    if (
+      id === undefined || await isStored({ id, depth, size }, new Set()) ||
+      db.prepare("SELECT 1 FROM chunk WHERE id = ?").get(id) && chunks.catalog.placesOf(id).length === 0
+    ) continue;
+    if (++count <= NAMED_MAX) paths.push(index.pathOf(ino) ?? `file ${ino}`);
+  }
+  return { bytes, lacking: { count, paths: paths.sort() } };
+}
+
+/** Notes each pack as damaged whose chunks are not those that the catalog lists. */
+async function verifyPacks(vault: OpenVault, idOf: IdOf): Promise<void> {
+  const { catalog } = await vault.chunks();
+  const open = new OpenPacks(catalog);
+  const byName = new Map(catalog.packs.map((pack) => [pack.name, pack]));
+  for await (const { ref, chunks } of catalog.listings(() => true)) {
+    const bytes = await open.read(byName.get(ref.name)!);
+    let at = 0;
+    if (bytes && !chunks.every(({ id, length }) => keyOf(idOf(bytes.subarray(at, at += length))) === id)) {
+      vault.objects.damage.set(ref.name, "changed");
+    }
+  }
+}

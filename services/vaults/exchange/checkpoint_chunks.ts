@@ -1,0 +1,170 @@
+import { chunkSum, type IdOf, isSameId, List, type Packs } from "../../../state/chunks/mod.ts";
+import type { Piece } from "../../../state/sync/mod.ts";
+import { type Claim, type Head, LACKING_MAX } from "../head/mod.ts";
+import type { LiveChunk, LiveChunks } from "./live_chunks.ts";
+import type { OpenVault } from "./open_vault.ts";
+import { idOfKey, type StoredChunks } from "./stored_chunks.ts";
+import type { Pass } from "./uploads.ts";
+
+/** Smaller packs are stored again together, and so are packs that are less than half in use. */
+const SMALL_BYTES = 512 * 1024;
+const PASSED_AT_ONCE = 64;
+
+export interface CheckpointChunksOptions {
+  readonly vault: OpenVault;
+  readonly chunks: StoredChunks;
+  readonly live: LiveChunks;
+  /** The replica's. */
+  readonly packs: Packs;
+  readonly idOf: IdOf;
+  /** Given if the replica is not whole. */
+  readonly pass: Pass | undefined;
+  readonly claims: { readonly hasOwn: boolean; readonly others: readonly Claim[] };
+}
+
+/** Gives a vault all chunks of a checkpoint, and finds the packs that the checkpoint does not need. */
+export class CheckpointChunks {
+  readonly unneeded = new Set<string>();
+  /** A chunk is damaged in the replica, and the vault does not have it. */
+  hasUnreadable = false;
+  readonly #options: CheckpointChunksOptions;
+  readonly #lacking = new Map<string, Head["lacking"][number]>();
+  readonly #released: ReadonlySet<string>[];
+  /** The damaged packs that have the last copy of a chunk. */
+  readonly #irreplaceable = new Set<string>();
+  /** A list cannot be read, so any pack may have its chunks. */
+  #isUncertain = false;
+
+  constructor(options: CheckpointChunksOptions) {
+    this.#options = options;
+    this.#released = options.claims.others.map(({ released }) => new Set(released));
+  }
+
+  get lacking(): Head["lacking"] {
+    return [...this.#lacking.values()];
+  }
+
+  /** Whether no other replica claims the pack. */
+  isFree(name: string): boolean {
+    return this.#released.every((names) => names.has(name));
+  }
+
+  async run(hasAbsent: boolean): Promise<void> {
+    const { live, claims } = this.#options;
+    if (hasAbsent) { for (const root of live.roots()) await this.#walk(root, root.number); }
+    await this.#choosePacks();
+    await this.#upload();
+    // The catalog has a pack's only key, and the owner may yet bring the pack back.
+    if (claims.hasOwn) { for (const name of this.#irreplaceable) this.unneeded.delete(name); }
+  }
+
+  /** Adds the chunks of a content that the replica has no rows for. */
+  async #walk(piece: Piece, root: number): Promise<void> {
+    const { live, chunks, pass } = this.#options;
+    const { id, depth, size } = piece;
+    if (depth > 0 ? !live.enter(piece) : live.find(id)) return;
+    if (depth === 0) return live.add({ id, length: size, root }, chunks.placesOf(id)[0]);
+    const bytes = await this.#list(id);
+    if (bytes === undefined) {
+      // A list that never reached the vault will come with its chunks, from a replica that has or claims them.
+      this.#isUncertain ||= !pass || chunks.catalog.hasDamagedPart || chunks.catalog.placesOf(id).length > 0;
+      live.addAbsent(piece);
+      return this.#noteLacking(id, live.root(root));
+    }
+    live.add({ id, length: bytes.length, root }, chunks.placesOf(id)[0]);
+    for (const part of partsOf(bytes, piece)) await this.#walk(part, root);
+  }
+
+  async #list(id: Uint8Array): Promise<Uint8Array | undefined> {
+    const { live, chunks, idOf, pass } = this.#options;
+    const { index } = chunks.catalog;
+    const near = this.#local(live.find(id)) ?? await Promise.try(() => index.list(id)).catch(() => undefined);
+    if (near && isSameId(idOf(near), id)) return near;
+    const far = await this.#stored(id) ?? (await pass?.([id]))?.[0];
+    if (far) await Promise.try(() => index.keepList(id, far)).catch(() => {});
+    return far;
+  }
+
+  async #choosePacks(): Promise<void> {
+    const { vault, live, chunks, claims } = this.#options;
+    for (const { name, ref } of chunks.catalog.packs) {
+      const isSparse = (live.liveBytes.get(name) ?? 0) < Math.max(SMALL_BYTES, ref.bytes / 2);
+      const isWorthless = vault.objects.damage.has(name)
+        ? !(this.#isUncertain && claims.hasOwn)
+        : isSparse && !this.#isUncertain;
+      if (isWorthless && (claims.hasOwn || this.isFree(name))) this.unneeded.add(name);
+    }
+    // By the catalog itself: an index that has lost a row must not cost the only copy of a chunk.
+    for await (const listing of chunks.catalog.listings((name) => this.unneeded.has(name))) {
+      for (const id of listing.chunks.map(({ id }) => idOfKey(id))) {
+        if (!live.find(id) || chunks.placesOf(id).some(({ pack }) => !this.unneeded.has(pack.name))) continue;
+        live.unstore(id);
+        if (chunks.catalog.placesOf(id).length === 0) this.#irreplaceable.add(listing.ref.name);
+      }
+    }
+  }
+
+  async #upload(): Promise<void> {
+    const { live, pass } = this.#options;
+    const elsewhere: LiveChunk[] = [];
+    const fetch = async () => {
+      const found = await pass?.(elsewhere.map(({ id }) => id));
+      for (const [i, chunk] of elsewhere.splice(0).entries()) await this.#store(chunk, found?.[i]);
+    };
+    for (const chunk of live.unstored()) {
+      // A chunk that is absent or damaged here may be in a pack that is about to be removed.
+      const bytes = this.#local(chunk) ?? await this.#stored(chunk.id);
+      if (bytes) await this.#store(chunk, bytes);
+      else if (elsewhere.push(chunk) >= PASSED_AT_ONCE) await fetch();
+    }
+    if (elsewhere.length > 0) await fetch();
+  }
+
+  async #store({ id, length, root }: LiveChunk, bytes: Uint8Array | undefined): Promise<void> {
+    const { vault, live, chunks } = this.#options;
+    if (bytes) {
+      chunks.add(id, bytes);
+      return await vault.flush();
+    }
+    const piece = { id, depth: 0, size: length };
+    if (root) live.addAbsent(piece);
+    else this.hasUnreadable = true;
+    this.#noteLacking(id, root ? live.root(root) : piece);
+  }
+
+  #noteLacking(id: Uint8Array, root: Piece): void {
+    for (const { pack } of this.#options.chunks.catalog.placesOf(id)) this.#irreplaceable.add(pack.name);
+    if (this.#lacking.size < LACKING_MAX) {
+      this.#lacking.set(root.id.toHex(), { ...root, id: root.id.toHex() });
+    }
+  }
+
+  async #stored(id: Uint8Array): Promise<Uint8Array | undefined> {
+    const bytes = await this.#options.chunks.read(id);
+    return bytes && isSameId(this.#options.idOf(bytes), id) ? bytes.slice() : undefined;
+  }
+
+  #local(chunk: LiveChunk | undefined): Uint8Array | undefined {
+    if (!chunk?.pack) return undefined;
+    const { packs, idOf, pass } = this.#options;
+    const bytes = new Uint8Array(chunk.length);
+    try {
+      packs.read(chunk.pack, chunk.offset!, bytes);
+    } catch {
+      return undefined;
+    } finally {
+      // An open pack would keep its space after an eviction.
+      if (pass) packs.close();
+    }
+    return chunk.sum === chunkSum(chunk.id, bytes) || isSameId(idOf(bytes), chunk.id) ? bytes : undefined;
+  }
+}
+
+/** None if the writer of a record has named a chunk as a list that is none. */
+export function partsOf(list: Uint8Array, { size, depth }: Piece): Piece[] {
+  try {
+    return new List(list, size).parts(depth);
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,51 @@
+import type { Catalog } from "./catalog.ts";
+import type { NumberedPack } from "./catalog_index.ts";
+
+/** How many opened packs stay in memory, and how many of them may be read ahead. */
+const OPEN_MAX = 12;
+const AHEAD_MAX = 4;
+
+/** A link on which a pack takes longer is full, and reading ahead would only delay the pack that a client waits for. */
+const SLOW_MS = 4000;
+
+/** Reads whole packs, as ranges would show the vault the sizes of chunks. After two neighbours it reads ahead. */
+export class OpenPacks {
+  /** Least recently used first. */
+  readonly #open = new Map<NumberedPack, Promise<Uint8Array | undefined>>();
+  #last: NumberedPack | undefined;
+  #ahead = 0;
+
+  constructor(readonly catalog: Catalog) {}
+
+  /** Undefined if the pack is damaged. */
+  read(pack: NumberedPack): Promise<Uint8Array | undefined> {
+    const bytes = this.#fetch(pack);
+    if (pack === this.#last) return bytes;
+    this.#last = pack;
+    // A pack of small chunks may lie between two packs of a file.
+    const isSequential = [1, 2].some((back) => this.#open.has(this.catalog.pack(pack.number - back)!));
+    for (let i = 1; isSequential && i <= this.#ahead; i++) {
+      const next = this.catalog.pack(pack.number + i);
+      if (next) void this.#fetch(next);
+    }
+    return bytes;
+  }
+
+  #fetch(pack: NumberedPack): Promise<Uint8Array | undefined> {
+    let bytes = this.#open.get(pack);
+    if (bytes === undefined) {
+      const beganMs = performance.now();
+      bytes = this.catalog.objects.read(pack.ref);
+      bytes.catch(() => undefined).then((read) => {
+        if (read === undefined) this.#open.delete(pack);
+        this.#ahead = performance.now() - beganMs > SLOW_MS
+          ? this.#ahead >> 1
+          : Math.min(AHEAD_MAX, this.#ahead + 1);
+      });
+    }
+    this.#open.delete(pack);
+    this.#open.set(pack, bytes);
+    if (this.#open.size > OPEN_MAX) this.#open.delete(this.#open.keys().next().value!);
+    return bytes;
+  }
+}

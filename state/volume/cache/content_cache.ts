@@ -1,0 +1,223 @@
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import type { Questions } from "../questions.ts";
+import type { StateWorker } from "../supervision/state_worker.ts";
+import { type CacheSettings, readCacheSettings, writeCacheSettings } from "./cache_settings.ts";
+import type { UsedPacks } from "./used_packs.ts";
+
+/** Eviction begins when less than this part of the bound is free. */
+const MARGIN = 1 / 8;
+/** A round walks all files, so it frees a quarter of the bound, or up to half of a small one. */
+const ROUND_BYTES_MIN = 64 * 1024 * 1024;
+/** After this many rounds that free nothing, the oldest contents no longer hold up the others. */
+const FRUITLESS_MAX = 6;
+const AHEAD_BYTES_MAX = 16 * 1024 * 1024;
+
+/** The place that has the contents which leave: a vault that answers for each chunk, or a whole copy as of a record. */
+export type Elsewhere =
+  | { has(ids: readonly Uint8Array[]): Promise<readonly boolean[]> }
+  | { readonly upTo: number };
+
+export interface CacheStatus {
+  readonly bytesMax?: number;
+  /** An estimate, which each eviction corrects. */
+  readonly bytes?: number;
+  readonly pins: readonly string[];
+  readonly areWritersWaiting?: boolean;
+  /** Why nothing can be evicted, or a pin is incomplete. */
+  readonly trouble?: string;
+}
+
+export interface ContentCacheOptions {
+  readonly packs: UsedPacks;
+  readonly questions: Questions;
+  readonly state: StateWorker;
+  /** The size of all packs. */
+  packBytes(): number;
+  /** Frees the space of evicted chunks. False if a reader of the packs prevents that. */
+  compact(): Promise<boolean>;
+  /** Asks for a call of `evict`, and resolves after it. */
+  onDue(): Promise<void>;
+}
+
+/** Keeps a replica's contents within a bound. Its user knows which of them are safe elsewhere. */
+export class ContentCache {
+  /** Set by the user of this cache, for the status. */
+  readonly troubles: { settings?: string; eviction?: string; pins?: string } = {};
+  readonly #options: ContentCacheOptions;
+  readonly #turn = new Serial();
+  #settings: CacheSettings = { pins: [] };
+  /** The bytes at the last count, and those that were written or fetched since. */
+  #counted = 0;
+  #added = 0;
+  /** Evicted, and still on the disk. */
+  #unfreed = 0;
+  /** The last bytes came by a fetch. */
+  #isReading = false;
+  #fruitless = 0;
+  #due: Promise<void> | undefined;
+  #addedSinceDue = Infinity;
+  #room: PromiseWithResolvers<void> | undefined;
+
+  constructor(options: ContentCacheOptions) {
+    this.#options = options;
+    try {
+      this.#use(readCacheSettings(options.packs.volume));
+    } catch (thrown) {
+      this.troubles.settings = reasonOf(thrown);
+    }
+  }
+
+  get settings(): CacheSettings {
+    return this.#settings;
+  }
+
+  get isBounded(): boolean {
+    return this.#settings.bytesMax !== undefined;
+  }
+
+  get bytes(): number {
+    return this.#counted + this.#added + this.#unfreed;
+  }
+
+  get isFull(): boolean {
+    return this.bytes > this.#bytesMax;
+  }
+
+  get isDue(): boolean {
+    return this.bytes > this.#bytesMax * (1 - MARGIN);
+  }
+
+  /** How far a sequential reader may fetch ahead. */
+  get aheadBytes(): number {
+    return Math.min(AHEAD_BYTES_MAX, this.#bytesMax * MARGIN);
+  }
+
+  /** Changes the settings durably, after the eviction that runs by the old ones. */
+  configure(changes: Partial<CacheSettings>): Promise<void> {
+    return this.#turn.run(() => {
+      const settings = { ...this.#settings, ...changes };
+      writeCacheSettings(this.#options.packs.volume, settings);
+      this.troubles.settings = undefined;
+      this.#use(settings);
+    });
+  }
+
+  /** Counts bytes that were written or fetched. */
+  add(bytes: number, isFetched = false): void {
+    if (!this.isBounded) return;
+    this.#isReading = isFetched;
+    this.#added += bytes;
+    this.#addedSinceDue += bytes;
+    if (this.isDue && this.#addedSinceDue > this.#bytesMax * MARGIN) this.#askForEviction();
+  }
+
+  /** A promise that a writer of contents must wait for while the cache is full. */
+  roomToWrite(call: { readonly signal: AbortSignal }): Promise<void> | undefined {
+    if (!this.isFull) return undefined;
+    if (this.#room === undefined) {
+      this.#room = Promise.withResolvers();
+      this.#room.promise.catch(() => {});
+      this.#askForEviction();
+    }
+    return orAborted(this.#room.promise, call.signal);
+  }
+
+  /** A reader waits for an eviction, but never for an upload. */
+  async roomToFetch(signal: AbortSignal): Promise<void> {
+    if (this.#due && this.isFull) await orAborted(this.#due, signal);
+  }
+
+  /**
+   * Counts the contents, and evicts the least recently used of those that are elsewhere. Returns their bytes.
+   * Without `elsewhere` it only counts.
+   */
+  evict(elsewhere?: Elsewhere): Promise<number> {
+    return this.#turn.run(async () => {
+      if (!this.isBounded) return 0;
+      const { packs, questions, compact } = this.#options;
+      const [added, unfreed, { pins, vault }] = [this.#added, this.#unfreed, this.#settings];
+      const upTo = elsewhere && "upTo" in elsewhere ? elsewhere.upTo : vault === undefined ? 0 : undefined;
+      try {
+        await questions.evicting({ do: "settle" });
+        this.#counted = await questions.evicting({ do: "count", packs: await packs.byLastUse(), pins, upTo });
+        this.#added -= added;
+        if (elsewhere && this.isDue) await this.#evictSome(elsewhere);
+        const evicted = this.#unfreed - unfreed;
+        if (await compact()) this.#unfreed = 0;
+        return evicted;
+      } finally {
+        this.#wakeWriters();
+      }
+    });
+  }
+
+  /** Undefined for a volume without a bound or a pin. */
+  status(): CacheStatus | undefined {
+    const { bytesMax, pins } = this.#settings;
+    const trouble = this.troubles.settings ?? (this.isDue ? this.troubles.eviction : undefined) ??
+      this.troubles.pins;
+    if (!this.isBounded && pins.length === 0 && !trouble) return undefined;
+    return {
+      ...this.isBounded && { bytesMax, bytes: this.bytes },
+      pins,
+      ...this.#room && { areWritersWaiting: true },
+      ...trouble && { trouble },
+    };
+  }
+
+  close(): void {
+    this.#room?.reject(new NineError("EBADF", "The volume was closed"));
+  }
+
+  get #bytesMax(): number {
+    return this.#settings.bytesMax ?? Infinity;
+  }
+
+  async #evictSome(elsewhere: Elsewhere): Promise<void> {
+    const { questions } = this.#options;
+    const max = this.#bytesMax;
+    const target = max - Math.min(max / 2, Math.max(max / 4, ROUND_BYTES_MIN));
+    // Unsent contents keep their turn, or each burst of writes would push out the files in daily use. But readers cannot wait for them.
+    const skipsUnsent = this.#isReading && this.#counted > max || this.#fruitless++ >= FRUITLESS_MAX;
+
+    for (let left = this.#counted - target; left > 0;) {
+      const { ids, bytes: offered } = await questions.evicting({ do: "offer", bytes: left });
+      if (ids.length === 0) return;
+      const has = "has" in elsewhere ? await elsewhere.has(ids) : undefined;
+      const safe = ids.filter((_, i) => has === undefined || has[i]);
+      const bytes = safe.length === 0 ? 0 : await questions.evicting({ do: "evict", ids: safe });
+      this.#counted -= bytes;
+      this.#unfreed += bytes;
+      left -= skipsUnsent ? bytes : offered;
+      if (bytes > 0) this.#fruitless = 0;
+    }
+  }
+
+  #askForEviction(): void {
+    if (this.#due !== undefined) return;
+    this.#addedSinceDue = 0;
+    // Not within the write that filled the cache.
+    this.#due = Promise.resolve().then(this.#options.onDue).catch(() => {}).finally(() =>
+      this.#due = undefined
+    );
+  }
+
+  #use(settings: CacheSettings): void {
+    const { state, packBytes } = this.#options;
+    if (!this.isBounded && settings.bytesMax !== undefined) [this.#counted, this.#added] = [packBytes(), 0];
+    this.#settings = settings;
+    const { merge, copyDays, cacheBytes } = Object.assign(state.options, { cacheBytes: settings.bytesMax });
+    if (state.worker !== undefined) {
+      state.say({ kind: "settings", settings: { merge, copyDays, cacheBytes } });
+    }
+    this.#wakeWriters();
+  }
+
+  #wakeWriters(): void {
+    if (this.isFull) return;
+    this.#room?.resolve();
+    this.#room = undefined;
+  }
+}
