@@ -69,7 +69,7 @@ export function fetchAround(
   // Most volumes have no absent chunks, and most files are new.
   if (!store.hasAbsent) return undefined;
   const content = contents.settledContent(store);
-  if (content === null) return undefined;
+  if (content === null || contents.isRewritten) return undefined;
   const from = Math.max(0, Math.min(start, contents.size) - AROUND_BYTES);
   const to = end + AROUND_BYTES;
   return store.lacks(content, from, to, true) ? store.fetch(content, from, to, call.signal, true) : undefined;

@@ -64,6 +64,11 @@ export class Contents {
     return this.#changesSince > 0;
   }
 
+  /** Whether it was truncated to nothing, so that the next version needs no byte of the settled one. */
+  get isRewritten(): boolean {
+    return this.#extents.baseEnd === 0;
+  }
+
   get isVersionDue(): boolean {
     return this.#bytesSince > VERSION_BYTES || this.#changesSince > VERSION_CHANGES;
   }

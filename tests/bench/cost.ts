@@ -18,6 +18,6 @@ export async function measureCost(pids: readonly number[]): Promise<() => Promis
   });
 }
 
-function peakMegabytesOf(pid: number): number {
+export function peakMegabytesOf(pid: number): number {
   return Number(/^VmHWM:\s+(\d+) kB$/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))?.[1] ?? 0) / 1024;
 }

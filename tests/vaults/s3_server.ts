@@ -25,6 +25,8 @@ export class S3Server implements AsyncDisposable {
   /** Sees each request, and may wait. */
   fault: (request: IncomingMessage) => Fault | void | Promise<Fault | void> = () => {};
   readonly #port = freePort();
+  /** Past the proxy. */
+  readonly directEndpoint = `http://127.0.0.1:${this.#port}`;
   readonly #stack = new AsyncDisposableStack();
   readonly #signer = new AwsClient({ accessKeyId: KEYS.id, secretAccessKey: KEYS.secret, service: "s3" });
 
@@ -37,7 +39,7 @@ export class S3Server implements AsyncDisposable {
 
   /** A request past the proxy. Resolves to whether it succeeded. */
   async direct(method: string, path: string, body?: string): Promise<boolean> {
-    const { url, headers } = await this.#signer.sign(`http://127.0.0.1:${this.#port}${path}`, {
+    const { url, headers } = await this.#signer.sign(this.directEndpoint + path, {
       method,
       body,
     });

@@ -12,7 +12,7 @@ import { replicaOf } from "./conversation.ts";
 import { restore, type Restored } from "./restore.ts";
 import { update, type UpdateJob } from "./update.ts";
 
-const FOLDER = folderName("0".repeat(32));
+export const FOLDER: string = folderName("0".repeat(32));
 
 export class World implements AsyncDisposable {
   readonly root = Deno.makeTempDirSync({ prefix: "lux9-vault-" });
@@ -143,6 +143,13 @@ export class Copy {
   /** All names with their attributes, and the first 100 kB of each file. */
   dump(): string[] {
     return dump(this.server, this.root);
+  }
+
+  async kill(): Promise<void> {
+    this.#isOpen = false;
+    await this.store.state.terminate();
+    this.store.abandon();
+    this.store.index[Symbol.dispose]();
   }
 
   async close(): Promise<void> {

@@ -65,10 +65,14 @@ export class Catalog implements Disposable {
         return pack ? { pack, offset, length } : [];
       });
     } catch (thrown) {
-      // The next job builds it again.
-      if (this.index.folder !== undefined) CatalogIndex.remove(this.index.folder);
+      this.discardIndex();
       throw thrown;
     }
+  }
+
+  /** The next job builds it again. */
+  discardIndex(): void {
+    if (this.index.folder !== undefined) CatalogIndex.remove(this.index.folder);
   }
 
   /** Becomes the catalog with these parts. A full disk or a damaged index must not stop the backup, so then it moves to memory. */
@@ -84,6 +88,7 @@ export class Catalog implements Disposable {
           packs: known.get(ref.name) ?? this.index.packsOf(ref.name) ?? await this.#indexed(ref),
         });
       }
+      this.index.finish();
     } catch (thrown) {
       const isOfIndex = this.index === undefined ||
         (thrown as { code?: string }).code === "ERR_SQLITE_ERROR" && this.index.folder !== undefined;

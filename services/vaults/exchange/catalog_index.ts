@@ -75,6 +75,7 @@ export class CatalogIndex implements Disposable {
     );
   }
 
+  /** Its chunks are found after `finish`. */
   add(part: string, packs: readonly Pack[]): NumberedPack[] {
     const entries = Buffer.alloc(packs.length * ENTRY_BYTES);
     return transaction(this.#db, () => {
@@ -84,11 +85,19 @@ export class CatalogIndex implements Disposable {
         const at = i * ENTRY_BYTES + entries.write(name + key, i * ENTRY_BYTES, "hex");
         entries.writeUInt32LE(number, entries.writeUInt32LE(bytes, at));
       }
-      // In the order of the ids, each page is written once.
-      this.#db.exec("INSERT OR IGNORE INTO chunk SELECT * FROM staged ORDER BY id; DELETE FROM staged");
+
       this.#sql.addPart.run(part, entries, crc32(entries));
       return this.packsOf(part)!;
     });
+  }
+
+  /** Sorts the added chunks in at once. Part by part, each would write nearly every page of a large index. */
+  finish(): void {
+    if (this.#sql.anyStaged.get() === undefined) return;
+    transaction(
+      this.#db,
+      () => this.#db.exec("INSERT OR IGNORE INTO chunk SELECT * FROM staged ORDER BY id; DELETE FROM staged"),
+    );
   }
 
   /** Newest first. */
@@ -145,12 +154,12 @@ export class CatalogIndex implements Disposable {
 
 const SCHEMA = `
   PRAGMA busy_timeout = 600000; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-  PRAGMA cache_size = -8192; PRAGMA journal_size_limit = 4194304; PRAGMA temp_store = MEMORY;
+  PRAGMA cache_size = -8192; PRAGMA journal_size_limit = 4194304;
   CREATE TABLE IF NOT EXISTS part(name TEXT PRIMARY KEY, packs BLOB NOT NULL, sum INTEGER NOT NULL);
   CREATE TABLE IF NOT EXISTS pack(number INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT NOT NULL UNIQUE);
   CREATE TABLE IF NOT EXISTS chunk(id BLOB, pack INTEGER, offset INTEGER, length INTEGER, PRIMARY KEY (id, pack)) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS list(id BLOB PRIMARY KEY, bytes BLOB NOT NULL);
-  CREATE TEMP TABLE staged(id BLOB, pack INTEGER, offset INTEGER, length INTEGER);
+  CREATE TABLE IF NOT EXISTS staged(id BLOB, pack INTEGER, offset INTEGER, length INTEGER);
 `;
 
 const SQL = {
@@ -159,6 +168,7 @@ const SQL = {
   pack: "SELECT number FROM pack WHERE name = ?",
   addPack: "INSERT INTO pack(name) VALUES(?)",
   count: "SELECT count(*) AS count FROM pack",
+  anyStaged: "SELECT 1 FROM staged LIMIT 1",
   stage: "INSERT INTO staged VALUES(?, ?, ?, ?)",
   places: "SELECT pack, offset, length FROM chunk WHERE id = ? ORDER BY pack DESC",
   list: "SELECT bytes FROM list WHERE id = ?",

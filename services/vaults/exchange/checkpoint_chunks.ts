@@ -5,6 +5,7 @@ import type { LiveChunk, LiveChunks } from "./live_chunks.ts";
 import type { OpenVault } from "./open_vault.ts";
 import { idOfKey, type StoredChunks } from "./stored_chunks.ts";
 import type { Pass } from "./uploads.ts";
+import { NineError } from "../../../os/mod.ts";
 
 /** Smaller packs are stored again together, and so are packs that are less than half in use. */
 const SMALL_BYTES = 512 * 1024;
@@ -97,9 +98,16 @@ export class CheckpointChunks {
     // By the catalog itself: an index that has lost a row must not cost the only copy of a chunk.
     for await (const listing of chunks.catalog.listings((name) => this.unneeded.has(name))) {
       for (const id of listing.chunks.map(({ id }) => idOfKey(id))) {
-        if (!live.find(id) || chunks.placesOf(id).some(({ pack }) => !this.unneeded.has(pack.name))) continue;
+        if (!live.needs(id) || chunks.placesOf(id).some(({ pack }) => !this.unneeded.has(pack.name))) {
+          continue;
+        }
         live.unstore(id);
-        if (chunks.catalog.placesOf(id).length === 0) this.#irreplaceable.add(listing.ref.name);
+        if (chunks.catalog.placesOf(id).some(({ pack }) => pack.name === listing.ref.name)) continue;
+        chunks.catalog.discardIndex();
+        throw new NineError(
+          "EAGAIN",
+          "The index of the vault's catalog was damaged in this home: the next update builds it again",
+        );
       }
     }
   }

@@ -52,6 +52,11 @@ export class LiveChunks implements Disposable {
     return this.#sql.find.get(id) as LiveChunk | undefined;
   }
 
+  /** Also true for a list that was not found. */
+  needs(id: Uint8Array): boolean {
+    return this.#sql.needs.get(id, id) !== undefined;
+  }
+
   /** A file's content, or an absent chunk. */
   addRoot({ id, depth, size }: Piece): void {
     this.#sql.addRoot.run(id, depth, size);
@@ -142,6 +147,7 @@ const SCHEMA = `
 const SQL = {
   add: "INSERT OR IGNORE INTO live VALUES(?, ?, ?, ?, ?, ?, ?, ?)",
   find: "SELECT id, length, pack, offset, sum FROM live WHERE id = ?",
+  needs: "SELECT 1 FROM live WHERE id = ? UNION ALL SELECT 1 FROM entered WHERE id = ?",
   remove: "DELETE FROM live WHERE id = ? AND pack IS NULL",
   unstore: "UPDATE live SET isStored = 0 WHERE id = ?",
   addRoot: "INSERT INTO root(id, depth, size) VALUES(?, ?, ?)",

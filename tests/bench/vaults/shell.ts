@@ -1,0 +1,16 @@
+import { run } from "../../interop/command.ts";
+import { LAUNCHER } from "../../scenarios/lux9_command.ts";
+
+/** Runs a script in `root`, and returns its time in seconds. */
+export async function timed(root: string, script: string, env: Record<string, string>): Promise<number> {
+  const beganMs = performance.now();
+  const { code, stdout, stderr } = await run("bash", [
+    "-euo",
+    "pipefail",
+    "-c",
+    `cd "$0"; lux9() { "$LAUNCHER" "$@"; }; ${script}`,
+    root,
+  ], { env: { ...env, LAUNCHER }, timeoutMs: 1_800_000 });
+  if (code !== 0) throw new Error(`${script}: ${stdout}${stderr}`);
+  return (performance.now() - beganMs) / 1000;
+}
