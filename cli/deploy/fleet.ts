@@ -1,6 +1,6 @@
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
-import { checkedYaml } from "../../lib/yaml/mod.ts";
+import { type Checked, checkedYaml } from "../../lib/yaml/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
@@ -36,7 +36,7 @@ export async function hostsOf(target: string, flags: Omit<Entry, "host">): Promi
   if (Object.values(flags).some((value) => value !== undefined)) {
     throw new Exit("usage", `--name, --role and --config are for one host: write them into ${target}`);
   }
-  const { value, place } = checkedYaml(FLEET, await contentsOf(target), target, FILE_BYTES_MAX);
+  const { value, place } = parseFleet(await contentsOf(target), target);
   const hosts: Host[] = [];
   for (const [i, entry] of value.hosts.entries()) {
     const next = await hostOf(entry, dirname(target));
@@ -49,6 +49,10 @@ export async function hostsOf(target: string, flags: Omit<Entry, "host">): Promi
     hosts.push(next);
   }
   return hosts;
+}
+
+export function parseFleet(text: string | Uint8Array, file: string): Checked<{ hosts: Entry[] }> {
+  return checkedYaml(FLEET, text, file, FILE_BYTES_MAX);
 }
 
 async function hostOf({ host, name, role, config }: Entry, folder: string): Promise<Host> {

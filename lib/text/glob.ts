@@ -21,6 +21,7 @@ export interface GlobSyntax {
 export function parseGlob(pattern: string, { escape, sets }: GlobSyntax = {}): GlobToken[] {
   const tokens: GlobToken[] = [];
   const chars = [...pattern];
+  const lastEnd = sets ? chars.lastIndexOf("]") : -1;
   for (let i = 0; i < chars.length; i++) {
     const char = chars[i];
     if (sets === "git" && char === "[") {
@@ -30,7 +31,7 @@ export function parseGlob(pattern: string, { escape, sets }: GlobSyntax = {}): G
       i = set.end;
       continue;
     }
-    const setEnd = sets && char === "[" ? chars.indexOf("]", i + (negates(chars[i + 1]) ? 3 : 2)) : -1;
+    const setEnd = i < lastEnd && char === "[" ? chars.indexOf("]", i + (negates(chars[i + 1]) ? 3 : 2)) : -1;
     if (setEnd >= 0) {
       tokens.push(setOf(chars.slice(i + 1, setEnd)));
       i = setEnd;

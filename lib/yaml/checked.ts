@@ -1,6 +1,7 @@
-import { type Document, isMap, isNode, LineCounter, type Node, parseDocument, type Tags } from "yaml";
+import { type Document, isMap, isNode, LineCounter, type Node, type Tags } from "yaml";
 import type { z } from "zod";
-import { complaintsOf } from "./complaints.ts";
+import { boundedDocument, USES_MAX } from "./bounded_document.ts";
+import { COMPLAINTS_MAX, complaintsOf } from "./complaints.ts";
 import { NineError } from "../../os/mod.ts";
 import { issueText } from "./issue_text.ts";
 import { yamlText } from "./text.ts";
@@ -35,7 +36,10 @@ export function checkedYaml<S extends z.ZodType>(
     throw new NineError("EFBIG", `${file} has ${text.length} characters; the limit is ${bytesMax}`);
   }
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, customTags: withTilde });
+  const document = boundedDocument(text, { lineCounter: lines, customTags: withTilde });
+  if (!document) {
+    throw new NineError("EINVAL", `${file}: lists and maps are nested too deeply: use fewer than 100 levels`);
+  }
   const at = (offset: number): string => {
     const { line, col } = lines.linePos(offset);
     return `${file}:${line}:${col}`;
@@ -46,7 +50,9 @@ export function checkedYaml<S extends z.ZodType>(
   }
   // The parser does not end a line at CR, so a first comment would swallow the whole text.
   if (document.errors.length > 0 || /^\s*#[^\r\n]*\r[\r \t]*\S/.test(text)) {
-    const errors = document.errors.map(({ pos, message }) => `${at(pos[0])}: ${message}`);
+    const errors = document.errors.slice(0, COMPLAINTS_MAX).map(({ pos, message }) =>
+      `${at(pos[0])}: ${message}`
+    );
     const causes = CAUSES.filter(([sign]) => sign.test(text)).map(([sign, cause]) =>
       `${at(text.search(sign))}: ${cause}`
     );
@@ -81,7 +87,7 @@ function withTilde(tags: Tags): Tags {
 /** Aliases that would multiply a small text into a large value are refused. */
 function plain(document: Document.Parsed, file: string): unknown {
   try {
-    return document.toJS({ maxAliasCount: 100 }) ?? {};
+    return document.toJS({ maxAliasCount: USES_MAX }) ?? {};
   } catch (thrown) {
     throw new NineError("EINVAL", `${file}: ${(thrown as Error).message}`);
   }

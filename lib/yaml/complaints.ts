@@ -10,6 +10,9 @@ export interface Complaint {
   readonly text: string;
 }
 
+/** Explaining and placing a mistake may search the whole text, so only the first ones are reported. */
+export const COMPLAINTS_MAX = 100;
+
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
 
@@ -42,7 +45,7 @@ class Reader {
   constructor(readonly schema: z.ZodType, readonly value: unknown) {}
 
   all(issues: readonly Issue[], base: Path): Found[] {
-    const found = issues.flatMap((issue) => this.#one(issue, base));
+    const found = issues.values().flatMap((issue) => this.#one(issue, base)).take(COMPLAINTS_MAX).toArray();
     const meant = found.filter((one) => one.meant !== undefined);
     // `At:` is one mistake, so the missing `at` and the incomplete map are not reported too.
     const follows = ({ path, isOfWhole }: Found) =>
@@ -58,7 +61,9 @@ class Reader {
     const path = [...base, ...issue.path];
     switch (issue.code) {
       case "unrecognized_keys":
-        return issue.keys.map((key) => this.#unknown(path, key, keysAt(this.schema, path)));
+        return issue.keys.slice(0, COMPLAINTS_MAX).map((key) =>
+          this.#unknown(path, key, keysAt(this.schema, path))
+        );
       case "invalid_union":
         return this.#union(issue, path);
       case "invalid_key":
@@ -81,7 +86,9 @@ class Reader {
       )
     );
     const [first = [], ...others] = unknown;
-    const nobodys = first.filter((key) => others.every((keys) => keys.includes(key)));
+    const nobodys = first.slice(0, COMPLAINTS_MAX).filter((key) =>
+      others.every((keys) => keys.includes(key))
+    );
     const keys = keysAt(this.schema, path);
     const wrong = nobodys.map((key) => this.#unknown(path, key, keys, message));
     if (wrong.length > 0) return wrong;
@@ -101,8 +108,8 @@ class Reader {
   }
 
   #unknown(path: Path, key: string, known: readonly string[], otherwise?: string): Found {
-    const present = Object.keys(this.#at(path) as object);
-    const meant = closestWord(key, known.filter((one) => !present.includes(one)));
+    const map = this.#at(path) as object;
+    const meant = closestWord(key, known.filter((one) => !Object.hasOwn(map, one)));
     const advice = meant !== undefined
       ? `did you mean ${meant}?`
       : otherwise ?? (known.length > 0 ? `the keys are ${known.join(", ")}` : "no keys are known here");

@@ -3,6 +3,6 @@
  *
  * @module
  */
-export { checkedYaml } from "./checked.ts";
+export { type Checked, checkedYaml } from "./checked.ts";
 export { yamlText } from "./text.ts";
 export { replaceScalars } from "./replace_scalars.ts";

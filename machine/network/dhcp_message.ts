@@ -124,14 +124,18 @@ export function decodeReply(bytes: Buffer, mac: Uint8Array): Reply | undefined {
 
 /** An option that comes several times is one long value (RFC 3396). One that is cut off is dropped. */
 function readOptions(area: Buffer, options: Map<number, Buffer>): void {
+  const parts = new Map<number, Buffer[]>();
   for (let at = 0; at + 1 < area.length && area[at] !== OPTION.end;) {
     const code = area[at++];
     if (code === OPTION.pad) continue;
     const end = at + 1 + area[at];
-    if (end > area.length) return;
-    options.set(code, Buffer.concat([options.get(code) ?? Buffer.alloc(0), area.subarray(at + 1, end)]));
+    if (end > area.length) break;
+    parts.getOrInsertComputed(code, () => [options.get(code) ?? Buffer.alloc(0)]).push(
+      area.subarray(at + 1, end),
+    );
     at = end;
   }
+  for (const [code, values] of parts) options.set(code, Buffer.concat(values));
 }
 
 export function addressBytes(address: string): number[] {

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { on, once } from "node:events";
+import { NineError } from "../../os/mod.ts";
 import type { LeasingRouter } from "./lease.ts";
 import type { Endpoint } from "./messages.ts";
 
@@ -75,15 +76,24 @@ async function request(
     send();
     for await (const message of on(socket, "message", { signal: AbortSignal.timeout(REPLY_MS) })) {
       const [reply, from] = message as [Buffer, { address: string }];
-      if (from.address !== router || reply[0] !== VERSION || reply[1] !== (REPLY | opcode)) continue;
-      if (reply[3] !== 0) throw new Error(`PCP result code ${reply[3]}`);
-      const isOurs = opcode !== MAP || NONCE.equals(reply.subarray(HEAD_BYTES, HEAD_BYTES + NONCE.length));
-      if (isOurs && reply.length >= packet.length) return reply.subarray(HEAD_BYTES);
+      const answer = from.address === router && replyBody(packet, reply);
+      if (answer) return answer;
     }
     throw new Error("No reply by PCP");
   } finally {
     socket.close();
   }
+}
+
+/** Undefined for a packet that does not answer the request. Throws the router's refusal. */
+export function replyBody(request: Buffer, reply: Buffer): Buffer | undefined {
+  if (reply.length < HEAD_BYTES || reply[0] !== VERSION || reply[1] !== (REPLY | request[1])) {
+    return undefined;
+  }
+  if (reply[3] !== 0) throw new NineError("EPROTO", `PCP result code ${reply[3]}`);
+  const nonceOf = (packet: Buffer) => packet.subarray(HEAD_BYTES, HEAD_BYTES + NONCE.length);
+  const isOurs = request[1] !== MAP || nonceOf(request).equals(nonceOf(reply));
+  return isOurs && reply.length >= request.length ? reply.subarray(HEAD_BYTES) : undefined;
 }
 
 function asIPv6(host: string): Buffer {

@@ -30,7 +30,7 @@ const WORD_SIGN = /[\p{L}\p{N}\p{M}\p{Co}]/u;
 export function parseTerms(words: string): Term[] {
   const terms = [...asTyped(words.toWellFormed()).matchAll(/"([^"]*)"?(\*?)|[^\s"]+/g)]
     .map(([all, phrase]) => ({
-      text: (phrase ?? all.replace(/\*+$/, "")).replace(/\p{Cc}/gu, " "),
+      text: (phrase ?? all.replace(/(?<!\*)\*+$/, "")).replace(/\p{Cc}/gu, " "),
       isPrefix: all.endsWith("*"),
     }))
     .filter(({ text }) => WORD_SIGN.test(text));

@@ -103,7 +103,7 @@ export function decode(type: number, payload: Uint8Array): Operation {
         offset: from.integer(),
         spool: from.integer(),
         position: from.integer(),
-        table: from.bytes()!,
+        table: tableOf(from),
       };
     case RECORD_TYPES.link:
       return {
@@ -170,6 +170,12 @@ export function decode(type: number, payload: Uint8Array): Operation {
       return { kind: "receive", by, time };
   }
   throw new NineError("EIO", `A record of type ${type}, which this version does not support`);
+}
+
+function tableOf(from: Unpacker): Uint8Array {
+  const table = from.bytes();
+  if (table === null) throw new NineError("EIO", "A record of chunks has no table");
+  return table;
 }
 
 function integersOf(from: Unpacker): number[] {

@@ -135,7 +135,11 @@ export class Unpacker {
       for (; i < length && this.source[at + i] < 0x80; i++) codes[i] = this.source[at + i];
       if (i === length) return String.fromCharCode.apply(null, codes);
     }
-    return fromUtf8.decode(this.source.subarray(at, at + length));
+    try {
+      return fromUtf8.decode(this.source.subarray(at, at + length));
+    } catch {
+      throw new NineError("EIO", `A record has a text at ${at} that is not UTF-8`);
+    }
   }
 
   /** A view of the source. */

@@ -28,7 +28,7 @@ export function parsePipeline(text: string, { paths = false }: { readonly paths?
   return parts.map((part, i) => {
     // Blanks on both sides of a comma are layout: `grep:a , wc` looks for "a".
     const isSpaced = /^\s/.test(parts[i + 1] ?? "") && !/[:=]$/.test(part.trimEnd());
-    const [written, ...args] = split(isSpaced ? part.trimEnd() : part.replace(LINE_END, ""), ":");
+    const [written, ...args] = split(isSpaced ? part.trimEnd() : withoutLineEnd(part), ":");
     const name = written.trim();
     if (args.length > ARGS_MAX) {
       throw new NineError("EINVAL", `${args.length} arguments for ${name}; the limit is ${ARGS_MAX}`);
@@ -69,7 +69,10 @@ export function withCommaHint(thrown: unknown, stages: readonly Stage[], index: 
 }
 
 /** As YAML leaves it behind a text of several lines. Blanks alone may belong to an argument. */
-const LINE_END = /[ \t]*[\r\n]\s*$/;
+function withoutLineEnd(part: string): string {
+  const kept = part.trimEnd();
+  return kept + part.slice(kept.length).replace(/(?<![ \t])[ \t]*[\r\n]\s*$/, "");
+}
 
 /** The text that `parsePipeline` reads as these stages. */
 export function formatPipeline(stages: readonly Stage[]): string {

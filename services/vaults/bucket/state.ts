@@ -57,10 +57,10 @@ function unpack(bytes: Uint8Array): State | undefined {
   } catch {
     return undefined;
   }
-  if (json?.format > FORMAT) {
+  if (typeof json?.format === "number" && json.format > FORMAT) {
     throw new NineError(
       "EPROTO",
-      `The bucket has format ${Number(json.format)}, and this program reads ${FORMAT}: upgrade lux9`,
+      `The bucket has format ${json.format}, and this program reads ${FORMAT}: upgrade lux9`,
     );
   }
   const [fields, head] = [FIELDS.safeParse(json).data, bytes.slice(end)];

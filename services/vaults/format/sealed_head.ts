@@ -39,10 +39,10 @@ export async function openHead(
     return;
   }
   const value = await Promise.try(() => JSON.parse(json)).catch(() => undefined);
-  if (value?.format > FORMAT) {
+  if (typeof value?.format === "number" && value.format > FORMAT) {
     throw new NineError(
       "EPROTO",
-      `The vault has format ${Number(value.format)}, and this program reads ${FORMAT}: upgrade lux9`,
+      `The vault has format ${value.format}, and this program reads ${FORMAT}: upgrade lux9`,
     );
   }
   const head = HEAD_SCHEMA.safeParse(value).data;

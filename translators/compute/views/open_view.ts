@@ -118,7 +118,7 @@ export class OpenView {
         (path) => `your text is in ${path}`,
         (failure) => `your text could not be kept: ${reasonOf(failure)}`,
       );
-      const reason = reasonOf(thrown).replace(/[.\s]+$/, "");
+      const reason = reasonOf(thrown).replace(/(?<![.\s])[.\s]+$/, "");
       this.#refusal = new NineError(
         errnoOf(thrown),
         `Not saved. ${reason}. The source was left as it is, and ${kept}`,

@@ -58,7 +58,9 @@ function originalName(name: string): string {
 
 function parseRule(line: string): Rule[] {
   let end = line.length;
-  while (line[end - 1] === " " && line[end - 2] !== "\\") end--;
+  while (line[end - 1] === " ") end--;
+  // An odd number of backslashes escapes the first blank.
+  if (end < line.length && /(?<!\\)(\\\\)*\\$/.test(line.slice(0, end))) end++;
   if (end === 0 || line.startsWith("#")) return [];
   const isNegated = line.startsWith("!");
   const isForDirectories = line[end - 1] === "/";

@@ -1,0 +1,99 @@
+/** Each limit takes an input that reaches it, and refuses one that is just above it. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { parseXml } from "../../../faces/webdav/xml.ts";
+import { readParcel } from "../../../mesh/net/parcels.ts";
+import { UNREAD_BYTES_MAX } from "../../../mesh/resumable/resumable_stream.ts";
+import { NineError } from "../../../os/mod.ts";
+import { textsOf } from "../../../services/vaults/bucket/replies.ts";
+import { LIST } from "../../../translators/listing/mod.ts";
+import { parsePipeline } from "../../../translators/pipeline/mod.ts";
+import { runModule } from "./modules.ts";
+import { frame, PARSERS, resumed, sender } from "./parsers.ts";
+
+const KIB = 1024;
+const run = (name: string, text: string) => PARSERS[name].run(Buffer.from(text));
+const padded = (name: string) => (count: number) =>
+  run(name, `${PARSERS[name].samples[0]}#`.padEnd(count, "x"));
+const list = (item: string, count: number) => `[${Array(count).fill(item)}]`;
+const nested = (count: number, open = "[", close = "]") => open.repeat(count) + close.repeat(count);
+
+const LIMITS: readonly (readonly [name: string, limit: number, read: (count: number) => unknown])[] = [
+  ["bytes of lux9.yaml", KIB * KIB, padded("lux9.yaml")],
+  ["bytes of fleet.yaml", KIB * KIB, padded("fleet.yaml")],
+  ["hosts of fleet.yaml", 1000, (n) => run("fleet.yaml", `hosts: ${list("{host: a}", n)}`)],
+  ["bytes of a policy", 256 * KIB, padded("policies")],
+  ["rules of a policy", 2000, (n) => run("policies", `rules: ${list("{deny: write, who: a, path: /a}", n)}`)],
+  ["bytes of a recipe", 32 * KIB, padded("recipes")],
+  ["sources of a recipe", 1000, (n) => run("recipes", `pipe: wc\nfrom: ${list("a", n)}`)],
+  ["stages of a pipeline", 16, (n) => run("pipelines", Array(n).fill("wc").join())],
+  ["arguments of a stage", 64, (n) => run("pipelines", `wc${":a".repeat(n)}`)],
+  ["levels of WebDAV's XML", 32, (n) => parseXml(Buffer.from(nested(n, "<a>", "</a>")))],
+  ["elements of WebDAV's XML", 2000, (n) => parseXml(Buffer.from(`<a>${"<b/>".repeat(n - 1)}</a>`))],
+  ["lists of an If header", 256, (n) => run("If headers", "(<a>)".repeat(n))],
+  ["levels of the view json", 128, (n) => runModule("json", Buffer.from(nested(n)), [], LIST)],
+  ["levels of yaml2json", 127, (n) => runModule("yaml2json", Buffer.from(nested(n)))],
+  [
+    "bytes of a punch",
+    8 * KIB,
+    (n) => readParcel(sender(Buffer.concat([Buffer.of(n, n >> 8, 0, 0)], 4 + n), KIB), 8 * KIB),
+  ],
+];
+
+for (const [name, limit, read] of LIMITS) {
+  Deno.test(`the limit of ${limit} ${name} is named in the refusal`, async () => {
+    await read(limit);
+    await assert.rejects(Promise.try(read, limit + 1), {
+      name: "NineError",
+      message: new RegExp(`\\b${limit}\\b`),
+    });
+  });
+}
+
+Deno.test("the limits for other machines' messages are exact", async () => {
+  for (const over of [0, 1]) {
+    assert.equal(!textsOf(Buffer.from(nested(8 + over, "<a>", "</a>"))), over > 0);
+    assert.equal(!textsOf(Buffer.from(`<a>${"x".repeat(2 * KIB * KIB - 7 + over)}</a>`)), over > 0);
+    const offer = `{"port":1,"addresses":${list('{"host":"::2","port":1}', 12 + over)}}`;
+    assert.equal(await Promise.try(run, "offers of a punch", offer).then(() => 0, () => 1), over);
+    const count = UNREAD_BYTES_MAX + over;
+    const data = await resumed(Buffer.concat([frame(0, 0, count), Buffer.alloc(count)]), Infinity);
+    assert.equal(data.length < count, over > 0);
+  }
+});
+
+Deno.test("YAML that would multiply the work is refused in few words", () => {
+  const doubling = Array.from({ length: 40 }, (_, i) => `&a${i + 1} [*a${i}, *a${i}]`);
+  for (
+    const [value, reason] of [
+      [`\n${"- ".repeat(10_000)}a\nb: c`, /nested too deeply/],
+      [nested(40, "{", "}"), /a key must be a text/],
+      [`[&a [], &b ${list("*a", 2000)}, ${list("*b", 2000)}]`, /too many aliases/],
+      [`[&a0 [], ${doubling}]`, /too many aliases/],
+      ["&a [*a]", /within its own anchor/],
+      ["{a: 1, 'a': 2}", /:1:14: Map keys must be unique/],
+      ["]".repeat(2000), /Unexpected/],
+      [Array.from({ length: 2000 }, (_, i) => `\nk${i}: 1`).join(""), /unknown key/],
+    ] as const
+  ) {
+    assert.throws(
+      () => run("recipes", `from: ${value}`),
+      (thrown) =>
+        thrown instanceof NineError && reason.test(thrown.message) &&
+        thrown.message.split("\n").length <= 100,
+    );
+  }
+});
+
+Deno.test("a million unclosed brackets, quotes or blanks are ordinary characters", () => {
+  for (const sign of ["[", '\\"', "\t"]) {
+    assert.equal(parsePipeline(`grep:${sign.repeat(1e6)}a,wc`).length, 2);
+  }
+});
+
+Deno.test("views refuse deep nesting without a trap", () => {
+  const deep = nested(100_000);
+  assert.throws(() => runModule("toml2json", Buffer.from(`a = ${deep}`)), NineError);
+  assert.throws(() => runModule("yaml2json", Buffer.from(deep)), NineError);
+  assert.throws(() => runModule("json", Buffer.from(deep), [], LIST), NineError);
+});

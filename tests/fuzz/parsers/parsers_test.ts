@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { NineError } from "../../../os/mod.ts";
+import { mutations, SEED } from "./inputs.ts";
+import { MODULES } from "./modules.ts";
+import { PARSERS } from "./parsers.ts";
+
+for (const [name, { samples, run }] of Object.entries({ ...PARSERS, ...MODULES })) {
+  Deno.test(`${name}: a mutated input is read or refused`, async () => {
+    let read = 0;
+    for (const input of mutations(samples, 300)) {
+      try {
+        await run(input);
+        read++;
+      } catch (cause) {
+        if (cause instanceof NineError) continue;
+        throw new Error(`Seed ${SEED}: ${JSON.stringify(input.toString("latin1"))}`, { cause });
+      }
+    }
+    assert.ok(read > 0, "all inputs were refused, so the samples are not valid");
+  });
+}
