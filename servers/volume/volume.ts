@@ -257,7 +257,10 @@ export function volume(
     },
 
     statfs({ inode }, { user }) {
-      const { bytes, free } = store.space();
+      const local = store.space();
+      // Programs ask before a large copy, and the vault's room is unknown.
+      const elsewhere = store.cache?.isBounded && local.free > 0 ? 2 ** 50 : 0;
+      const [bytes, free] = [local.bytes + elsewhere, local.free + elsewhere];
       const blocks = Math.floor(bytes / 4096);
       const bfree = Math.floor(free / 4096);
       const disk = { ...plainStatfs(), blocks, bfree, bavail: bfree, files: 2 ** 32, ffree: 2 ** 32 };

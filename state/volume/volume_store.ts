@@ -184,6 +184,7 @@ export class VolumeStore {
     this.cache = new ContentCache({
       ...{ state, packs: this.#packs, questions: this.#questions },
       packBytes: () => packBytes(folder),
+      freeBytes: () => space.left().free,
       compact: () => this.#collections.compact(),
       onDue: async () => await options.onCacheDue?.(),
     });

@@ -17,11 +17,11 @@ Deno.test("a volume of four times the disk", async (t) => {
   await mustRun("mount", ["-t", "tmpfs", "-o", "size=500000000,mode=700", "tmpfs", `${root}/disk`]);
   stack.defer(async () => void await mustRun("umount", ["-l", `${root}/disk`]));
   await Deno.writeTextFile(`${root}/key`, await newPaperKey());
-  const home = `${root}/disk/home`;
+  const home = `${root}/disk/lux9`;
   const env = {
     AWS_ACCESS_KEY_ID: KEYS.id,
     AWS_SECRET_ACCESS_KEY: KEYS.secret,
-    LUX9_HOME: home,
+    XDG_DATA_HOME: `${root}/disk`,
     lux9: LAUNCHER,
     root,
   };
@@ -54,5 +54,6 @@ Deno.test("a volume of four times the disk", async (t) => {
     "$lux9" put film /data/film; "$lux9" put -r photos /data/photos
     ${compare}
     "$lux9" vault sync; "$lux9" vault check --key key`);
-  await inNewHome(`"$lux9" vault restore ${bucket} --cache 300MB; ${compare}`);
+  // A bound above the disk's size must not fill it.
+  await inNewHome(`"$lux9" vault restore ${bucket} --cache 20GB; ${compare}`);
 });

@@ -12,6 +12,11 @@ const MARGIN = 1 / 8;
 const ROUND_BYTES_MIN = 64 * 1024 * 1024;
 /** After this many rounds that free nothing, the oldest contents no longer hold up the others. */
 const FRUITLESS_MAX = 6;
+
+/** Whatever its bound, the cache takes at most this part of the room that the disk has for it. */
+const DISK_PART = 3 / 4;
+const DISK_BYTES_MIN = 4 * 1024 * 1024;
+const DISK_MS = 500;
 const AHEAD_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The place that has the contents which leave: a vault that answers for each chunk, or a whole copy as of a record. */
@@ -35,6 +40,7 @@ export interface ContentCacheOptions {
   readonly state: StateWorker;
   /** The size of all packs. */
   packBytes(): number;
+  freeBytes(): number;
   /** Frees the space of evicted chunks. False if a reader of the packs prevents that. */
   compact(): Promise<boolean>;
   /** Asks for a call of `evict`, and resolves after it. */
@@ -56,6 +62,7 @@ export class ContentCache {
   /** The last bytes came by a fetch. */
   #isReading = false;
   #fruitless = 0;
+  #disk = { bytes: 0, untilMs: -Infinity };
   #due: Promise<void> | undefined;
   #addedSinceDue = Infinity;
   #room: PromiseWithResolvers<void> | undefined;
@@ -82,7 +89,8 @@ export class ContentCache {
   }
 
   get isFull(): boolean {
-    return this.bytes > this.#bytesMax;
+    // While nothing can leave, a disk that is smaller than the bound fills up like any other.
+    return this.bytes > (this.troubles.eviction && this.#settings.bytesMax || this.#bytesMax);
   }
 
   get isDue(): boolean {
@@ -126,6 +134,7 @@ export class ContentCache {
 
   /** A reader waits for an eviction, but never for an upload. */
   async roomToFetch(signal: AbortSignal): Promise<void> {
+    if (this.isFull && this.#options.freeBytes() < DISK_BYTES_MIN) this.#askForEviction();
     if (this.#due && this.isFull) await orAborted(this.#due, signal);
   }
 
@@ -172,7 +181,15 @@ export class ContentCache {
   }
 
   get #bytesMax(): number {
-    return this.#settings.bytesMax ?? Infinity;
+    const { bytesMax } = this.#settings;
+    if (bytesMax === undefined) return Infinity;
+    if (performance.now() > this.#disk.untilMs) {
+      this.#disk = {
+        bytes: Math.max(DISK_BYTES_MIN, (this.bytes + this.#options.freeBytes()) * DISK_PART),
+        untilMs: performance.now() + DISK_MS,
+      };
+    }
+    return Math.min(bytesMax, this.#disk.bytes);
   }
 
   async #evictSome(elsewhere: Elsewhere): Promise<void> {

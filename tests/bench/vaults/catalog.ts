@@ -23,7 +23,7 @@ export async function measureCatalog(root: string, scale: number): Promise<void>
         "head -c 50MB /dev/urandom > file; lux9 put file /data/file; lux9 vault sync; lux9 cat /data/file | cmp - file",
       ]
     ) {
-      const sec = await timed(root, script, { LUX9_HOME: home });
+      const sec = await timed(root, script, { home });
       console.log(
         `${title}, ${script === first ? "first update" : "50 MB written and read"}: ${
           sec.toFixed(1)

@@ -8,7 +8,7 @@ export async function timed(root: string, script: string, env: Record<string, st
     "-euo",
     "pipefail",
     "-c",
-    `cd "$0"; lux9() { "$LAUNCHER" "$@"; }; ${script}`,
+    `cd "$0"; lux9() { "$LAUNCHER" "$@" --home "$home"; }; ${script}`,
     root,
   ], { env: { ...env, LAUNCHER }, timeoutMs: 1_800_000 });
   if (code !== 0) throw new Error(`${script}: ${stdout}${stderr}`);

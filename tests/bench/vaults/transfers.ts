@@ -73,7 +73,7 @@ async function oneRound(
   async function inNewHome(...scripts: string[]): Promise<number[]> {
     await using node = await TestNode.start({ data: "volume" });
     const times = [];
-    for (const script of scripts) times.push(await timed(root, script, { ...env, LUX9_HOME: node.home }));
+    for (const script of scripts) times.push(await timed(root, script, { ...env, home: node.home }));
     return times;
   }
   const check = "diff -r files back/files; rm -r back";
