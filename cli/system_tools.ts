@@ -1,3 +1,4 @@
+import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { statIfThere } from "../os/mod.ts";
 import { temporaryFolder } from "./machine_paths.ts";
@@ -26,9 +27,23 @@ export interface Outcome {
   readonly text: string;
 }
 
+/** Deno starts no child in a folder that this user cannot walk to, as after `sudo -u`. For children that get absolute paths. */
+export function childFolder(): string | undefined {
+  try {
+    accessSync(Deno.cwd(), constants.X_OK);
+    return undefined;
+  } catch {
+    return "/";
+  }
+}
+
 /** Runs a tool to its end. */
 export async function run(tool: string, args: readonly string[]): Promise<Outcome> {
-  const { code, stdout, stderr } = await new Deno.Command(tool, { args: [...args], stdin: "null" })
+  const { code, stdout, stderr } = await new Deno.Command(tool, {
+    args: [...args],
+    cwd: childFolder(),
+    stdin: "null",
+  })
     .output();
   const decoder = new TextDecoder();
   return { code, text: `${decoder.decode(stdout)}${decoder.decode(stderr)}`.trim() };

@@ -11,6 +11,7 @@ import { note, print } from "../output.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { startUnit } from "./start_unit.ts";
 import { reach } from "../reach.ts";
+import { childFolder } from "../system_tools.ts";
 import { printPhoneLink } from "./phone.ts";
 import type { Wishes } from "./questions.ts";
 import { shortPath } from "./short_path.ts";
@@ -192,6 +193,7 @@ async function lux9(
 ): Promise<string> {
   const child = new Deno.Command("/bin/sh", {
     args: [LAUNCHER, ...words, "--home", home],
+    cwd: childFolder(),
     stdin: input === undefined ? "null" : "piped",
     stdout: "piped",
   }).spawn();

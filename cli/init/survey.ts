@@ -12,6 +12,7 @@ import { roomAt } from "../../state/disk/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
 import { reach } from "../reach.ts";
+import { awaitNode, stateOf } from "./start_unit.ts";
 import { lingers, type Unit, unitFor } from "./unit.ts";
 
 /** The machine and the home, as `lux9 init` finds them. */
@@ -46,6 +47,9 @@ const USER_FOLDERS = { DOCUMENTS: "Documents", PICTURES: "Pictures", MUSIC: "Mus
 export async function survey(home: string, next?: string): Promise<Survey> {
   const yaml = textOf(join(home, "lux9.yaml"));
   const config = parseConfig(next ?? yaml, join(home, "lux9.yaml"), SERVICE_KEYS);
+  const unit = await unitFor(home);
+  // After a boot or an installation, a step without the node would take the home from it.
+  if (unit?.isEnabled && await stateOf(unit) === "active") await awaitNode(home, unit);
   await using tree = await reach({ home }).catch(() => undefined);
   const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
   // Applying the plan would bring those edits along, unseen.
@@ -57,7 +61,7 @@ export async function survey(home: string, next?: string): Promise<Survey> {
     ...config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : []),
     ...synced.map(({ folder }) => folder),
   ].map((folder) => resolve(home, withUserFolder(folder)));
-  const [standing, unit] = [await standingIn(home, tree), await unitFor(home)];
+  const standing = await standingIn(home, tree);
   let above = home;
   while (!exists(above)) above = dirname(above);
   return {

@@ -7,6 +7,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { MOUNTS } from "../scenarios/privileges.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
+import { scriptShell } from "./script_shell.ts";
 
 const lacking = ["sshd", "ssh", "ip", "ansible-playbook"].find((program) => !which(program));
 const missing = lacking ? `needs ${lacking}` : [MOUNTS, WASMTIME].find((one) => !one.isThere())?.reason;
@@ -14,25 +15,9 @@ const page = (path: string) => Deno.readTextFileSync(`${ROOT}/docs/${path}`);
 
 interopTest("a fleet", missing, (t) =>
   inFolder(async (folder) => {
-    const hosts = new Deno.Command(which("unshare")!, {
-      args: [
-        "--net",
-        "--pid",
-        "--kill-child",
-        "--mount-proc",
-        "/bin/sh",
-        `${ROOT}/tests/install/hosts.sh`,
-        folder,
-        ROOT,
-      ],
-      ...{ clearEnv: true, env: { LC_ALL: "C.UTF-8" }, stdin: "piped", stdout: "piped" },
-    }).spawn();
-    const [scripts, codes] = [hosts.stdin.getWriter(), hosts.stdout.getReader()];
+    await using hosts = scriptShell("hosts.sh", folder);
     async function shows(script: string, expected: string, code = 0): Promise<void> {
-      Deno.writeTextFileSync(`${folder}/script`, `${script}\n`);
-      await scripts.write(new TextEncoder().encode("script\n"));
-      const exit = parseInt(new TextDecoder().decode((await codes.read()).value));
-      const printed = Deno.readTextFileSync(`${folder}/script.out`);
+      const { exit, printed } = await hosts.run(script);
       assert.ok(exit === code && matches(expected, printed), `${script}\nexits with ${exit}:\n${printed}`);
     }
 
@@ -85,7 +70,4 @@ interopTest("a fleet", missing, (t) =>
       ));
     await t.step("unshare removes the declaration", () =>
       shows("lux9 unshare notes; ! grep nas .local/share/lux9/lux9.yaml", "…"));
-    await scripts.close();
-    await codes.cancel();
-    await hosts.status;
   }));
