@@ -270,7 +270,7 @@ export class Backup {
       vault.close();
       throw thrown;
     }
-    return { vault, store, job: { secrets, work: this.work } };
+    return { vault, store, job: { secrets, work: this.work }, spare: this.host.spare };
   }
 
   /** The first one signs. */
@@ -352,6 +352,8 @@ export class Backup {
       [this.#applied, this.#seq] = [store.index.applied, store.index.seq];
       await runJob("update", job, {
         ...{ store: vault, signal, exchange: () => store.exchange() },
+        spare: this.host.spare,
+        isFollowed: () => !job.volume.isWhole || this.#isClaiming,
         pass: passFrom(store, signal),
         remember: async (memory) => {
           await this.save({ memory, incarnation: job.volume.incarnation });

@@ -10,3 +10,5 @@ export { volumeHost } from "../mesh/volume_host.ts";
 export { Buckets } from "./buckets.ts";
 
 export type { BoundPlan } from "./cache/caches.ts";
+
+export { SpareWorker } from "./job/mod.ts";

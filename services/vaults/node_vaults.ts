@@ -177,6 +177,7 @@ export class NodeVaults {
     this.#stop.abort(new NineError("EINTR", "The node stops"));
     await this.#turn.idle;
     await Promise.all([this.restores.idle, ...this.#active.map((backup) => backup.stop(true))]);
+    this.host.spare.end();
     await this.host.buckets.released;
   }
 

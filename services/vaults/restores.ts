@@ -79,7 +79,18 @@ export class Restores {
     const rows: RestoreRow[] = [];
     const found = new Map<string, Described>();
     for (const folder of folders) {
-      await this.#with(place, folder, signal, (store) => runJob("describe", { paperKey }, { store, signal }))
+      await this.#with(
+        place,
+        folder,
+        signal,
+        (store) =>
+          runJob("describe", { paperKey }, {
+            store,
+            signal,
+            spare: this.host.spare,
+            isFollowed: () => !request.isPreview,
+          }),
+      )
         .then(
           (described) => described && found.set(folder, described),
           (thrown) => rows.push({ volume: folder, vault, problems: [reasonOf(thrown)] }),
@@ -223,6 +234,7 @@ export class Restores {
       return runJob("restore", job, {
         store,
         signal,
+        spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
       });
     });

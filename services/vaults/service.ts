@@ -32,12 +32,13 @@ export const vaults = declareService({
     const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
     const loaded = new AtFirstUse(async () => {
-      const { Buckets, NodeVaults, volumeHost } = await loadVaults();
+      const { Buckets, NodeVaults, SpareWorker, volumeHost } = await loadVaults();
       return await NodeVaults.open({
         folder,
         onTrouble,
         volumes: volumeHost(node, needs.volumes),
         buckets: new Buckets(`${folder}/buckets`),
+        spare: new SpareWorker(),
         isAttested: needs.mesh.isAttested,
 
         isLasting: node.launch?.onlySocket === undefined,

@@ -2,6 +2,7 @@ import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { MeshVolume, VolumeHost } from "../../mesh/volumes/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import type { Buckets } from "./buckets.ts";
+import type { SpareWorker } from "./job/mod.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {
@@ -9,6 +10,7 @@ export interface VaultsHost {
   readonly folder: string;
   readonly volumes: VolumeHost;
   readonly buckets: Buckets;
+  readonly spare: SpareWorker;
   /** False for a node that runs for one command, which does nothing unasked. */
   readonly isLasting: boolean;
   mesh(): RunningMesh | undefined;

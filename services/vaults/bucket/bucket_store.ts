@@ -12,6 +12,7 @@ import {
 import { Lease } from "./lease.ts";
 import type { S3 } from "./s3.ts";
 import { type Found, packState, readState } from "./state.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 const UPLOADS_MAX = 4;
 const DELETES_MAX = 8;
@@ -153,9 +154,10 @@ export class BucketStore implements VaultStore {
 
   async #upload(name: string, bytes: Uint8Array): Promise<void> {
     while (this.#uploads.size >= UPLOADS_MAX) await Promise.race(this.#uploads.values());
-    const upload = this.s3.put(this.#pathOf(keyOf(name)), bytes, this.#signal).then(() =>
-      this.#uploads.delete(name)
-    );
+    const upload = this.s3.put(this.#pathOf(keyOf(name)), bytes, this.#signal).then(() => {
+      this.#uploads.delete(name);
+      freeNow(bytes);
+    });
     upload.catch(() => {});
     this.#uploads.set(name, upload);
     this.#unnamed.add(name);

@@ -6,6 +6,7 @@ import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 import { type BucketSettings, OBJECT_BYTES_MAX } from "../store/mod.ts";
 import { failureOf, isTransient, type Reply, replyOf, textsOf, XML_BYTES_MAX } from "./replies.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 const TRIES = 6;
 const RETRY = { firstMs: 200, lastMs: 5000 };
@@ -175,6 +176,7 @@ export class S3 {
       break;
     }
     const reply = replyOf(response, concatenate(parts));
+    parts.forEach(freeNow);
     const region = response.ok
       ? undefined
       : response.headers.get("x-amz-bucket-region") ?? reply.field("Region");

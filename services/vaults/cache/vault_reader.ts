@@ -1,7 +1,7 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { type Known, type ReadJob, runJob } from "../job/mod.ts";
+import { type Known, type ReadJob, runJob, type SpareWorker } from "../job/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 
 const IDLE_MS = 30_000;
@@ -12,7 +12,9 @@ const FAILED_MS = 2000;
 export interface VaultReaderOptions {
   readonly signal: AbortSignal;
   /** The vault, ready to be read. */
-  open(signal: AbortSignal): Promise<{ vault: VaultStore; store: VolumeStore; job: ReadJob }>;
+  open(
+    signal: AbortSignal,
+  ): Promise<{ vault: VaultStore; store: VolumeStore; job: ReadJob; spare: SpareWorker }>;
   known(store: VolumeStore): Known;
 }
 
@@ -98,11 +100,11 @@ export class VaultReader {
 
   async #serve(run: Run): Promise<void> {
     const { signal, open, known } = this.options;
-    const { vault, store, job } = await open(signal);
+    const { vault, store, job, spare } = await open(signal);
     const refuse = () => Promise.reject(new NineError("EROFS", "The vault is open for reading"));
     try {
       await runJob("read", job, {
-        ...{ signal, exchange: () => store.exchange(), known: () => Promise.resolve(known(store)) },
+        ...{ signal, spare, exchange: () => store.exchange(), known: () => Promise.resolve(known(store)) },
         store: {
           ...{ list: (group) => vault.list(group), put: refuse, remove: refuse },
           get: (name) => (run.reads++, run.idle.refresh(), vault.get(name).finally(() => run.reads--)),

@@ -1,4 +1,4 @@
-import { chunkSum, type IdOf, isSameId, List, type Packs } from "../../../state/chunks/mod.ts";
+import { CHUNK_MAX, chunkSum, type IdOf, isSameId, List, type Packs } from "../../../state/chunks/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { type Claim, type Head, LACKING_MAX } from "../head/mod.ts";
 import type { LiveChunk, LiveChunks } from "./live_chunks.ts";
@@ -35,6 +35,7 @@ export class CheckpointChunks {
   readonly #irreplaceable = new Set<string>();
   /** A list cannot be read, so any pack may have its chunks. */
   #isUncertain = false;
+  readonly #scratch = new Uint8Array(CHUNK_MAX);
 
   constructor(options: CheckpointChunksOptions) {
     this.#options = options;
@@ -152,10 +153,11 @@ export class CheckpointChunks {
     return bytes && isSameId(this.#options.idOf(bytes), id) ? bytes.slice() : undefined;
   }
 
+  /** The bytes are valid until the next call. */
   #local(chunk: LiveChunk | undefined): Uint8Array | undefined {
     if (!chunk?.pack) return undefined;
     const { packs, idOf, pass } = this.#options;
-    const bytes = new Uint8Array(chunk.length);
+    const bytes = this.#scratch.subarray(0, chunk.length);
     try {
       packs.read(chunk.pack, chunk.offset!, bytes);
     } catch {

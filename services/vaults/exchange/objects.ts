@@ -35,7 +35,7 @@ export class Objects {
 
   /** Undefined if it is damaged. */
   async read(ref: Ref): Promise<Uint8Array | undefined> {
-    return (await this.#fetch(ref))?.bytes;
+    return (await this.#fetch(ref, true))?.bytes;
   }
 
   /** Throws Damaged, which names the object by `what`. */
@@ -47,9 +47,9 @@ export class Objects {
 
   async readCached(ref: Ref): Promise<Uint8Array | undefined> {
     const cached = this.cache && await unless(["ENOENT"], Deno.readFile(`${this.cache}/${ref.name}`));
-    const bytes = cached && unseal(ref, cached);
+    const bytes = cached && unseal(ref, cached, cached);
     if (bytes) return bytes;
-    const fetched = await this.#fetch(ref);
+    const fetched = await this.#fetch(ref, false);
     if (fetched) await this.#keep(ref, fetched.sealed);
     return fetched?.bytes;
   }
@@ -82,10 +82,10 @@ export class Objects {
     return parts.length === 0 ? undefined : `In the vault, ${parts.join(" and ")}`;
   }
 
-  async #fetch(ref: Ref): Promise<{ bytes: Uint8Array; sealed: Uint8Array } | undefined> {
+  async #fetch(ref: Ref, isInPlace: boolean): Promise<{ bytes: Uint8Array; sealed: Uint8Array } | undefined> {
     if (this.damage.has(ref.name)) return undefined;
     const sealed = await this.store.get(ref.name);
-    const bytes = sealed && unseal(ref, sealed);
+    const bytes = sealed && unseal(ref, sealed, isInPlace ? sealed : undefined);
     if (bytes === undefined) {
       return void this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
     }

@@ -1,8 +1,9 @@
 import type { Catalog } from "./catalog.ts";
 import type { NumberedPack } from "./catalog_index.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** How many opened packs stay in memory, and how many of them may be read ahead. */
-const OPEN_MAX = 12;
+const OPEN_MAX = 10;
 const AHEAD_MAX = 4;
 
 /** A link on which a pack takes longer is full, and reading ahead would only delay the pack that a client waits for. */
@@ -17,7 +18,7 @@ export class OpenPacks {
 
   constructor(readonly catalog: Catalog) {}
 
-  /** Undefined if the pack is damaged. */
+  /** Undefined if the pack is damaged. The bytes are valid until the next call. */
   read(pack: NumberedPack): Promise<Uint8Array | undefined> {
     const bytes = this.#fetch(pack);
     if (pack === this.#last) return bytes;
@@ -45,7 +46,11 @@ export class OpenPacks {
     }
     this.#open.delete(pack);
     this.#open.set(pack, bytes);
-    if (this.#open.size > OPEN_MAX) this.#open.delete(this.#open.keys().next().value!);
+    if (this.#open.size > OPEN_MAX) {
+      const [[oldest, unused]] = this.#open;
+      this.#open.delete(oldest);
+      unused.then((bytes) => bytes && freeNow(new Uint8Array(bytes.buffer)), () => {});
+    }
     return bytes;
   }
 }

@@ -70,12 +70,16 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
       isOnDemand ? "on-demand" : "whole",
     );
     const volume = replica.index.meta("volume");
+    const { contentBytes } = replica.index.counts();
     await replica.close();
     if (volume !== opened.head.volume) {
       throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
     }
     if (!isOnDemand) await vault.audit(job.readsAll ? Infinity : 0);
-    const { bytes: verified, problems } = verify(job.into);
+    // Rows and chunks were verified as they arrived. A check also reads them back.
+    const { bytes: verified, problems } = job.readsAll
+      ? verify(job.into)
+      : { bytes: contentBytes, problems: [] };
     const files = fileCountIn(job.into);
     const { bytes, lacking } = isOnDemand
       ? await checkContents(vault, job.into, job.readsAll === true)

@@ -19,6 +19,7 @@ import { Conversation, type Replica } from "./conversation.ts";
 import type { OpenVault } from "./open_vault.ts";
 import { LogWriter, recordsBeyond } from "./record_log.ts";
 import { type Pass, repliesTo, rootsOf, uploadOf } from "./uploads.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 const STATEMENTS_MAX = 256;
 
@@ -127,6 +128,7 @@ class Session {
       const message = unpackMessage(bytes);
       if (message.kind === "probe") return { kind: "apart" };
       await this.#take(message);
+      if (message.kind === "chunks") freeNow(bytes);
     }
     const { ended, next } = talk.told !== undefined && "ended" in talk.told
       ? talk.told
@@ -222,7 +224,7 @@ class Session {
     for (const { id } of chunks.filter(({ bytes }) => bytes === undefined)) {
       // A list that the replica never fetched.
       const bytes = await stored.read(id);
-      if (bytes) await take([{ id, bytes: bytes.slice() }]);
+      if (bytes) await take([{ id, bytes }]);
       else elsewhere.push(id);
     }
     const found = elsewhere.length > 0 ? await this.options.pass?.(elsewhere) : [];

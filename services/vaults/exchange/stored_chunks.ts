@@ -1,5 +1,4 @@
 import { Buffer } from "node:buffer";
-import { concatenate } from "../../../lib/concatenate.ts";
 import { CHUNK_MIN } from "../../../state/chunks/mod.ts";
 import type { Pack } from "../format/mod.ts";
 import type { Catalog, Place } from "./catalog.ts";
@@ -21,8 +20,31 @@ export function idOfKey(key: string): Uint8Array {
 }
 
 /** Chunks that wait to fill a pack. */
-class Waiting extends Map<string, Uint8Array> {
+class Waiting {
+  readonly chunks = new Map<string, { readonly offset: number; readonly length: number }>();
+  buffer = new Uint8Array();
   bytes = 0;
+
+  add(key: string, bytes: Uint8Array): void {
+    if (this.chunks.has(key)) return;
+    const end = this.bytes + bytes.length;
+    if (end > this.buffer.length) {
+      this.buffer = new Uint8Array(this.buffer.buffer.transfer(Math.ceil(end * 1.5)));
+    }
+    this.buffer.set(bytes, this.bytes);
+    this.chunks.set(key, { offset: this.bytes, length: bytes.length });
+    this.bytes = end;
+  }
+
+  get(key: string): Uint8Array | undefined {
+    const place = this.chunks.get(key);
+    return place && this.buffer.slice(place.offset, place.offset + place.length);
+  }
+
+  clear(): void {
+    this.chunks.clear();
+    this.bytes = 0;
+  }
 }
 
 /** The chunks of a volume in a vault: those of the catalog, and new ones. */
@@ -58,7 +80,7 @@ export class StoredChunks {
     return damage.size === 0 ? places : places.filter(({ pack }) => !damage.has(pack.name));
   }
 
-  /** Undefined if the vault lacks it, or its packs are damaged. */
+  /** Undefined if the vault lacks it, or its packs are damaged. The bytes are valid until the next call. */
   async read(id: Uint8Array): Promise<Uint8Array | undefined> {
     for (const { pack, offset, length } of this.placesOf(id)) {
       const bytes = await this.#open.read(pack);
@@ -67,25 +89,26 @@ export class StoredChunks {
     return this.#waiting(id);
   }
 
-  /** Keeps the bytes until `flush`. */
+  /** Keeps a copy of the bytes until `flush`. */
   add(id: Uint8Array, bytes: Uint8Array): void {
     const waiting = bytes.length < CHUNK_MIN || looksLikeList(bytes) ? this.#small : this.#large;
-    // A view would keep the whole message in memory, and small chunks wait for long.
-    waiting.set(keyOf(id), waiting === this.#small ? new Uint8Array(bytes) : bytes).bytes += bytes.length;
+    waiting.add(keyOf(id), bytes);
   }
 
   /** Writes the packs that are full. */
   async flush(): Promise<void> {
     for (const waiting of [this.#small, this.#large]) {
-      if (waiting.bytes >= FULL_BYTES || waiting.size >= CHUNKS_MAX) await this.#write([waiting]);
+      if (waiting.bytes >= FULL_BYTES || waiting.chunks.size >= CHUNKS_MAX) await this.#write(waiting);
     }
     if (this.#fresh.size >= UNLISTED_MAX) await this.#list();
   }
 
   /** Writes all waiting chunks, and lists the new packs in the catalog. */
   async save(): Promise<void> {
-    if (this.#large.bytes > FULL_BYTES / 8) await this.#write([this.#large]);
-    await this.#write([this.#small, this.#large]);
+    if (this.#large.bytes > FULL_BYTES / 8) await this.#write(this.#large);
+    for (const key of this.#large.chunks.keys()) this.#small.add(key, this.#large.get(key)!);
+    this.#large.clear();
+    await this.#write(this.#small);
     await this.#list();
     this.unsavedBytes = 0;
   }
@@ -95,22 +118,14 @@ export class StoredChunks {
     return this.#small.get(key) ?? this.#large.get(key);
   }
 
-  async #write(groups: readonly Waiting[]): Promise<void> {
-    const entries = groups.flatMap((waiting) => [...waiting]);
-    if (entries.length === 0) return;
-    const ref = await this.catalog.objects.write(concatenate(entries.map(([, bytes]) => bytes)));
-    for (const waiting of groups) {
-      waiting.clear();
-      waiting.bytes = 0;
-    }
-    const chunks = entries.map(([id, { length }]) => ({ id, length }));
+  async #write(waiting: Waiting): Promise<void> {
+    if (waiting.chunks.size === 0) return;
+    const ref = await this.catalog.objects.write(waiting.buffer.subarray(0, waiting.bytes));
     const pack = { number: Infinity, name: ref.name, ref };
-    chunks.reduce(
-      (offset, { id, length }) => (this.#fresh.set(id, { pack, offset, length }), offset + length),
-      0,
-    );
+    for (const [key, { offset, length }] of waiting.chunks) this.#fresh.set(key, { pack, offset, length });
     this.unsavedBytes += ref.bytes;
-    this.#unlisted.push({ ref, chunks });
+    this.#unlisted.push({ ref, chunks: Array.from(waiting.chunks, ([id, { length }]) => ({ id, length })) });
+    waiting.clear();
   }
 
   async #list(): Promise<void> {

@@ -3,6 +3,7 @@ import type { SignedRecord } from "../../../state/record/mod.ts";
 import { contentsIn, Fetching, type Message, type Piece } from "../../../state/sync/mod.ts";
 import { unpackPuts } from "../../../state/tree/mod.ts";
 import { keyOf, type StoredChunks } from "./stored_chunks.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 const REPLY_BYTES = 1024 * 1024;
 
@@ -11,11 +12,12 @@ type Chunks = Extract<Message, { kind: "chunks" }>;
 /** Gets chunks that a replica lacks from its peers and its other vaults. */
 export type Pass = (ids: readonly Uint8Array[]) => Promise<readonly (Uint8Array | undefined)[]>;
 
-/** The messages that answer a replica's request for chunks. */
+/** The messages that answer a replica's request for chunks. Each is valid until the next. */
 export async function* repliesTo(
   ids: readonly Uint8Array[],
   read: (id: Uint8Array) => Promise<Uint8Array | undefined>,
 ): AsyncGenerator<Chunks> {
+  const room = new Uint8Array(REPLY_BYTES);
   let [chunks, filled] = [[] as Chunks["chunks"][number][], 0];
   for (const id of ids) {
     const bytes = await read(id);
@@ -23,10 +25,12 @@ export async function* repliesTo(
       yield { kind: "chunks", chunks };
       [chunks, filled] = [[], 0];
     }
-    chunks.push({ id, bytes });
+    if (bytes) room.set(bytes, filled);
+    chunks.push({ id, bytes: bytes && room.subarray(filled, filled + bytes.length) });
     filled += bytes?.length ?? 0;
   }
   yield { kind: "chunks", chunks };
+  freeNow(room);
 }
 
 /** The top chunks of the contents that records refer to. */
@@ -59,7 +63,7 @@ export function uploadOf(chunks: StoredChunks, roots: readonly Piece[]): Fetchin
     piecesOf: ({ id, depth, size }) => noted(new List(lists.get(keyOf(id))!, size).parts(depth)),
     putChunk(id, bytes) {
       const key = keyOf(id);
-      if (lists.has(key)) lists.set(key, bytes);
+      if (lists.has(key)) lists.set(key, bytes.slice());
       if (!chunks.has(id)) chunks.add(id, bytes);
       return true;
     },

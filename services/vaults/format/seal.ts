@@ -1,9 +1,10 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
-import { concatenate } from "../../../lib/concatenate.ts";
 import type { Ref } from "../head/mod.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 const CIPHER = "chacha20-poly1305";
 const TAG_BYTES = 16;
+const STEP_BYTES = 96 * 1024;
 /** Each key seals one object, so the nonce can be fixed. */
 const NONCE = new Uint8Array(12);
 const PADDED_BYTES_MIN = 4096;
@@ -12,23 +13,44 @@ const PADDED_BYTES_MIN = 4096;
 export function seal(bytes: Uint8Array): { readonly ref: Ref; readonly sealed: Uint8Array } {
   const [name, key] = [randomBytes(16), randomBytes(32)];
   const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES });
-  const padding = new Uint8Array(paddedLength(bytes.length + TAG_BYTES) - bytes.length - TAG_BYTES);
-  const parts = [cipher.update(bytes), cipher.update(padding), cipher.final(), cipher.getAuthTag()];
-  return { ref: { name: name.toHex(), key: key.toHex(), bytes: bytes.length }, sealed: concatenate(parts) };
+  const sealed = new Uint8Array(paddedLength(bytes.length + TAG_BYTES));
+  transform(cipher, bytes, sealed);
+  const padding = sealed.subarray(bytes.length, -TAG_BYTES);
+  transform(cipher, padding, padding);
+  cipher.final();
+  sealed.set(cipher.getAuthTag(), sealed.length - TAG_BYTES);
+  return { ref: { name: name.toHex(), key: key.toHex(), bytes: bytes.length }, sealed };
 }
 
-/** Undefined unless these are exactly the bytes that were sealed for the reference. */
-export function unseal({ key, bytes }: Ref, sealed: Uint8Array): Uint8Array | undefined {
+/** Undefined unless these are exactly the bytes that were sealed for the reference. `into` may be `sealed` itself. */
+export function unseal(
+  { key, bytes }: Ref,
+  sealed: Uint8Array,
+  into: Uint8Array = new Uint8Array(sealed.length),
+): Uint8Array | undefined {
   if (sealed.length !== paddedLength(bytes + TAG_BYTES)) return undefined;
   const decipher = createDecipheriv(CIPHER, Uint8Array.fromHex(key), NONCE, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-  const plain = decipher.update(sealed.subarray(0, -TAG_BYTES));
+  transform(decipher, sealed.subarray(0, -TAG_BYTES), into);
   try {
     decipher.final();
   } catch {
     return undefined;
   }
-  return new Uint8Array(plain.buffer, plain.byteOffset, bytes);
+  return into.subarray(0, bytes);
+}
+
+/** In small steps, as the cipher allocates each result. */
+function transform(
+  cipher: { update(bytes: Uint8Array): Uint8Array },
+  from: Uint8Array,
+  into: Uint8Array,
+): void {
+  for (let at = 0; at < from.length; at += STEP_BYTES) {
+    const part = cipher.update(from.subarray(at, at + STEP_BYTES));
+    into.set(part, at);
+    freeNow(part);
+  }
 }
 
 /**

@@ -7,3 +7,5 @@
 export type { Described, Known, Opener, ReadJob, Restored, UpdateJob } from "../exchange/mod.ts";
 export { type JobHost, runJob } from "./run_job.ts";
 export { incarnationOf, snapshotsDigest, volumeFacts } from "./volume_facts.ts";
+
+export { SpareWorker } from "./spare_worker.ts";

@@ -5,6 +5,7 @@ import type { LockedStore } from "../exchange/mod.ts";
 import type { Calls, FromWorker, Jobs, Result, ToWorker } from "./messages.ts";
 import { bufferOf, resultOf, valueOf } from "./result.ts";
 import { OBJECT, sweep } from "../store/mod.ts";
+import type { SpareWorker } from "./spare_worker.ts";
 
 /** After an abort, a job has this long to close its files before its Worker is ended. */
 const UNWIND_MS = 3000;
@@ -13,12 +14,15 @@ export interface JobHost
   extends Partial<Pick<Calls, "remember" | "notice" | "pass" | "known" | "nextQuestion">> {
   readonly store: LockedStore;
   readonly signal: AbortSignal;
+  readonly spare?: SpareWorker;
+  /** Asked at the end: whether another job will follow soon. */
+  isFollowed?(): boolean;
   exchange?(): Promise<ExchangePort>;
   /** Called with the size of each object that was sent or received. */
   onBytes?(bytes: number): void;
 }
 
-/** Runs one job in a new Worker. After an abort, every call of the job fails. */
+/** Runs one job in a Worker. After an abort, every call of the job fails. */
 export async function runJob<Kind extends keyof Jobs>(
   kind: Kind,
   job: Jobs[Kind][0],
@@ -35,7 +39,11 @@ export async function runJob<Kind extends keyof Jobs>(
       onBytes?.(bytes?.length ?? 0);
       return bytes;
     },
-    put: (name, bytes) => store.put(name, bytes).then(() => onBytes?.(bytes.length)),
+    async put(name, bytes) {
+      const { length } = bytes;
+      await store.put(name, bytes);
+      onBytes?.(length);
+    },
     remove: (name) => store.remove(name),
     sweep: (unused) => sweep(store, unused),
     remember: (memory) => host.remember!(memory),
@@ -54,7 +62,8 @@ export async function runJob<Kind extends keyof Jobs>(
     readPort: async (port) => await ports.get(port)?.next(new AbortController().signal),
     closePort: (port) => Promise.resolve(ports.get(port)?.close()).then(() => void ports.delete(port)),
   };
-  const worker = startWorker(new URL("./worker.ts", import.meta.url), "vault");
+  let isReused = false;
+  const worker = host.spare?.take() ?? startWorker(new URL("./worker.ts", import.meta.url), "vault");
   const say = (message: ToWorker, given: Transferable[] = []) => isOver || worker.postMessage(message, given);
   const end = Promise.withResolvers<Result>();
   worker.onerror = (event) => {
@@ -82,11 +91,13 @@ export async function runJob<Kind extends keyof Jobs>(
     say({ kind, job });
     const result = await end.promise;
     if (!("value" in result)) signal.throwIfAborted();
+    isReused = "value" in result && host.isFollowed?.() === true && !signal.aborted;
     return valueOf(result) as Jobs[Kind][1];
   } finally {
     isOver = true;
     clearTimeout(timer);
     for (const port of ports.values()) port.close();
-    worker.terminate();
+    if (isReused && host.spare) host.spare.keep(worker);
+    else worker.terminate();
   }
 }
