@@ -12,3 +12,4 @@ export { isPartName, type PartJournal } from "./part.ts";
 export { isOutput } from "./transfer.ts";
 export { type Contents, Draft, SaveRefused } from "./write.ts";
 export { LIKELY_CONTROL_PATHS, unsearchedPaths } from "./unsearched_paths.ts";
+export { isEvicted } from "./evicted.ts";

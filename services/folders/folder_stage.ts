@@ -47,6 +47,8 @@ export async function flushFolder(known: KnownFolder, signal: AbortSignal): Prom
   return {
     ...gap,
     state: "behind",
-    reason: `it has made no progress for ${STALL_MS / 1000} s: see lux9 folder ls`,
+    reason: `it has made no progress for ${STALL_MS / 1000} s: ${
+      facts.state === "syncing" && facts.reason || "see lux9 folder ls"
+    }`,
   };
 }

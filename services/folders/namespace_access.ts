@@ -10,7 +10,8 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { appendChunks } from "../../servers/volume/append_chunks.ts";
-import { arrival, piecesOf, sameBlocks } from "./stored_blocks.ts";
+import { absentChunks, arrival, piecesOf, sameBlocks } from "./stored_blocks.ts";
+import { fetchAround } from "../../servers/volume/absent_contents.ts";
 
 type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
 
@@ -30,7 +31,9 @@ const SPARE_BYTES = 16 << 20;
 const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
 
 /** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
-export function namespaceAccess(host: FolderHost): TreeAccess {
+export function namespaceAccess(given: FolderHost): TreeAccess {
+  // A volume's cache knows the folders' writes by this signal.
+  const host = { ...given, call: { ...given.call, signal: AbortSignal.any([given.call.signal]) } };
   const { namespace, call, volumes } = host;
   return {
     server: namespace.server as unknown as FileServer<object, unknown>,
@@ -103,6 +106,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     openings.set(store, opening);
     store.events.closing.subscribe(() => void (opening.isClosed = true));
   }
+  store.cache.admitted.add(host.call.signal);
   const settled = (node: object) => {
     const contents = placeOf(node)?.inode.contents;
     return contents?.changes === 0 ? contents.settledContent(store) : null;
@@ -123,6 +127,18 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     key: store.index.meta("key") as Uint8Array,
     spools: store.spools,
     takesSpool: (bytes) => store.takesWholeFiles && store.space().free > bytes + SPARE_BYTES,
+    cache: store.cache,
+    // A log that fails to shrink does no harm.
+    shrinkLog: () => store.shrinkLog().catch(() => {}),
+    isAbsent(node) {
+      const content = store.hasAbsent && store.index.meta("contents") === "on-demand" && settled(node);
+      return !!content && store.lacks(content, 0, decodeDescriptor(content).size);
+    },
+    absentChunks: (node, block, signal) => absentChunks(store, settled(node), block, signal),
+    fetchAround(node, range, signal) {
+      const contents = placeOf(node)?.inode.contents;
+      return contents && fetchAround(store, contents, range, { ...host.call, signal });
+    },
     appendChunks(node, chunks) {
       const place = placeOf(node);
       if (place === undefined) throw new NineError("ESTALE", "Its directory is no part of the volume");

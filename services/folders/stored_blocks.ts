@@ -2,11 +2,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { NineError } from "../../os/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
-import { type Content, decodeDescriptor, type Descriptor } from "../../state/chunks/mod.ts";
+import { CHUNK_MAX, type Content, decodeDescriptor, type Descriptor } from "../../state/chunks/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Piece } from "./sync/block_hashes.ts";
 import { BLOCK_BYTES } from "./sync/entry.ts";
 import { LONG_BYTES } from "./sync/engine/long_jobs.ts";
+import type { ChunkAt } from "./sync/tree/tree_access.ts";
 
 /** A crafted list of chunks can have 2^53 entries. */
 const CHUNKS_MAX = 4_000_000;
@@ -16,29 +17,55 @@ const ARRIVAL_MS = 10_000;
 const LOOK_MS = 50;
 
 export function piecesOf(store: VolumeStore, content: Uint8Array | null, block: number): Piece[] {
-  function* within({ id, depth, size }: Descriptor, start: number, end: number): Generator<Piece> {
-    if (id === undefined || depth === 0) {
-      const length = Math.min(end, size) - Math.max(start, 0);
-      return yield { length, id: length === size ? id?.slice() : undefined };
-    }
-    const { list } = store.contents.list(id, size);
-    for (let i = list.at(Math.max(start, 0)); i < list.count && list.start(i) < end; i++) {
-      const from = list.start(i);
-      yield* within(
-        { id: list.id(i), depth: depth - 1, size: list.ends[i] - from },
-        start - from,
-        end - from,
-      );
-    }
-  }
   if (content === null) return [];
   try {
-    return [
-      ...within(decodeDescriptor(content), block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES).take(PIECES_MAX),
-    ];
+    return Array.from(
+      leavesOf(store, decodeDescriptor(content), block).take(PIECES_MAX),
+      ({ id, size, offset }) => {
+        const length = Math.min(offset + size, (block + 1) * BLOCK_BYTES) -
+          Math.max(offset, block * BLOCK_BYTES);
+        return { length, id: length === size ? id?.slice() : undefined };
+      },
+    );
   } catch {
     // The read fetches an absent list, or reports a damaged one.
     return [];
+  }
+}
+
+export async function absentChunks(
+  store: VolumeStore,
+  content: Uint8Array | null,
+  block: number,
+  signal: AbortSignal,
+): Promise<ChunkAt[] | undefined> {
+  if (content === null || !store.lacks(content, block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES)) {
+    return undefined;
+  }
+  const list = () => [...leavesOf(store, decodeDescriptor(content), block).take(PIECES_MAX + 1)];
+  const leaves = await Promise.try(list).catch(() => store.fetch(content, 0, 0, signal, true).then(list));
+  if (leaves.length > PIECES_MAX || leaves.some(({ id, size }) => id && size > CHUNK_MAX)) return undefined;
+  return leaves.flatMap(({ id, size, offset }) => id ? [{ id: id.slice(), length: size, offset }] : []);
+}
+
+/** The chunks and holes that reach into a block. */
+function* leavesOf(
+  store: VolumeStore,
+  { id, depth, size }: Descriptor,
+  block: number,
+  offset = 0,
+): Generator<{ id: Uint8Array | undefined; size: number; offset: number }> {
+  if (id === undefined || depth === 0) return yield { id, size, offset };
+  const { list } = store.contents.list(id, size);
+  const start = block * BLOCK_BYTES - offset;
+  for (let i = list.at(Math.max(start, 0)); i < list.count && list.start(i) < start + BLOCK_BYTES; i++) {
+    const from = list.start(i);
+    yield* leavesOf(
+      store,
+      { id: list.id(i), depth: depth - 1, size: list.ends[i] - from },
+      block,
+      offset + from,
+    );
   }
 }
 

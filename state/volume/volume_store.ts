@@ -310,6 +310,11 @@ export class VolumeStore {
     await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
   }
 
+  /** Drops the log's copy of the contents that the packs have. */
+  shrinkLog(): Promise<void> {
+    return this.#shrinker.shrink(false);
+  }
+
   /** The bytes of chunks, from here or from elsewhere, without keeping them. */
   pass(ids: readonly Uint8Array[], signal: AbortSignal): ReturnType<OnDemand["pass"]> {
     return this.#onDemand.pass(ids, signal);

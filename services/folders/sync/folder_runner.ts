@@ -44,6 +44,8 @@ interface Started {
 const CHANGES_MAX = 50_000;
 /** A Worker that takes longer to tell a status is waiting for a disk. */
 const STATUS_MS = 5000;
+/** How often a command that waits for a folder checks that its volume can still make room. */
+const BLOCKED_MS = 1000;
 const NONE = { count: 0, first: [] };
 
 export function idleStatus(state: FolderStatus["state"], reason?: string): FolderStatus {
@@ -103,29 +105,43 @@ export class FolderRunner {
     const unwatch = started.tree.watch((path, isDeep) => {
       if (changes.length <= CHANGES_MAX && changes.push([path, isDeep]) === 1) setTimeout(tell);
     });
+    const { room } = started.tree;
+    const blockage = () => room.status?.state === "failing" ? room.status.reason : undefined;
+    const withRoom = <T extends Pick<FolderStatus, "state">>(own: T): T =>
+      own.state === "syncing" || blockage() ? { ...own, ...room.status } : own;
+    const unlessBlocked = async (work: Promise<void>) => {
+      const blocked = Promise.withResolvers<void>();
+      using _look = setInterval(() => blockage() && blocked.resolve(), BLOCKED_MS);
+      await Promise.race([work, blocked.promise]);
+    };
     const stop = async () => {
       if (this.#started.get(name) !== started) return;
       unwatch();
-      await within(STOP_MS, Promise.resolve(this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {})));
+      const stopped = this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {});
+      room.interrupt();
+      await within(STOP_MS, Promise.resolve(stopped));
       this.#started.delete(name);
       await started.tree.close();
       if (this.#started.size === 0) await this.close();
     };
-    const troubleOf = () => this.#calls === undefined ? this.#workerTrouble() : started.trouble;
+    const troubleOf = () => this.#calls === undefined ? this.#workerTrouble() : blockage() ?? started.trouble;
     return {
       get trouble() {
         return troubleOf();
       },
       status: async () => {
         tell();
-        return await within(STATUS_MS, Promise.try(() => sync().status()).catch(() => undefined)) ??
+        return await within(
+          STATUS_MS,
+          Promise.try(() => sync().status().then(withRoom)).catch(() => undefined),
+        ) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
-      progress: async () => (tell(), await sync().progress()),
-      settled: async () => (tell(), await sync().settled()),
-      scan: async (withTree = true) => (tell(), await sync().scan(withTree)),
-      confirm: async () => await sync().confirm(),
-      revert: async () => await sync().revert(),
+      progress: async () => (tell(), withRoom(await sync().progress())),
+      settled: async () => (tell(), await unlessBlocked(sync().settled())),
+      scan: async (withTree = true) => (tell(), await unlessBlocked(sync().scan(withTree))),
+      confirm: async () => await unlessBlocked(sync().confirm()),
+      revert: async () => await unlessBlocked(sync().revert()),
       stop,
       remove: async () => {
         await stop();

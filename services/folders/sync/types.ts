@@ -100,4 +100,6 @@ export interface Loaded {
   readonly entry: Entry;
   readonly xattrs: Xattrs;
   readonly bytes?: Uint8Array;
+  /** The volume would have to fetch the contents, so they were not read. */
+  readonly isAbsent?: boolean;
 }

@@ -51,6 +51,10 @@ export interface ContentCacheOptions {
 export class ContentCache {
   /** Set by the user of this cache, for the status. */
   readonly troubles: { settings?: string; eviction?: string; pins?: string } = {};
+  /** The signals of writers that wait for room between their changes, so that none stays half made. */
+  readonly admitted = new WeakSet<AbortSignal>();
+  /** The room of spools that are being filled. Another bound begins a new count. */
+  #reserved = { bytes: 0 };
   readonly #options: ContentCacheOptions;
   readonly #turn = new Serial();
   #settings: CacheSettings = { pins: [] };
@@ -85,7 +89,8 @@ export class ContentCache {
   }
 
   get bytes(): number {
-    return this.#counted + this.#added + this.#unfreed;
+    return this.#counted + this.#added + this.#unfreed +
+      this.#reserved.bytes;
   }
 
   get isFull(): boolean {
@@ -100,6 +105,19 @@ export class ContentCache {
   /** How far a sequential reader may fetch ahead. */
   get aheadBytes(): number {
     return Math.min(AHEAD_BYTES_MAX, this.#bytesMax * MARGIN);
+  }
+
+  /** Infinite without a bound. */
+  get marginBytes(): number {
+    return Math.floor(this.#bytesMax * MARGIN);
+  }
+
+  /** Counts bytes until the result is disposed of. No eviction frees them, so they count only up to the margin. */
+  reserve(wanted: number): Disposable {
+    const reserved = this.#reserved;
+    const bytes = this.isBounded ? Math.max(0, Math.min(wanted, this.marginBytes - reserved.bytes)) : 0;
+    reserved.bytes += bytes;
+    return { [Symbol.dispose]: () => void (reserved.bytes -= bytes) };
   }
 
   /** Changes the settings durably, after the eviction that runs by the old ones. */
@@ -123,7 +141,7 @@ export class ContentCache {
 
   /** A promise that a writer of contents must wait for while the cache is full. */
   roomToWrite(call: { readonly signal: AbortSignal }): Promise<void> | undefined {
-    if (!this.isFull) return undefined;
+    if (!this.isFull || this.admitted.has(call.signal)) return undefined;
     if (this.#room === undefined) {
       this.#room = Promise.withResolvers();
       this.#room.promise.catch(() => {});
@@ -225,6 +243,7 @@ export class ContentCache {
     const { state, packBytes } = this.#options;
     if (!this.isBounded && settings.bytesMax !== undefined) [this.#counted, this.#added] = [packBytes(), 0];
     this.#settings = settings;
+    this.#reserved = { bytes: 0 };
     const { merge, copyDays, cacheBytes } = Object.assign(state.options, { cacheBytes: settings.bytesMax });
     if (state.worker !== undefined) {
       state.say({ kind: "settings", settings: { merge, copyDays, cacheBytes } });

@@ -47,7 +47,12 @@ export class LocalFile implements Disposable {
   readBlock(block: number, size: number, into?: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
     const start = block * BLOCK_BYTES;
     const length = Math.min(BLOCK_BYTES, size - start);
-    const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
+    return this.readAt(start, into?.subarray(0, length) ?? new Uint8Array(length));
+  }
+
+  /** Fills `bytes`, or throws ESTALE. */
+  readAt(start: number, bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+    const { length } = bytes;
     for (let done = 0; done < length;) {
       const count = c.pread(this.fd, done === 0 ? bytes : bytes.subarray(done), length - done, start + done);
       if (count < 0) throw failure(errno(), `Read ${this.path}`);

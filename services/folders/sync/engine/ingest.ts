@@ -5,7 +5,7 @@ import { Errno, withoutStack } from "../../../../os/mod.ts";
 import { BlockHashes, isHashOfZeros } from "../block_hashes.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
-import type { Pass } from "./pass.ts";
+import type { Pass, Spool } from "./pass.ts";
 
 /**
  * Each spool of a large file becomes a version of its hidden part, which other nodes fetch meanwhile. They walk all chunks
@@ -44,7 +44,7 @@ export async function fillPart(
   const { tree } = pass.options;
   const part = await tree.beginPart(path);
   try {
-    const writer = await pass.openSpool(entry.size);
+    const writer = await pass.openSpool(entry.size, { maySplit: true });
     const blocks = blocksOfFile(pass, path, entry);
     return {
       part,
@@ -61,7 +61,7 @@ async function bySpools(
   part: string,
   blocks: AsyncIterable<Uint8Array>,
   entry: Entry,
-  writer: SpoolWriter,
+  writer: Spool,
 ): Promise<string> {
   const { tree } = pass.options;
   const { cutter, hashes } = cutterFor(pass, entry, () => writer);
@@ -76,11 +76,11 @@ async function bySpools(
   try {
     let [spooled, bytesMax] = [0, SPOOL_BYTES_MIN];
     for await (const block of blocks) {
-      if (writer.bytes >= bytesMax) {
+      if (writer.bytes >= Math.min(bytesMax, writer.bytesMax)) {
         spooled += writer.bytes;
         bytesMax = Math.min(Math.max(SPOOL_BYTES_MIN, spooled / 4), SPOOL_BYTES_MAX);
         await append(true);
-        const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled));
+        const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled), { maySplit: true });
         if (next === undefined) throw withoutStack(Errno.ENOSPC, "The volume's disk is full");
         writer = next;
       }

@@ -3,7 +3,7 @@ import { attempt } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
-import { type Name, seeTree } from "./seen.ts";
+import { type Name, seeTree, withBytes } from "./seen.ts";
 
 const PACKED = "packed-refs";
 const REF = /^([0-9a-f]{40,64}) (refs\/(?:heads|tags)\/.+)\n/gm;
@@ -20,7 +20,9 @@ export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
   const { disk, tree, index, direction } = pass.options;
   const [dir, own] = split(name.path);
   if (lostName(own) !== PACKED || name.base || name.folder && name.tree || direction !== "both") return;
-  const lost = name.folder ? disk.head(name.path, BLOCK_BYTES) : (await seeTree(pass, name)).bytes;
+  const lost = name.folder
+    ? disk.head(name.path, BLOCK_BYTES)
+    : (await withBytes(pass, name, await seeTree(pass, name))).bytes;
   // The commits of an old conflict file may have been pruned.
   const base = index.get(childOf(dir, PACKED));
   if (!lost || (name.folder ? base !== undefined : base?.hashes !== hashOf(lost))) return;

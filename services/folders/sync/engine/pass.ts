@@ -51,6 +51,8 @@ export interface Staged {
   place(): void;
 }
 
+export type Spool = SpoolWriter & { readonly bytesMax: number };
+
 const BATCH_FILES = 512;
 const BATCH_BYTES = 4 << 20;
 /** Each batch of staged files costs a sync of the disk. */
@@ -110,12 +112,18 @@ export class Pass {
   }
 
   /** Undefined if the volume takes no spool of this size. */
-  async openSpool(bytes: number): Promise<SpoolWriter | undefined> {
-    const { tree } = this.options;
-    const lent = await tree.lendSpool(bytes);
+  async openSpool(bytes: number, { maySplit = false } = {}): Promise<Spool | undefined> {
+    const { tree, signal } = this.options;
+    const lending = tree.lendSpool(bytes, maySplit);
+    // A bounded volume may have no room for days.
+    const lent = await orAborted(lending, signal).catch((thrown) => {
+      lending.then((late) => late && tree.releaseSpool(late.spool)).catch(() => {});
+      throw thrown;
+    });
     if (lent === undefined) return undefined;
     try {
-      return new SpoolWriter(lent.spool, realDisk(lent.folder).open(lent.path));
+      const writer = new SpoolWriter(lent.spool, realDisk(lent.folder).open(lent.path));
+      return Object.assign(writer, { bytesMax: lent.bytesMax });
     } catch (thrown) {
       await tree.releaseSpool(lent.spool);
       throw thrown;

@@ -10,9 +10,10 @@ import type { Base } from "./base_index.ts";
 import { Look } from "./marks.ts";
 import type { Pass, Staged } from "./pass.ts";
 import { UnfitName } from "./backlog.ts";
-import { isSteady, type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
+import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "./long_jobs.ts";
+import { treeBlock } from "./tree_block.ts";
 
 /** A file under its temporary name. */
 interface Written {
@@ -130,6 +131,7 @@ async function write(
   attributes: Required<Attributes>,
 ): Promise<Written> {
   const { disk } = pass.options;
+  if (remote.isAbsent) remote = await withBytes(pass, name, remote);
   const { bytes, entry: { kind, size } } = remote;
   if (kind === "symlink") {
     disk.symlink(staged, decoder.decode(bytes));
@@ -146,7 +148,7 @@ async function write(
   if (old) c.fchownat(file.fd, EMPTY, old.owner.uid, old.owner.gid, AT.EMPTY_PATH);
   else disk.inheritOwner(staged);
   if (bytes) file.writeBlock(0, bytes);
-  const copied = bytes ? { hashes: remote.hashes! } : await writeBlocks(pass, name, remote.entry, file, old);
+  const copied = bytes ? { hashes: remote.hashes! } : await writeBlocks(pass, name, remote, file, old);
   const hasXattrs = attributes.xattrs.length > 0;
   file.setAttributes({ ...attributes, xattrs: hasXattrs ? attributes.xattrs : undefined });
   return { ...copied, staged, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
@@ -155,12 +157,12 @@ async function write(
 /** Takes unchanged blocks from the old file, and the others from the tree. */
 async function writeBlocks(
   pass: Pass,
-  { path, base }: Name,
-  entry: Entry,
+  name: Name,
+  remote: Seen,
   file: LocalFile,
   old: LocalFile | undefined,
 ): Promise<Pick<Written, "hashes" | "content">> {
-  const { size } = entry;
+  const [{ base }, { entry, entry: { size } }] = [name, remote];
   const count = blockCount(size);
   const { content, same } = await sameBlocks(pass, old && base, entry);
   // With reflinks only the changed blocks need room, so the old file's are checked as they are copied.
@@ -171,7 +173,7 @@ async function writeBlocks(
   let ahead: { block: number; bytes: ReturnType<Pass["readBlock"]> } | undefined;
 
   const fetch = (block: number) => {
-    const bytes = pass.readBlock(path, entry, block, spareBuffers.pop());
+    const bytes = treeBlock(pass, name, remote, block, spareBuffers.pop());
     bytes.catch(() => {});
     return { block, bytes };
   };

@@ -7,6 +7,7 @@ import type { Failure } from "../tree/tree_side.ts";
 import { blocksOf, hashLike } from "../block_hashes.ts";
 import { blocksOfFile } from "./ingest.ts";
 import { LONG_BYTES } from "./long_jobs.ts";
+import { treeBlock } from "./tree_block.ts";
 
 /** One name, as both sides and the index have it. */
 export interface Name {
@@ -136,10 +137,11 @@ export function isSteady(
   return !isRacy;
 }
 
-/** Reads the tree's file, but not the contents of a large one. */
-export async function seeTree(pass: Pass, { path, tree, base, ahead }: Name): Promise<Seen> {
+/** Reads the tree's file, but not the contents of a large one, nor absent contents that are the base's. */
+export async function seeTree(pass: Pass, found: Name): Promise<Seen> {
+  const { path, tree, base, ahead } = found;
   const [dir, name] = split(path);
-  const loaded = checked(ahead ?? (await pass.options.tree.load(dir, [name]))[0]);
+  const loaded = checked(ahead ?? (await pass.options.tree.load(dir, [name], { fetches: false }))[0]);
   const { entry, bytes } = loaded;
   if (entry.id !== tree!.id || entry.kind !== tree!.kind) throw changedMeanwhile(path);
   const isAsBefore = base?.tree.id === entry.id && base.tree.version === entry.version &&
@@ -151,7 +153,14 @@ export async function seeTree(pass: Pass, { path, tree, base, ahead }: Name): Pr
     : isAsBefore
     ? base.hashes
     : undefined;
-  return { ...loaded, hashes };
+  return hashes === undefined ? await withBytes(pass, found, loaded) : { ...loaded, hashes };
+}
+
+/** Adds the absent contents of a small file. */
+export async function withBytes(pass: Pass, name: Name, seen: Seen): Promise<Seen> {
+  if (!seen.isAbsent || seen.bytes || seen.entry.size > BLOCK_BYTES) return seen;
+  const [bytes] = await treeBlock(pass, name, seen, 0);
+  return { ...seen, bytes, hashes: hashOf(bytes) };
 }
 
 /** The hashes of the tree's file. Reads the blocks that the volume does not know to be those of the base. */
@@ -171,7 +180,7 @@ export async function treeHashes(pass: Pass, name: Name, seen: Seen): Promise<st
   for (let block = 0; block < blockCount(entry.size); block++) {
     hashes += same[block]
       ? before[block]
-      : hashLike(before[block], block, (await pass.readBlock(path, entry, block))[0], pass.options.keys.idOf);
+      : hashLike(before[block], block, (await treeBlock(pass, name, seen, block))[0], pass.options.keys.idOf);
     await pass.breathe(BLOCK_BYTES);
   }
   return hashes;

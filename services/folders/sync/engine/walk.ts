@@ -314,7 +314,10 @@ class Visit {
       names.push(name);
       if (remote!.size <= BLOCK_BYTES && (bytes += remote!.size) > BATCH_BYTES) break;
     }
-    for (const [i, loaded] of (await this.#pass.options.tree.load(this.#dir.path, names)).entries()) {
+    for (
+      const [i, loaded] of (await this.#pass.options.tree.load(this.#dir.path, names, { fetches: false }))
+        .entries()
+    ) {
       into.set(names[i], loaded);
     }
   }

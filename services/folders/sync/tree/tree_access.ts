@@ -2,6 +2,7 @@ import type { Call, FileServer } from "../../../../9p/mod.ts";
 import type { Chunks, LentSpools } from "../../../../state/ingest/mod.ts";
 import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
+import type { VolumeStore } from "../../../../state/volume/mod.ts";
 
 /** The node's tree, as one folder needs it. */
 export interface TreeAccess {
@@ -25,6 +26,14 @@ export interface VolumeAccess {
   readonly spools: LentSpools;
   /** False while the volume has format 7, or its disk has little more room than this. */
   takesSpool(bytes: number): boolean;
+  readonly cache: Pick<VolumeStore["cache"], "marginBytes" | "status" | "roomToWrite" | "reserve">;
+  shrinkLog(): Promise<void>;
+  /** Whether reading the file would fetch contents on demand. */
+  isAbsent(node: object): boolean;
+  /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */
+  absentChunks(node: object, block: number, signal: AbortSignal): Promise<ChunkAt[] | undefined>;
+  /** Fetches the absent chunks that a write of this range needs. */
+  fetchAround(node: object, range: [number, number], signal: AbortSignal): Promise<void> | undefined;
   /** Passes by the namespace, so call it right after a write that was allowed. */
   appendChunks(node: object, chunks: Chunks & { offset: number; isMore: boolean }): Promise<void>;
   /** The chunks and holes of a block, as far as they lie in it. None if the volume cannot tell. */
@@ -52,4 +61,8 @@ export interface VolumeAccess {
   pastVersions(id: number, size: number): Promise<Iterable<Uint8Array>>;
   /** Undefined if the file is not one that merges, or if the edits overlap. */
   merge(node: object, base: Uint8Array, sides: readonly Uint8Array[]): Uint8Array | undefined;
+}
+
+export interface ChunkAt extends Required<Piece> {
+  readonly offset: number;
 }

@@ -7,9 +7,10 @@ import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
-import type { TreeAccess } from "./tree_access.ts";
+import type { ChunkAt, TreeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
+import { CacheRoom } from "./cache_room.ts";
 
 /** The error for one file of a batch. */
 export interface Failure {
@@ -28,7 +29,7 @@ export interface TreeRoot {
 }
 
 /** The methods that the engine calls, from its Worker. */
-export type TreeCalls = Omit<TreeSide, "watch" | "close">;
+export type TreeCalls = Omit<TreeSide, "watch" | "close" | "room">;
 
 const LISTED_MAX = 256;
 /** Each pause costs a switch of threads, which takes milliseconds where the cores are busy. */
@@ -36,14 +37,16 @@ const SLICE_MS = 5;
 
 /** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
 export class TreeSide {
+  readonly room: CacheRoom;
   readonly #spec: FolderSpec;
   readonly #files: TreeFiles;
   readonly #writer: TreeWriter;
-  readonly #spools = new Map<number, LentSpools>();
+  readonly #spools = new Map<number, { readonly spools: LentSpools; readonly reserved: Disposable }>();
 
   constructor(spec: FolderSpec, access: TreeAccess) {
     this.#spec = spec;
     this.#files = new TreeFiles(spec, access);
+    this.room = new CacheRoom(this.#files);
     this.#writer = new TreeWriter(spec.name, this.#files);
   }
 
@@ -112,15 +115,15 @@ export class TreeSide {
     return entries;
   }
 
-  /** Reads attributes, and contents of at most one block. */
-  async load(dir: string, names: readonly string[]): Promise<(Loaded | Failure)[]> {
+  /** Reads attributes, and contents of at most one block. Absent ones only if it `fetches`. */
+  async load(dir: string, names: readonly string[], { fetches = true } = {}): Promise<(Loaded | Failure)[]> {
     const all: (Loaded | Failure)[] = [];
     const slice = new Slice(SLICE_MS);
     using held = await this.#files.directory(dir);
     for (const name of names) {
       const path = childOf(dir, name);
       all.push(
-        await this.#files.using(held.node, path, (node, attr) => this.#load(path, node, attr)).catch(
+        await this.#files.using(held.node, path, (node, attr) => this.#load(path, node, attr, fetches)).catch(
           failureOf,
         ),
       );
@@ -129,10 +132,13 @@ export class TreeSide {
     return all;
   }
 
-  async #load(path: string, node: object, attr: Attr): Promise<Loaded> {
+  async #load(path: string, node: object, attr: Attr, fetches: boolean): Promise<Loaded> {
     const { server, call } = this.#files;
     const type = attr.mode & S.IFMT;
     const xattrs = type === S.IFLNK ? [] : await this.#files.xattrs(node);
+    if (!fetches && this.#files.volume.isAbsent(node)) {
+      return { entry: entryOf(attr), xattrs, isAbsent: true };
+    }
     const bytes = type === S.IFLNK
       ? new TextEncoder().encode(await server.readlink!(node, call))
       : type === S.IFREG && attr.size <= BLOCK_BYTES
@@ -151,6 +157,17 @@ export class TreeSide {
       // Before the read, which ends with a check of the version.
       const pieces = volume.piecesOf(node, block);
       return [await this.#files.read(path, node, attr, block * BLOCK_BYTES, into), pieces];
+    });
+  }
+
+  /** Undefined if the volume has the block, or the file has changed. */
+  absentChunks(path: string, entry: Entry, block: number): Promise<ChunkAt[] | undefined> {
+    return this.#files.at(path, (node, attr) => {
+      const { id, version } = entryOf(attr);
+      if (id !== entry.id || version !== entry.version || this.#files.server.qid(node).version !== version) {
+        return undefined;
+      }
+      return this.#files.volume.absentChunks(node, block, this.room.signal);
     });
   }
 
@@ -191,7 +208,9 @@ export class TreeSide {
       for (const change of changes) {
         const [path] = split(change.path);
         try {
-          if (last?.path !== path) {
+          const prepared = this.room.prepare(change);
+          if (prepared) await prepared;
+          if (prepared || last?.path !== path) {
             const held = await this.#files.directory(path);
             last?.held[Symbol.dispose]();
             last = { path, held };
@@ -219,6 +238,7 @@ export class TreeSide {
     changes: readonly TreeChange[],
   ): Promise<(Entry | undefined)[]> {
     const { volume } = this.#files;
+    for (const change of changes) await this.room.prepare(change);
     await volume.recorded();
     using held = await this.#files.directory(dir);
     await volume.ready();
@@ -231,25 +251,31 @@ export class TreeSide {
     return results;
   }
 
-  /** An empty spool, if the volume takes one of this size. */
-  async lendSpool(bytes: number): Promise<LentSpool | undefined> {
+  /** An empty spool, if the volume takes one of this size. If the bytes `maySplit`, it may take only `bytesMax` of them. */
+  async lendSpool(bytes: number, maySplit: boolean): Promise<LentSpool & { bytesMax: number } | undefined> {
+    const bytesMax = this.room.spoolBytesMax;
+    if (bytes > bytesMax && !maySplit) return undefined;
+    using reserved = new DisposableStack();
+    reserved.use(this.#files.volume.cache.reserve(Math.min(bytes, bytesMax)));
+    await this.room.wait();
     await this.#files.volume.ready();
     const { takesSpool, spools } = this.#files.volume;
-    if (!takesSpool(bytes)) return undefined;
+    if (!takesSpool(Math.min(bytes, bytesMax))) return undefined;
     const lent = spools.lend();
-    this.#spools.set(lent.spool, spools);
-    return lent;
+    this.#spools.set(lent.spool, { spools, reserved: reserved.move() });
+    return { ...lent, bytesMax };
   }
 
   releaseSpool(spool: number): Promise<void> {
-    this.#spools.get(spool)?.release(spool);
+    using _reserved = this.#spools.get(spool)?.reserved;
+    this.#spools.get(spool)?.spools.release(spool);
     this.#spools.delete(spool);
     return Promise.resolve();
   }
 
   async #withSpool<T>(spool: number, use: () => Promise<T>): Promise<T> {
     try {
-      await this.#spools.get(spool)?.seal(spool);
+      await this.#spools.get(spool)?.spools.seal(spool);
       return await use();
     } finally {
       await this.releaseSpool(spool);
@@ -261,8 +287,9 @@ export class TreeSide {
     return this.#writer.beginPart(path);
   }
 
-  writePart(part: string, offset: number, bytes: Uint8Array): Promise<void> {
-    return this.#writer.writePart(part, offset, bytes);
+  async writePart(part: string, offset: number, bytes: Uint8Array): Promise<void> {
+    await this.room.wait();
+    await this.#writer.writePart(part, offset, bytes);
   }
 
   /** Releases the spool of the chunks. */
