@@ -12,7 +12,7 @@ import { type Qid, Qt } from "./qid.ts";
  */
 export const READS_XATTR = "user.lux9.reads";
 
-/** A file has this attribute if each write to it is one message, which a client must not split. It is empty, and in no list. */
+/** A file has this attribute if each write to it is one message, which a client must not split. It is in no list, and empty unless the file's volume has a bound. */
 export const MESSAGES_XATTR = "user.lux9.messages";
 
 /** No message is longer. */

@@ -45,7 +45,7 @@ async function du(given: string[], { json, ...options }: WhereAndJson): Promise<
   }
 }
 
-function rowsOf({ path, entries, more, ...total }: Shown): string[][] {
+function rowsOf({ path, entries, more, absent, ...total }: Shown): string[][] {
   const row = ({ current, history, snapshots }: Usage, text: string) => [
     ...[current, history, snapshots].map(bytesText),
     text,
@@ -57,5 +57,6 @@ function rowsOf({ path, entries, more, ...total }: Shown): string[][] {
     ),
     ...more > 0 ? [["", "", "", `and ${plural(more, "smaller name")}`]] : [],
     row(total, visible(path)),
+    ...absent ? [row(absent, `${visible(path)} (not on this node)`)] : [],
   ];
 }

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
-import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
+import { type LoggedError, readErrors, volumesOf } from "../../faces/client/control/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
@@ -9,6 +9,8 @@ import { locate } from "../paths/locate.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
+import { isWithin } from "../../os/mod.ts";
+import { cacheText } from "../volumes/cache_text.ts";
 
 export function define(command: Command): void {
   withLevel(withWhere(command), "only the last reason", "also who asked, and how often")
@@ -36,6 +38,9 @@ async function why(
   const clean = cleanPath(path);
   const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));
   if (json) return printJson(errors);
+  const waits = await cacheTroubles(tree, clean);
+  if (level !== "brief" || errors.length === 0) { for (const line of waits) print(visible(line)); }
+  if (waits.length > 0 && errors.length === 0) return;
   const hides = errors.length === 0 ? await hidesRecipe(tree, clean) : undefined;
   if (hides !== undefined) return print(hides);
   if (errors.length === 0) {
@@ -50,6 +55,16 @@ async function why(
     print(`${time}  ${code}  ${request}  ${visible(path ?? "?")}${by}\n    ${escapeText(reason)}`);
   }
   if (level === "expert") printTotals(errors);
+}
+
+/** A write that waits has no error. */
+async function cacheTroubles(tree: Tree, path: string): Promise<string[]> {
+  return (await volumesOf(tree).catch(() => [])).flatMap(({ name, at, cache }) =>
+    (cache?.areWritersWaiting || cache?.trouble) &&
+      at.some((place) => isWithin(path, place) || isWithin(place, path))
+      ? [`${name} ${cacheText(cache)}: see lux9 status`]
+      : []
+  );
 }
 
 function printTotals(errors: readonly LoggedError[]): void {

@@ -19,6 +19,9 @@ export async function orderIfKept(
     const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
     const reasons = [
       ...here?.state === "whole" && !here.isEqual ? shortfalls(here) : [],
+      ...here?.evictsTo === "vault"
+        ? ["its vault would be the only copy, and may lack the latest changes"]
+        : [],
       ...here?.hasLocalFiles ? ["local folders are on this node only"] : [],
     ];
     const why = reasons.length === 0 ? "" : `: ${reasons.join(", ")}`;
@@ -34,7 +37,16 @@ export async function orderIfKept(
 
 /** Warns of contents that a detached copy lacks and can no longer fetch. `shared` is its status before detaching. */
 export function warnOfMissing(shared: VolumeStatus | undefined, remedy: string): void {
-  const missing = shared?.here?.missing;
+  const { name, missing, evictsTo } = shared?.here ?? {};
+  if (evictsTo === "vault") {
+    return warn(
+      `It has a bound, so its vault may now have the only copy of contents: lux9 vault add ${name} DIR makes a backup`,
+    );
+  }
+  if (evictsTo === "copy") {
+    warn("It has a bound and no vault, so writers will wait once its cache is full");
+    remedy = `lux9 volume cache ${name} none, then ${remedy}`;
+  }
   if (!missing?.files) return;
   warn(
     `The contents of ${amountText(missing)} are not here, and cannot be read any more. ` +

@@ -1,4 +1,4 @@
-import { gapText, needsAttention } from "../../lib/stages/mod.ts";
+import { gapText, needsAttention, needsVault } from "../../lib/stages/mod.ts";
 import { plural, visible } from "../output.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
@@ -34,6 +34,15 @@ function hereText(here: Here): string {
   if (state === "alone") return `${at.join(" ")} no longer shared with this node`;
   const how = isEqual ? ["equal"] : shortfalls(here);
   const notes = [
+    ...here.evictsTo
+      ? [`bounded, with the rest in ${here.evictsTo === "vault" ? "a vault" : "a whole copy"}`]
+      : [],
+    ...needsVault(here, here)
+      ? [`evicted contents come only from their vault: lux9 vault add ${here.name} VAULT`]
+      : [],
+    ...copies.filter((copy) => needsVault(copy, here)).map(({ node }) =>
+      `${node} needs the vault for evicted contents`
+    ),
     ...here.isReceiveOnly ? ["receive-only"] : [],
     ...copies.filter(({ isReceiveOnly }) => isReceiveOnly).map(({ node }) => `receive-only on ${node}`),
     ...isEqual ? copies.filter(({ isPaused }) => isPaused).map(({ node }) => `paused on ${node}`) : [],

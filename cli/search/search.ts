@@ -3,7 +3,7 @@ import { O, type Tree } from "../../9p/client_only.ts";
 import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Exit } from "../exit.ts";
-import { note, print, printJson, visible, warn } from "../output.ts";
+import { note, plural, print, printJson, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -57,8 +57,15 @@ async function run(words: readonly string[], options: Options): Promise<void> {
   if (options.status) {
     return print((await tree.readText(`/search/status${options.json ? ".json" : ""}`)).trimEnd());
   }
-  const { hits, more, trouble } = await searchAll(tree, words.join(" "), options);
+  const { hits, more, trouble, absent } = await searchAll(tree, words.join(" "), options);
   if (trouble) warn(trouble);
+  if (absent && !options.json) {
+    note(
+      `Skipped the contents of ${
+        plural(absent, "file")
+      }, which are not on this node: lux9 volume pin PATH fetches them`,
+    );
+  }
   if (more && !options.json) note("There are more: add words, or raise --limit");
   if (hits.length === 0 && !options.json) note("Nothing was found");
   if (hits.length === 0 || trouble) throw new Exit("failed", "");

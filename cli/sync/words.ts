@@ -44,7 +44,7 @@ export function lackingText({ count, paths }: LackingFiles, damaged: number): st
   const why = damaged > 0 ? ` (${plural(damaged, "chunk")} arrived damaged)` : "";
   return `The other copy could not send all contents of ${
     plural(count, "file")
-  }${why}: ${names}. The new copy has everything else. To get the rest, run lux9 sync with a copy that has it`;
+  }${why}: ${names}. The new copy has everything else. To get the rest, run lux9 sync with a copy that has it, or lux9 vault add with the vault of a bounded one`;
 }
 
 /** Why an exchange ended before all was done, and what to do. */

@@ -3,7 +3,7 @@ import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { BoundPlan } from "../../services/vaults/mod.ts";
 import type { Command } from "../command_line/command.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { note, print, printJson, visible } from "../output.ts";
@@ -107,8 +107,12 @@ async function pin(given: string, { remove = false, json, ...options }: Options)
     needsVolume: true,
   });
   await withNode(where, async (tree) => {
-    const { volume: { name }, path, inside } = inVolume(await volumesOf(tree), located);
+    const { volume: { name, cache }, path, inside } = inVolume(await volumesOf(tree), located);
     if (options.dryRun) {
+      if (!remove) await tree.stat(path);
+      else if (!cache?.pins.includes(inside)) {
+        refuse(`${name} has no pin ${inside}: lux9 volume cache ${name} lists them`);
+      }
       return would(
         [remove ? `let ${path} leave this node` : `fetch ${path}, and keep it on this node`],
         json,

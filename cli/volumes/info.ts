@@ -4,6 +4,7 @@ import { plural, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import type { CopySeen } from "../../state/store/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
+import { cacheText } from "./cache_text.ts";
 
 export function defineInfo(command: Command): void {
   withWhere(command)
@@ -17,8 +18,13 @@ async function info(name: string, { json, ...where }: WhereAndJson): Promise<voi
   await using tree = await reach(where);
   const found = await volumeOf(tree, name);
   if (json) return printJson(found);
-  const { snapshots, copies, ...rest } = found;
-  const rows = Object.entries({ ...rest, snapshots: snapshots.length, copies: copies.length })
+  const { snapshots, copies, cache, ...rest } = found;
+  const rows = Object.entries({
+    ...rest,
+    ...cache && { cache: cacheText(cache) },
+    snapshots: snapshots.length,
+    copies: copies.length,
+  })
     .map(([key, value]) => [key, fieldText(key, value)]);
   printTable([...rows, ...copies.map((copy) => [`copy ${copy.key}`, wordsOf(copy)])]);
 }

@@ -3,6 +3,7 @@ import { print, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
+import { cacheText } from "./cache_text.ts";
 
 export function defineList(command: Command): void {
   withWhere(command)
@@ -16,12 +17,12 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   const volumes = await volumesOf(tree);
   if (json) return printJson(volumes);
   if (volumes.length === 0) return print("The node has no volumes: lux9 volume create NAME makes one");
-  const lines = volumes.map(({ name, at, files, contentBytes, trouble }) => [
+  const lines = volumes.map(({ name, at, files, contentBytes, cache, trouble }) => [
     name,
     at.map(visible).join(" "),
     `${files} files`,
     bytesText(contentBytes),
-    trouble === undefined ? "" : visible(trouble),
+    visible([cache && cacheText(cache), trouble].filter(Boolean).join("; ")),
   ]);
   printTable(lines, [2, 3]);
 }

@@ -41,7 +41,10 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   await using tree = await reach(where);
   const { volume, path, inside } = inVolume(await volumesOf(tree), located);
   const report = await purgeOf(tree, volume.name, inside);
-  const { isKnown, versions, bytes } = report;
+  const { isKnown, versions } = report;
+  // A vault keeps evicted contents only as long as this copy needs them.
+  const evicted = volume.cache?.bytesMax && report.absentBytes || 0;
+  const bytes = report.bytes + evicted;
   const what = `${plural(versions, "version")} of ${visible(path)}`;
   if (options.dryRun) {
     if (!isKnown && !report.isBehind) {
@@ -67,7 +70,12 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where));
   if (json) return printJson({ path, volume: volume.name, ...report, unreached });
-  print(`Purged ${what}: ${bytesText(bytes)} erased`);
+  print(`Purged ${what}: ${bytesText(report.bytes)} erased`);
+  if (evicted > 0) {
+    print(
+      `${bytesText(evicted)} had left this node: a vault frees them within a week, or at lux9 vault sync`,
+    );
+  }
   print("Purge cannot reach:");
   for (const line of unreached) print(`  ${visible(line)}`);
 }

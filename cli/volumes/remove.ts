@@ -2,11 +2,12 @@ import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
-import { checkVolumeName, removeVolume, takeHome, volumesIn } from "../../node/home/mod.ts";
-import { print } from "../output.ts";
+import { checkVolumeName, removeVolume, takeHome, volumeFolder, volumesIn } from "../../node/home/mod.ts";
+import { note, print } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
+import { hasBound } from "./has_bound.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -28,6 +29,12 @@ Examples:
 
 async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   checkVolumeName(name);
+  if (where.addr === undefined && hasBound(volumeFolder(homeOf(where.home), name))) {
+    note(
+      `${name} has a bound. Its vault, if any, keeps the contents that it got and this copy's claim: ` +
+        "lux9 vault restore needs the paper key, and lux9 vault rm --forget ends the claim",
+    );
+  }
   if (where.dryRun) return await preview(name, where);
   if (!yes) {
     throw new Exit(

@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { plural, printJson, printTable } from "../output.ts";
+import { note, plural, printJson, printTable } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
@@ -51,7 +51,12 @@ async function retention(name: string, options: Options): Promise<void> {
   }
   if (options.reset) words.unshift("reset");
   if (words.length > 0) await order(tree, ["volume", "retention", name, ...words], "/ctl");
-  const { retention } = await volumeOf(tree, name);
+  const { retention, cache } = await volumeOf(tree, name);
+  if (cache?.bytesMax && typeof retention.bytesMax === "number") {
+    note(
+      "The size counts only contents on this node. Those that have left its cache are limited by the days",
+    );
+  }
   if (options.json) return printJson(retention);
   const { bytesMax, ...days } = retention;
   printTable(Object.entries({ ...days, bytesMax }).map(([key, value]) => rowOf(key, value)));

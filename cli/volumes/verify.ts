@@ -5,6 +5,7 @@ import { volumeFolder } from "../../node/home/mod.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { hasBound } from "./has_bound.ts";
 
 interface Options {
   home?: string;
@@ -41,9 +42,14 @@ async function check(name: string, { home, json }: Options): Promise<void> {
       }`,
     );
     if (absent > 0) {
+      const isBounded = hasBound(volumeFolder(homeOf(home), name));
       const [are, them] = absent === 1 ? ["is", "it"] : ["are", "them"];
       print(
-        `${plural(absent, "chunk")} ${are} not stored here: run lux9 sync with a copy that has ${them}`,
+        `${plural(absent, "chunk")} ${are} not stored here: ${
+          isBounded
+            ? `the volume has a bound, and lux9 vault check, or this command on a whole copy, checks ${them}`
+            : `run lux9 sync with a copy that has ${them}`
+        }`,
       );
     }
     for (const problem of found.problems) warn(visible(problem));

@@ -40,7 +40,9 @@ const DESCRIBED: readonly RouteConfig[] = [{
   summary: "Read a file, or a range of it",
   request: {
     params,
-    query: flag("download", "Have a browser save it"),
+    query: flag("download", "Have a browser save it").extend(
+      flag("fetch", "With false, 409 if a bounded volume has evicted it").shape,
+    ),
     headers: Conditions.extend({ Range: z.string().optional().describe("As bytes=0-99") }),
   },
   responses: {

@@ -13,6 +13,9 @@ const Hits = z.object({
   hits: z.array(Hit),
   more: z.boolean().describe("There are more hits than the limit"),
   complete: z.boolean().describe("False while the index catches up: ask again, unless there is trouble"),
+  absent: z.int().optional().describe(
+    "At least so many files were searched only by name: their contents are elsewhere",
+  ),
   trouble: z.string().optional().describe("Why hits may be missing"),
 }).openapi("Hits");
 

@@ -1,6 +1,7 @@
 import type { Context, Hono } from "hono";
 import { Errno, type ErrnoName, errnoOf, NineError, phraseOf, splitPath } from "../../9p/mod.ts";
 import { bodyOf, conditionOf, faceApp, type FaceEnv, HttpError, sendFile, treePath } from "../http/mod.ts";
+import { isEvicted } from "../files/mod.ts";
 
 export const FILES_PATH = "/api/v1/files";
 
@@ -12,7 +13,7 @@ export function fileRoutes(): Hono<FaceEnv> {
     switch (c.req.method) {
       case "GET":
       case "HEAD":
-        return sendFile(c.req.raw, c.env.caller.files, path, flag(c, "download")).catch(
+        return get(c, path).catch(
           advise("EISDIR", "/api/v1/list?path=PATH lists it"),
         );
       case "PUT":
@@ -25,6 +26,14 @@ export function fileRoutes(): Hono<FaceEnv> {
         });
     }
   });
+}
+
+async function get(c: Context<FaceEnv>, path: string): Promise<Response> {
+  const { files } = c.env.caller;
+  if (!flag(c, "fetch", true) && await isEvicted(files.tree, path)) {
+    throw new HttpError(409, "ENODATA", `${path} has left this node's cache: leave out fetch=false`);
+  }
+  return await sendFile(c.req.raw, files, path, flag(c, "download"));
 }
 
 async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
@@ -66,8 +75,8 @@ function modifiedOf(c: Context<FaceEnv>): Date | undefined {
   return time;
 }
 
-function flag(c: Context<FaceEnv>, name: string): boolean {
-  const value = c.req.query(name) ?? "false";
+function flag(c: Context<FaceEnv>, name: string, usual = false): boolean {
+  const value = c.req.query(name) ?? String(usual);
   if (value !== "true" && value !== "false") throw new NineError("EINVAL", `${name} must be true or false`);
   return value === "true";
 }

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { NineError } from "../../os/mod.ts";
 import { historyOf } from "../client/history/mod.ts";
 import { search, WORDS_LENGTH_MAX } from "../client/search/mod.ts";
-import type { FileInfo, Files } from "../files/mod.ts";
+import { type FileInfo, type Files, isEvicted } from "../files/mod.ts";
 import { read, WHOLE_BYTES_MAX } from "./read.ts";
 import { linesOf, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
@@ -110,7 +110,7 @@ async function grep(
   const forms = [...new Set([wanted, wanted.normalize("NFC"), wanted.normalize("NFD")])];
   const pattern = new RegExp(forms.map((form) => RegExp.escape(form)).join("|"), "iu");
   const matches: { path: string; line: number; text: string }[] = [];
-  /** Too large, unreadable, of unknown length, or no text. */
+  /** Too large, evicted, unreadable, of unknown length, or no text. */
   const skipped: string[] = [];
   let complete = true;
   const skip = (path: string) => skipped.length < ENTRIES_MAX ? skipped.push(path) : complete = false;
@@ -119,6 +119,7 @@ async function grep(
     if (size === 0 && etag !== undefined) continue;
     // Files that never end have the size 0.
     const bytes = size > 0 && size <= WHOLE_BYTES_MAX &&
+      (entries.length === 1 || !await isEvicted(files.tree, path)) &&
       await files.tree.readFile(path, WHOLE_BYTES_MAX, signal).catch(() => {});
     const text = bytes ? textOf(bytes)?.text : undefined;
     if (text === undefined) skip(path);

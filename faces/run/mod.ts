@@ -3,4 +3,4 @@
  *
  * @module
  */
-export { run } from "./run.ts";
+export { refuseFetch, run } from "./run.ts";

@@ -14,6 +14,7 @@ import { NOTES_XATTR, STDIN_NAME } from "../../servers/computed/mod.ts";
 import { parsePipeline, split } from "../../translators/pipeline/mod.ts";
 import { reasonOnPath } from "../client/control/mod.ts";
 import { HttpError, statusOf } from "../http/mod.ts";
+import { isEvicted } from "../files/mod.ts";
 
 const NAME_BYTES_MAX = 255;
 const LINKS_MAX = 40;
@@ -41,6 +42,14 @@ export async function run(
   const headers = new Headers({ "content-type": "application/octet-stream" });
   if (notes) headers.set("lux9-notes", encodeURIComponent(notes.slice(0, NOTES_LENGTH_MAX).toWellFormed()));
   return new Response(method === "HEAD" ? null : output, { headers });
+}
+
+/** Throws 409 if a run would fetch an evicted file. A stat never does, and shows whether the result is cached. */
+export async function refuseFetch(tree: Tree, pipeline: string, path: string): Promise<void> {
+  if (!await isEvicted(tree, path)) return;
+  const output = `/x/${namesOf(pipeline)[0]}${await withoutLinks(tree, path)}`;
+  if ((await tree.stat(output)).qid.version !== 0) return;
+  throw new HttpError(409, "ENODATA", `${path} has left this node's cache: leave out fetch=false`);
 }
 
 /** A pipeline below `/x` is a file name. A longer one runs in parts. */

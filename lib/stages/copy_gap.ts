@@ -5,7 +5,8 @@ const STALE_MS = 7 * 86_400_000;
 
 /** The last news of another copy of a volume: on a `node` of the mesh, or in the home `name`. */
 export interface CopyFacts extends Pick<Gap, "name" | "node"> {
-  readonly contents: "whole" | "on-demand" | undefined;
+  /** `lacking`: it wants all contents, and this node has evicted some. */
+  readonly contents: "whole" | "on-demand" | "bounded" | "lacking" | undefined;
   /** The age of the news, if the copy lacked records by it. */
   readonly behindMs?: number;
 }
@@ -14,6 +15,10 @@ export interface CopyFacts extends Pick<Gap, "name" | "node"> {
 export function copyGap({ contents, behindMs = 0, ...named }: CopyFacts): Gap | undefined {
   const copy = { stage: "copy", ...named } as const;
   if (contents === "on-demand") return { ...copy, state: "on-demand" };
+  if (contents === "bounded") return { ...copy, state: "incomplete", reason: "it has a bound" };
+  if (contents === "lacking") {
+    return { ...copy, state: "incomplete", reason: "it needs the vault for evicted contents" };
+  }
   if (contents === undefined) {
     return { ...copy, state: "unknown", reason: "it has not said whether it keeps all contents" };
   }

@@ -10,3 +10,4 @@ export { type CopyFacts, copyGap } from "./copy_gap.ts";
 export { type FolderFacts, folderGap, type FolderSummary, summarize, summaryGaps } from "./folder_gap.ts";
 export { type Gap, GAP_STATES, gapText, needsAttention } from "./gap.ts";
 export { type VaultFacts, vaultGap } from "./vault_gap.ts";
+export { needsVault } from "./needs_vault.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
-import { type FolderFacts, type Gap, summaryGaps } from "../../lib/stages/mod.ts";
+import { type CopyFacts, type FolderFacts, type Gap, summaryGaps } from "../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import {
@@ -178,10 +178,12 @@ export class MeshVolume {
         ...lacking && { lacks: lacking },
       };
     });
+    const { cache } = this.store;
     const connected = copies.filter(({ state }) => state !== "away");
     return {
       ...{ copies, contents, unsent, conflicts: this.store.index.conflicts() },
       ...missing && { missing },
+      ...cache.isBounded && { evictsTo: cache.settings.vault ? "vault" : "copy" },
       gaps: [
         ...summaryGaps(folders?.gaps ?? []),
         ...peers.flatMap(({ peer, holding }) => summaryGaps(holding?.folders?.gaps ?? [], peer.name)),
@@ -200,8 +202,13 @@ export class MeshVolume {
   }
 
   /** Whether a member keeps all contents, by its last news. */
-  contentsOn(member: Key): ContentsChoice | undefined {
-    return this.#antiEntropy.survey.choices.of(member);
+  contentsOn(member: Key): CopyFacts["contents"] {
+    const choice = this.#antiEntropy.survey.choices.of(member);
+    const holding = this.#antiEntropy.peers().find(({ peer }) => peer.key === member)?.holding;
+    if (holding?.isBounded) return "bounded";
+    return choice === "whole" && this.store.cache.settings.vault && holding?.missing?.files
+      ? "lacking"
+      : choice;
   }
 
   /**
@@ -318,6 +325,7 @@ function connectedStatus(
     ...reason !== undefined && { reason },
     ...holding && { contents: holding.contents, unsent: holding.unsent },
     ...holding?.missing && { missing: holding.missing },
+    ...holding?.isBounded && { isBounded: true },
     ...holding?.isReceiveOnly && { isReceiveOnly: true },
     ...holding && !holding.folders && { hasUnknownFolders: true },
     ...isOutdated && { isOutdated },

@@ -351,6 +351,14 @@ export class MeshVolumes implements MeshPart {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return await this.subscribe(subscription);
     this.#setMode(id, { paused, receiveOnly });
+    if (
+      contents === "whole" && this.#host.has(own.name) && (await this.#host.store(own.name)).cache.isBounded
+    ) {
+      throw new NineError(
+        "EINVAL",
+        `lux9.yaml says "contents: whole", and this copy has a bound: remove that key, or run lux9 volume cache ${own.name} none`,
+      );
+    }
     if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
   }
 

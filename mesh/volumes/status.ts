@@ -30,6 +30,8 @@ export interface CopyStatus {
   readonly hasUnknownFolders?: boolean;
   /** That node has paused the volume, so its state is `away`. */
   readonly isPaused?: boolean;
+  /** That node evicts contents, and cannot send those. */
+  readonly isBounded?: boolean;
   /** That node refuses local changes. */
   readonly isReceiveOnly?: boolean;
   readonly reason?: string;
@@ -77,6 +79,8 @@ export interface VolumeStatus {
     readonly hasLocalFiles?: boolean;
     /** Nothing is sent or received until the volume is resumed. */
     readonly isPaused?: boolean;
+    /** Where the contents of a bounded replica leave to. */
+    readonly evictsTo?: "vault" | "copy";
     /** Local changes are refused. */
     readonly isReceiveOnly?: boolean;
     /** The traffic with each member since this node started, first copies included. */

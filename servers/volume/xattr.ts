@@ -51,7 +51,9 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
   if (name === ABSENT_XATTR && tree.store.hasAbsent) {
     if (!contents) return new Uint8Array();
     const content = contents.settledContent(tree.store);
-    if (content && tree.store.lacks(content, 0, contents.size)) return new Uint8Array();
+    if (content && tree.store.lacks(content, 0, contents.size)) {
+      return new TextEncoder().encode(tree.store.cache?.isBounded ? "evicted" : "");
+    }
   }
   const value =
     (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??

@@ -1,6 +1,7 @@
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
+import type { CacheStatus } from "../../state/volume/mod.ts";
 
 /** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */
 export interface Health {
@@ -38,6 +39,8 @@ export interface VolumeHealth {
   /** Of files and directories. */
   readonly names: number;
   readonly contentBytes: number;
+  /** Only with a bound or a pin. `vault` takes the contents that leave. */
+  readonly cache?: CacheStatus & { readonly vault?: string };
   /** Its folder is a link or a mount that leads off the disk of the home. */
   readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */

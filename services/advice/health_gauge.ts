@@ -31,7 +31,9 @@ export interface Gauged {
   /** `store` opens the volume if it is not open. */
   volumes(): { name: string; at: string[]; isOpen: boolean; store(): Promise<GaugedStore> }[];
   /** `time` is absent before a vault's first upload is complete. A quick list looks at no disk. */
-  vaults(isQuick: boolean): Promise<(VaultFacts & { volume: string; time?: string })[]>;
+  vaults(
+    isQuick: boolean,
+  ): Promise<(VaultFacts & { volume: string; time?: string; takesEvicted?: boolean })[]>;
   foldersOf(volume: string): Promise<FolderFacts[]>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
@@ -88,7 +90,18 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
         ) => gap ?? []);
         const device = statSync(join(home, "volumes", name), { throwIfNoEntry: false })?.dev;
         const place = device !== undefined && device !== statSync(home).dev && { isOnOtherDisk: true };
-        return [{ name, at, ...facts, ...place, gaps, otherCopies: facts.otherCopies + good.length }];
+        const status = store.cache.status();
+        const cache = status &&
+          { cache: { ...status, vault: vaults.find(({ takesEvicted }) => takesEvicted)?.vault } };
+        return [{
+          name,
+          at,
+          ...facts,
+          ...place,
+          ...cache,
+          gaps,
+          otherCopies: facts.otherCopies + good.length,
+        }];
       }),
     );
     return {

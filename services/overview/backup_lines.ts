@@ -6,13 +6,18 @@ import { commandOf, type Line } from "./line.ts";
 export function backupLines(facts: Facts): Line[] {
   const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [] } = facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
-  const hasNoVault = (name: string) => !vaults.some(({ volume }) => volume === name);
+  const hasNoVault = (name: string) =>
+    !vaults.some(({ volume, takesEvicted }) => volume === name && !takesEvicted);
   const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
   return [
-    ...volumes.map(({ name, at, otherCopies }): Line => {
+    ...volumes.map(({ name, at, otherCopies, cache }): Line => {
       const finding = advice?.findings.find(({ id }) => id === `only-copy:${name}`);
       const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
-      const state = otherCopies === 0
+      const state = cache?.vault
+        ? otherCopies < 2
+          ? `not backed up: ${cache.vault} may have the only copy of its contents`
+          : "has a copy elsewhere, but no second vault here"
+        : otherCopies === 0
         ? "not backed up: no vault, and no second copy that is known to be complete"
         : finding
         ? "not backed up: no vault, and only one copy is complete"

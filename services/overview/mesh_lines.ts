@@ -1,8 +1,8 @@
-import { gapText } from "../../lib/stages/mod.ts";
+import { gapText, needsVault } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { MeshStatus, VolumeStatus } from "../mesh/mod.ts";
-import { type Level, levelBehind, type Line, worst } from "./line.ts";
+import { commandOf, type Level, levelBehind, type Line, worst } from "./line.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
@@ -10,12 +10,19 @@ type Judgement = Pick<Line, "level" | "text" | "isSent" | "isPending">;
 const command = "lux9 mesh status";
 
 /** A line for each other member, and for each shared volume that is not whole and running here. `backedUp` names the volumes with a current vault. */
-export function meshLines(mesh: MeshStatus, backedUp: readonly string[], now: Date): Line[] {
+export function meshLines(
+  mesh: MeshStatus,
+  backedUp: readonly string[],
+  now: Date,
+  withVault: readonly string[] = [],
+): Line[] {
   const own = mesh.state === "running"
     ? mesh.members.find(({ way }) => way === "self")?.trouble
     : `this node is ${mesh.state}`;
   return [
-    ...mesh.volumes.flatMap(({ name, here }) => here && volumeLine(name, here) || []),
+    ...mesh.volumes.flatMap(({ name, here }) =>
+      here && volumeLine(name, here, withVault.includes(here.name)) || []
+    ),
     ...mesh.waiting?.map(({ volume: name, reason: text }): Line => ({
       kind: "volume",
       name,
@@ -42,8 +49,10 @@ export function meshLines(mesh: MeshStatus, backedUp: readonly string[], now: Da
 
 function volumeLine(
   name: string,
-  { state, isPaused, reason, bytes = 0, bytesAll, contents, missing }: Here,
+  here: Here,
+  hasVault: boolean,
 ): Line | undefined {
+  const { state, isPaused, reason, bytes = 0, bytesAll, contents, missing } = here;
   const line = (level: Level, text: string): Line => ({ kind: "volume", name, level, text, command });
   if (isPaused) return line("attention", "paused");
   if (state === "alone") return line("attention", "no longer shared with this node");
@@ -51,6 +60,20 @@ function volumeLine(
     return {
       ...line("working", `arriving, ${reason ?? `${bytesText(bytes)} so far`}`),
       progress: { bytes, bytesAll },
+    };
+  }
+  if (!hasVault && needsVault(here, here)) {
+    return {
+      ...line(
+        "attention",
+        `lacks ${
+          bytesText(missing!.bytes)
+        } of contents, and a bounded copy cannot send those that it has evicted`,
+      ),
+      command: `${
+        commandOf("vault", "add", here.name, "VAULT", "--key", "FILE")
+      } # the vault of that copy, and its paper key`,
+      isPending: true,
     };
   }
   if (contents !== "on-demand" && missing?.files) {
@@ -127,6 +150,12 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
   const isAtRest = hasSameRecords && gaps.length === 0 && !here.unsent?.files && !copy.unsent?.files;
   if (contents === "on-demand" && isAtRest && state !== "equal" && missing?.files) {
     return { level: isKept ? "ok" : "unknown", text: "is kept on demand there, and lacks contents" };
+  }
+  if (isAtRest && needsVault(copy, here)) {
+    return pending(
+      "unknown",
+      `lacks ${lackingText(copy)}, and gets evicted ones only from their vault: see lux9 status there`,
+    );
   }
   if (copy.isOutdated && isAtRest && state !== "equal") {
     return { level: "unknown", text: "may lack contents: upgrade Lux9 there to have them confirmed" };

@@ -7,6 +7,7 @@ import { backupLines, remedyText } from "./backup_lines.ts";
 import type { Facts } from "./facts.ts";
 import { commandOf, type Level, levelBehind, levelOf, type Line, type Overview, worst } from "./line.ts";
 import { meshLines } from "./mesh_lines.ts";
+import { cacheLines } from "./cache_lines.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
@@ -39,7 +40,8 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("folder", "scan", gap.name!),
       }
     )),
-    ...mesh ? meshLines(mesh, backedUp, now) : [],
+    ...cacheLines(facts),
+    ...mesh ? meshLines(mesh, backedUp, now, vaults.map(({ volume }) => volume)) : [],
     ...vaultLines,
   ].map((line): Line =>
     facts.isOutdated && line.level === "ok"
@@ -145,7 +147,9 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   if (own || state === "behind") {
     return line("working", bytes ? `backing up, ${bytesText(bytes)} so far` : "lacks the latest changes");
   }
-  if (health?.volumes.find(({ name }) => name === volume)?.gaps?.some(({ stage }) => stage === "volume")) {
+  const measured = health?.volumes.find(({ name }) => name === volume);
+  // A bounded copy passes absent contents on, and its update fails if it cannot.
+  if (!measured?.cache?.bytesMax && measured?.gaps?.some(({ stage }) => stage === "volume")) {
     return line("unknown", "may lack contents, as this node fetches them on demand");
   }
   if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {
@@ -155,10 +159,14 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     return { ...line("attention", text), isSent: true, command: commandOf("vault", "check", volume, vault) };
   }
   if (state === "away" || state === "paused") {
+    if (row.takesEvicted) {
+      return { ...line("attention", `${state}, so evicted contents cannot be read from it`), isSent: true };
+    }
     return line("ok", `${state}, and nothing has changed since its last backup`);
   }
   // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
-  return line("ok", reason ? `backed up. ${reason}` : "backed up");
+  const text = row.takesEvicted ? "has all changes, and the contents that have left this node" : "backed up";
+  return line("ok", reason ? `${text}. ${reason}` : text);
 }
 
 function stateText({ state, reason }: Gap): string {

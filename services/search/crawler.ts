@@ -11,7 +11,7 @@ import {
   type Tree,
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
-import { isOutput, isPartName } from "../../faces/files/mod.ts";
+import { isEvicted, isOutput, isPartName } from "../../faces/files/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { joinPath } from "../../os/mod.ts";
 import { documentReader, plainText } from "./file_text.ts";
@@ -38,6 +38,7 @@ export class Crawler {
   readonly #watchedPaths = new Map<number, readonly string[]>();
   /** When large files were last read again, oldest first. */
   readonly #largeReadMs = new Map<string, number>();
+  readonly #gone: Row[] = [];
   /** Paths whose changes nobody reports, or that could not be read for a passing reason. */
   readonly uncertain = new Set<string>();
 
@@ -67,10 +68,17 @@ export class Crawler {
     }
   }
 
+  /** Call after a round of updates. Until then, a renamed file without contents can take the text of its old name. */
+  async dropGone(): Promise<void> {
+    for (const row of this.#gone.splice(0)) {
+      if (this.index.get(row.path)?.stamp === row.stamp) await this.#drop(row);
+    }
+  }
+
   /** Gives a waiting document to its translator. */
   async translate(row: Row): Promise<void> {
     const { path, stamp } = row;
-    const text = await this.#ask(
+    const text = await isEvicted(this.tree, path) ? undefined : await this.#ask(
       documentReader(path)!(this.tree, path, AbortSignal.timeout(DOCUMENT_MS_MAX)),
     );
     // The translator went by the path. Another file's text must never stand under this stamp.
@@ -79,7 +87,7 @@ export class Crawler {
     this.index.remove(row);
     if (attr instanceof Failure || stampOf(attr) !== stamp) return void this.uncertain.add(path);
     if (text instanceof Failure) this.index.add(path, stamp, State.REFUSED);
-    else this.index.add(path, stamp, State.DONE, text);
+    else this.index.add(path, stamp, text === undefined ? State.ABSENT : State.DONE, text);
     await this.onWritten();
   }
 
@@ -96,23 +104,29 @@ export class Crawler {
     mayBeAbsent: boolean,
   ): Promise<"folder" | void> {
     const file = await this.#ask(walk());
-    if (file instanceof Failure) return await this.#failed(path, row, file);
+    if (file instanceof Failure) return this.#failed(path, row, file);
     try {
       const attr = await this.#ask(file.getattr());
-      if (attr instanceof Failure) return await this.#failed(path, row, attr);
+      if (attr instanceof Failure) return this.#failed(path, row, attr);
       // A recipe's output is computed when it is opened, and with the rights of its reader.
       if (attr.ctimeNsec <= 1 && await this.#ask(isOutput(this.tree, path)) === true) {
         return await this.#drop(row);
       }
       if (file.isDirectory) return "folder";
       const stamp = stampOf(attr);
-      if (row?.stamp === stamp && row.state !== State.UNREAD) return;
+      if (row?.stamp === stamp && row.state !== State.UNREAD && row.state !== State.ABSENT) return;
+      // A search must not make a copy with contents on demand fetch them all.
+      if (mayBeAbsent && (attr.mode & S.IFMT) === S.IFREG && await this.#isAbsent(file)) {
+        if (row?.stamp === stamp && row.state === State.ABSENT) return;
+        const text = this.index.textLike(stamp);
+        return await this.#replace(path, stamp, text === undefined ? State.ABSENT : State.DONE, text);
+      }
       if (row && row.state !== State.ENTERED && !documentReader(path) && this.#isTooSoon(path, attr.size)) {
         this.index.markUnread(row);
         return void this.uncertain.add(path);
       }
-      const [state, text] = await this.#read(path, file, attr, mayBeAbsent);
-      if (row?.stamp === stamp && state === State.UNREAD) return;
+      const [state, text] = await this.#read(path, file, attr);
+      if (row?.stamp === stamp && state === row.state) return;
       await this.#replace(path, stamp, state, text);
     } finally {
       file.letGo();
@@ -123,11 +137,8 @@ export class Crawler {
     path: string,
     file: RemoteFile,
     { mode, size }: RemoteAttr,
-    mayBeAbsent: boolean,
   ): Promise<[state: number, text?: string]> {
     if ((mode & S.IFMT) !== S.IFREG || size === 0) return [State.DONE];
-    // A search must not make a copy with contents on demand fetch them all.
-    if (mayBeAbsent && await this.#isAbsent(file)) return [State.UNREAD];
     if (documentReader(path)) return [State.WAITING];
     const late = new AbortController();
     using _timer = setTimeout(() => late.abort(), READ_MS_MAX);
@@ -148,7 +159,7 @@ export class Crawler {
     isDeep: boolean,
   ): Promise<void> {
     const dir = await this.#ask(walk());
-    if (dir instanceof Failure) return await this.#failed(path, row, dir);
+    if (dir instanceof Failure) return this.#failed(path, row, dir);
     try {
       const stamp = `${dir.qid.path}`;
       const isKnown = row?.stamp === stamp && row.state === State.ENTERED;
@@ -157,7 +168,7 @@ export class Crawler {
       if (!NOT_ENTERED.includes(splitPath(path).name)) await this.#watch(path, dir);
       const names = await this.#ask(this.#names(path, dir));
       if (names instanceof Failure && names.errno !== Errno.EACCES) {
-        return await this.#failed(path, row, names);
+        return this.#failed(path, row, names);
       }
       if (names instanceof Failure || names === undefined) {
         if (row?.stamp !== stamp || row.state !== State.DONE) await this.#replace(path, stamp, State.DONE);
@@ -197,7 +208,7 @@ export class Crawler {
       if (kinds[i] === "folder") await this.#visitFolder(path, walk, rows.get(path), true);
       rows.delete(path);
     }
-    for (const row of rows.values()) await this.#drop(row);
+    for (const row of rows.values()) this.#gone.push(row);
   }
 
   async #watch(path: string, dir: RemoteFile): Promise<void> {
@@ -237,10 +248,10 @@ export class Crawler {
   }
 
   /** Only a name that is surely gone loses its row. */
-  async #failed(path: string, row: Row | undefined, { errno }: Failure): Promise<void> {
+  #failed(path: string, row: Row | undefined, { errno }: Failure): void {
     const gone: number[] = [Errno.ENOENT, Errno.ENOTDIR, Errno.EACCES];
-    if (gone.includes(errno)) await this.#drop(row);
-    else this.uncertain.add(path);
+    if (!gone.includes(errno)) this.uncertain.add(path);
+    else if (row) this.#gone.push(row);
   }
 
   async #replace(path: string, stamp: string, state: number, text?: string): Promise<void> {

@@ -13,6 +13,8 @@ const SETTLE_MS = 1000;
 const LONG_MS = 3000;
 /** How often a search has the crawler's uncertain paths looked at. */
 const UNCERTAIN_MS = 60_000;
+/** No event tells that contents have arrived. A search looks again after this time for each absent file. */
+const ABSENT_MS = 20;
 /** The index leaves this much of the disk to the user's files. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 
@@ -31,6 +33,7 @@ export class Indexer {
   #documents: Job | undefined;
   #trouble: string | undefined;
   #committedMs = 0;
+  #absentDueMs = 0;
   #uncertainMs = performance.now();
 
   /** `onFault` gets the errors that the Worker cannot go on after. */
@@ -64,6 +67,11 @@ export class Indexer {
       for (const path of this.#crawler.uncertain) this.#mark(path, true);
       this.#crawler.uncertain.clear();
       this.#uncertainMs = performance.now();
+    }
+    if (!this.#round && performance.now() > this.#absentDueMs) {
+      const { count, rows } = this.index.absent(["/"]);
+      for (const { path } of rows) this.#mark(path, false);
+      this.#absentDueMs = performance.now() + count * ABSENT_MS;
     }
     this.#start();
     const isLong = (job?: Job) => job !== undefined && performance.now() - job.beganMs > LONG_MS;
@@ -119,6 +127,7 @@ export class Indexer {
     for (const path of [...queue.keys()].sort()) {
       if (!isCovered(path)) await this.#crawler.update(path, queue.get(path)!);
     }
+    await this.#crawler.dropGone();
   }
 
   async #translate(): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Place } from "./places.ts";
-import type { Candidates, Cursor } from "./search_index.ts";
+import type { Candidates, Cursor, Row } from "./search_index.ts";
 import type { Excerpt, Term } from "./terms.ts";
 
 /** The first message to the Worker. */
@@ -28,6 +28,7 @@ export interface Calls {
   take(changes: Changes): void;
   settle(): Promise<Progress>;
   candidates(terms: readonly Term[], folders: readonly string[], cursor?: Cursor): Candidates;
+  absent(folders: readonly string[], limit: number): { count: number; rows: Row[] };
   excerpts(terms: readonly Term[], ids: readonly number[]): Excerpt[];
   status(): Progress & { names: number; waiting: number; unread: number };
 }

@@ -39,6 +39,7 @@ export interface SearchOptions {
 const GATHER_MS = 5000;
 const REST_MS = 15 * 60_000;
 const SEARCH_MS_MAX = 10_000;
+const ABSENT_CHECKED_MAX = 100;
 /** Of one user. */
 const SEARCHES_MAX = 16;
 
@@ -141,8 +142,25 @@ export class Search {
         return { path, name, type, size, modified, ...excerpts[i] };
       });
       const late = isLate ? "The search took too long: give more words, or a smaller folder" : undefined;
-      return { hits, more: found.length > limit, complete: complete && !isLate, trouble: trouble ?? late };
+      const absent = await this.#absent(path, call);
+      return {
+        hits,
+        more: found.length > limit,
+        ...absent > 0 && { absent },
+        complete: complete && !isLate,
+        trouble: trouble ?? late,
+      };
     }
+  }
+
+  /** Other users learn only of files that they may read. */
+  async #absent(top: string, call: Call): Promise<number> {
+    const { count, rows } = await this.#worker.call("absent", foldersFor(top, call), ABSENT_CHECKED_MAX);
+    if (count === 0 || isUnscopedOwner(call.user)) return count;
+    const check = this.options.namespace.readCheck(top, call);
+    let readable = 0;
+    for (const { path } of rows) if (typeof await check.attr(path) !== "string") readable++;
+    return readable;
   }
 
   async #checkFolder(path: string, call: Call): Promise<void> {
@@ -160,11 +178,7 @@ export class Search {
 
   /** The first candidates that the user may read. */
   async #readable(terms: readonly Term[], top: string, count: number, call: Call): Promise<Readable> {
-    const { scopes } = call.user;
-    const folders =
-      scopes?.flatMap(({ path }) =>
-        isWithin(top, path) ? [top] : isWithin(path, top) ? [path.slice(0, path.lastIndexOf("/")) || "/"] : []
-      ) ?? [top];
+    const folders = foldersFor(top, call);
     const check = this.options.namespace.readCheck(top, call);
     const endMs = performance.now() + SEARCH_MS_MAX;
     const slice = new Slice();
@@ -257,6 +271,14 @@ export class Search {
       ...trouble && { trouble },
     };
   }
+}
+
+/** The folders at or below `top` in which a token's scopes may have files. */
+function foldersFor(top: string, call: Call): string[] {
+  const { scopes } = call.user;
+  return scopes?.flatMap(({ path }) =>
+    isWithin(top, path) ? [top] : isWithin(path, top) ? [path.slice(0, path.lastIndexOf("/")) || "/"] : []
+  ) ?? [top];
 }
 
 function refuseScopes({ user }: Call): void {

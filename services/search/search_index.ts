@@ -11,10 +11,12 @@ export const State = {
   ENTERED: 1,
   /** A document that waits for its translator. */
   WAITING: 2,
-  /** A file that could not be read, whose contents are on other nodes, or that is to be read again. */
+  /** A file that could not be read, or that is to be read again. */
   UNREAD: 3,
   /** A document that its translator refused. */
   REFUSED: 4,
+  /** A file whose contents are not on this node. */
+  ABSENT: 5,
 } as const;
 
 export interface Row {
@@ -97,6 +99,28 @@ export class SearchIndex {
 
   unread(): Row[] {
     return this.#rows(`SELECT ${COLUMNS} FROM files WHERE ${UNFINISHED} AND state = ${State.UNREAD}`);
+  }
+
+  /** The files below these folders whose contents were not here. */
+  absent(folders: readonly string[], limit = -1): { count: number; rows: Row[] } {
+    const from = `FROM files INDEXED BY unfinished WHERE ${UNFINISHED} AND state = ${State.ABSENT}
+      AND (${folders.map(() => BELOW).join(" OR ") || "FALSE"})`;
+    const values = folders.flatMap(below);
+    return {
+      count: Number(this.#sql(`SELECT count(*) AS n ${from}`).get(...values)!.n),
+      rows: this.#rows(`SELECT ${COLUMNS} ${from} LIMIT ${limit}`, ...values),
+    };
+  }
+
+  /** The text of the same version of a file, which was indexed under another name or time. */
+  textLike(stamp: string): string | undefined {
+    this.#begin();
+    // Only a node that lacks contents pays for this index.
+    this.#sql("CREATE INDEX IF NOT EXISTS stamps ON files (stamp)").run();
+    const version = stamp.slice(0, stamp.lastIndexOf(" "));
+    const row = this.#sql(`SELECT id FROM files WHERE stamp > ? AND stamp < ? AND state = ${State.DONE}`)
+      .get(`${version} `, `${version}!`);
+    return row && this.text(Number(row.id));
   }
 
   nextWaiting(): Row | undefined {

@@ -32,6 +32,7 @@ async function serve({ socket, folder, isFirst }: Start): Promise<void> {
     take: (changes) => indexer.take(changes),
     settle: () => indexer.settle(),
     candidates: (...args) => index.candidates(...args),
+    absent: (...args) => index.absent(...args),
     excerpts: (terms, ids) => ids.map((id) => excerptOf(index.text(id), terms)),
     status: () => ({ ...indexer.progress, ...index.counts() }),
   };

@@ -12,7 +12,9 @@ export const status = declareService({
   start(node, { volumes: { volumes } }) {
     function now(): Record<string, unknown> {
       const isFull = volumes.isAnyFull || existsSync(node.home) && roomAt(node.home).free === 0;
-      return { ...node.status(), ...isFull && { disk: DISK_FULL } };
+      const troubled = volumes.withCacheTrouble();
+      const cache = `full or incomplete in ${troubled.join(", ")}: see lux9 volume cache ${troubled[0]}`;
+      return { ...node.status(), ...isFull && { disk: DISK_FULL }, ...troubled.length > 0 && { cache } };
     }
     return {
       files: {

@@ -58,11 +58,13 @@ export class MeshPeers implements Peers {
     const content = this.#attribute(backing, CONTENT_XATTR);
     if (!content) return undefined;
     const share = () => this.mesh()?.shareOf(origin.store);
-    let isAbsent: boolean | undefined;
+    let known: [string | undefined] | undefined;
+    const absence = () => (known ??= [this.#attribute(backing, ABSENT_XATTR)])[0];
     return {
       content,
       id: `${origin.store} ${content}`,
-      isAbsent: () => isAbsent ??= this.isInMesh() && this.#attribute(backing, ABSENT_XATTR) !== undefined,
+      isAbsent: () => this.isInMesh() ? absence() !== undefined : !!absence(),
+      isEvicted: () => !!absence(),
       isInPartialCopy: () =>
         this.#attribute({ mount, inner: mount.server.parent(inner) }, ABSENT_XATTR) !== undefined,
       address() {

@@ -229,6 +229,14 @@ export class Volumes {
     return [...new Set([...this.#open.keys(), ...this.#deferred.keys()])].sort();
   }
 
+  /** The volumes whose cache has trouble, or makes writers wait. */
+  withCacheTrouble(): string[] {
+    return [...this.#stores].flatMap(([name, { cache }]) => {
+      const status = cache.status();
+      return status?.trouble || status?.areWritersWaiting ? [name] : [];
+    });
+  }
+
   /** The volumes that are open. */
   opened(): string[] {
     return [...this.#open.keys()].sort();

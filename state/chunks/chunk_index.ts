@@ -18,6 +18,8 @@ export interface ChunkIndex {
    * read yet.
    */
   isAbsent?(id: Uint8Array): boolean;
+  /** The bytes that an absent chunk has or, as a list, covers. */
+  absentBytes?(id: Uint8Array): number | undefined;
   /** Whether any chunk is absent in that sense. */
   readonly hasAbsent?: boolean;
   /** Sets a chunk's place, replacing any earlier one. The caller may reuse `id` after the call. */

@@ -5,6 +5,8 @@ import type { ChunkRowsWriter } from "../store/mod.ts";
 
 /** Sums the bytes that contents take in packs, counting each chunk once. */
 export class ContentTally {
+  /** The size of the counted chunks that are not stored here. */
+  absentBytes = 0;
   readonly #contents: ContentWriter;
   readonly #ids = new LiveIds();
   /** Versions of a file share most of their lists, and none is walked twice. */
@@ -22,7 +24,9 @@ export class ContentTally {
     for (const id of reader.ids(decodeDescriptor(content), this.#entered)) {
       if (this.#ids.has(id)) continue;
       this.#ids.add(id);
-      bytes += store.index.find(id)?.length ?? 0;
+      const place = store.index.find(id);
+      if (place) bytes += place.length;
+      else this.absentBytes += store.index.absentBytes?.(id) ?? 0;
     }
     return bytes;
   }

@@ -32,6 +32,7 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
     entry.isRemoved &&= until < NOW;
     entries.set(name, entry);
   }
+  const absent = { ...total };
   const tally = new ContentTally(contents);
 
   function count(kind: keyof Usage, rows: () => Iterable<{ node: NodeRow; since: number }>): void {
@@ -40,7 +41,9 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
       path.length === 0 || since < (files.get(ino)?.until ?? 0);
     for (const { node, since } of rows()) {
       if (!isInside(node.ino, since)) continue;
+      const { absentBytes } = tally;
       const bytes = tally.add(node.content);
+      absent[kind] += tally.absentBytes - absentBytes;
       total[kind] += bytes;
       const entry = entries.get(files.get(node.ino)?.top);
       if (entry === undefined) continue;
@@ -58,6 +61,7 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
     .sort((a, b) => sumOf(b) - sumOf(a) || (a.name < b.name ? -1 : 1));
   return {
     ...total,
+    ...sumOf(absent) > 0 && { absent },
     entries: sorted.slice(0, ENTRIES_MAX),
     more: Math.max(0, sorted.length - ENTRIES_MAX),
     ...path.length === 0 &&

@@ -57,13 +57,16 @@ export class Purge {
       if (isRemoved && purged.has(keyOf(content))) continue;
       if (this.#staying.add(content) > 0 && purged.has(keyOf(content))) mergeBytes += merged.add(content);
     }
+    const absentBefore = this.#staying.absentBytes;
     const bytes = bytesBeside(this.#staying);
+    const absentBytes = this.#staying.absentBytes - absentBefore;
     const current = [...this.#current.values()];
     const snapshots = this.#db.prepare("SELECT name, seq FROM snapshot ORDER BY seq, name").all();
     return {
       isKnown: this.#names.length > 0,
       versions: new Set(versions.map(({ ino, version }) => `${ino}.${version}`)).size,
       ...{ bytes, mergeBytes, sharedBytes: Math.max(0, all - bytes - mergeBytes) },
+      ...absentBytes > 0 && { absentBytes },
       currentFiles: current.filter(({ ino }) => this.#files.get(ino)!.isThere).length,
       openFiles: current.filter(({ nlink }) => nlink === 0).length,
       snapshots: (snapshots as { name: string; seq: number }[])

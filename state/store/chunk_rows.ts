@@ -34,8 +34,12 @@ export class ChunkRows {
 
   /** Whether a chunk that `find` did not find is known to be absent. */
   isAbsent(id: Uint8Array): boolean {
-    this.#absent ??= this.db.prepare("SELECT 1 FROM absent WHERE id = ?");
-    return this.#absent.get(id) !== undefined;
+    return this.absentBytes(id) !== undefined;
+  }
+
+  absentBytes(id: Uint8Array): number | undefined {
+    this.#absent ??= this.db.prepare("SELECT CAST(size AS REAL) AS size FROM absent WHERE id = ?");
+    return this.#absent.get(id)?.size as number | undefined;
   }
 
   /** Whether any chunk is absent. */

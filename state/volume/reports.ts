@@ -10,6 +10,8 @@ export interface UsageReport extends Usage {
   /** The names in it, removed ones too, largest first. */
   readonly entries:
     readonly (Usage & { readonly name: string; readonly isFolder: boolean; readonly isRemoved: boolean })[];
+  /** The contents that are not on this node, if there are any. They are in no other figure. */
+  readonly absent?: Usage;
   /** How many more names it has than `entries` may hold. They are in the totals. */
   readonly more: number;
   /**
@@ -27,6 +29,8 @@ export interface PurgeReport {
   readonly versions: number;
   /** Bytes of those versions that nothing else uses. */
   readonly bytes: number;
+  /** Further such bytes, which are not on this node. */
+  readonly absentBytes?: number;
   /** Bytes of those versions that stay, because current files, snapshots or the history of other paths have them too. */
   readonly sharedBytes: number;
   /** Bytes of those versions that stay, because they are the bases of text merges. */

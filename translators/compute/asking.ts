@@ -33,6 +33,8 @@ interface Shared {
   inputs: number;
   /** Whether runs may go to other nodes even if their inputs are here. */
   isSpread: boolean;
+  /** Only a size is wanted, which is not worth fetching evicted inputs. */
+  isForListing?: boolean;
 }
 
 /** An evaluation that is under way. With `start` false, it wants only cached results. */

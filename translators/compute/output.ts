@@ -167,7 +167,10 @@ export abstract class Output {
       if (evaluation) evaluation.release();
       else if (patience.isLeft) {
         const attempt = attempts.begin(async (signal) => {
-          evaluation = (await this.evaluate({ user: call.user, signal }))!;
+          evaluation = (await this.ask((asking) => {
+            asking.shared.isForListing = true;
+            return this.evaluateFor(asking, { user: call.user, signal }, true);
+          }))!;
           try {
             await evaluation.result(signal);
           } finally {

@@ -134,6 +134,9 @@ export class Outputs {
         if (!input) return false;
         inputs.list.push(input);
         asking.shared.stored.push(input);
+        if (asking.shared.isForListing && input.origin?.isEvicted?.()) {
+          throw new NineError("ENODATA", `${path} is not fetched for a listing`);
+        }
         return true;
       },
     );

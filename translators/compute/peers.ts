@@ -9,6 +9,8 @@ export interface Origin {
   readonly id: string;
   /** Whether reading the whole file needs another node. */
   isAbsent(): boolean;
+  /** Whether they are absent from a volume that has a bound. */
+  isEvicted?(): boolean;
   /** Undefined if the file is only on this node. */
   address(): Address | Question | undefined;
   /** The reachable nodes that may hold the file, and could have written it. */

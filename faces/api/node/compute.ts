@@ -63,7 +63,15 @@ const RUN_FILE = createRoute({
   tags,
   summary: "Run a pipeline on a file of the tree",
   description: "The header Lux9-Notes has what the translators had to guess, percent-encoded.",
-  request: { params, query: z.object({ path: TreePath }) },
+  request: {
+    params,
+    query: z.object({
+      path: TreePath,
+      fetch: z.enum(["true", "false"]).optional().describe(
+        "With false, 409 if the result is not cached and a bounded volume has evicted the file",
+      ),
+    }),
+  },
   responses,
 });
 
@@ -91,12 +99,13 @@ export function computeRoutes(api: Api): void {
     return await run(c.env.caller.files.tree, c.req.valid("param").pipeline, bodyOf(c.req.raw), c.req.raw);
   });
   api.openapi(RUN_FILE, async (c) => {
-    const { run } = await load("run");
-    return await run(
-      c.env.caller.files.tree,
-      c.req.valid("param").pipeline,
-      c.req.valid("query").path,
-      c.req.raw,
-    );
+    const { refuseFetch, run } = await load("run");
+    const [{ tree }, { pipeline }, { path, fetch }] = [
+      c.env.caller.files,
+      c.req.valid("param"),
+      c.req.valid("query"),
+    ];
+    if (fetch === "false") await refuseFetch(tree, pipeline, path);
+    return await run(tree, pipeline, path, c.req.raw);
   });
 }

@@ -32,6 +32,8 @@ export interface Hits {
   /** False while the index catches up with the files, and if `trouble` says why hits may be missing. */
   readonly complete: boolean;
   readonly trouble?: string;
+  /** At least so many files were searched only by name, as their contents are not on the node. */
+  readonly absent?: number;
 }
 
 export const HITS_MAX = 1000;

@@ -42,6 +42,7 @@ export class OwnHolding {
       unsent: this.#store.unrecorded?.() ?? NOTHING,
       ...missing !== undefined && { missing },
       ...this.#store.isReceiveOnly && { isReceiveOnly: true },
+      ...this.#store.cache.isBounded && { isBounded: true },
       hasAll: missing?.files === 0 && this.#isCounted,
     };
   }

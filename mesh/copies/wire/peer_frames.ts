@@ -126,6 +126,7 @@ const holding = z.object({
   missing: amount.optional(),
   /** It has the contents of all current files, and is not about to evict them. */
   hasAll: z.boolean(),
+  isBounded: z.boolean().optional(),
   /** It refuses local changes. */
   isReceiveOnly: z.boolean().optional(),
   /** A `FolderSummary`. Older versions send none of these three. */

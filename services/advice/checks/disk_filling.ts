@@ -3,6 +3,7 @@ import { FORECAST_DAYS } from "../disk_trend.ts";
 import type { DiskHealth, Health } from "../health.ts";
 import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";
 
+const BOUND_BYTES_MIN = 64e6;
 const LOW_PART = 0.05;
 const LOW_BYTES_MAX = 1e9;
 /** A volume, folder or file that takes less of the disk is not worth naming. */
@@ -56,6 +57,21 @@ function missingBytes({ bytes, freeBytes, lossBytesPerDay }: DiskHealth): number
 /** History is given up only where that is enough. */
 function remedyFor(health: Health): Problem["remedy"] {
   const missing = missingBytes(health.disk);
+  const bounded = largestFirst(health, "contentBytes").find(({ cache }) =>
+    (cache?.bytes ?? 0) > missing + BOUND_BYTES_MIN
+  );
+  if (bounded) {
+    return {
+      argv: [
+        "lux9",
+        "volume",
+        "cache",
+        bounded.name,
+        `${Math.floor((bounded.cache!.bytes! - missing) / 1e6)}MB`,
+      ],
+      effect: `Keeps less of ${bounded.name} on this node. Nothing is deleted.`,
+    };
+  }
   const [{ name = "", historyBytes = 0 } = {}] = largestFirst(health, "historyBytes");
   if (historyBytes >= missing) {
     const megabytes = Math.floor(Math.max(0, Math.min(historyBytes / 2, historyBytes - 2 * missing)) / 1e6);

@@ -1,5 +1,5 @@
 import { bytesText } from "../../../lib/text/bytes_text.ts";
-import { gapText } from "../../../lib/stages/mod.ts";
+import { gapText, needsAttention } from "../../../lib/stages/mod.ts";
 import type { Health, VolumeHealth } from "../health.ts";
 import { capitalized, type Check, counted, type Problem } from "./check.ts";
 
@@ -9,12 +9,13 @@ export const onlyCopy: Check = {
   sources: ["/health.json"],
   find: ({ health }) =>
     health.volumes.flatMap((volume) => {
-      const { name, names, contentBytes, otherCopies, shared } = volume;
+      const { name, names, contentBytes, otherCopies, shared, cache } = volume;
       const gaps = volume.gaps.filter(({ stage }) => stage !== "folder");
       const isWhole = !gaps.some(({ stage }) => stage === "volume");
       if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
       const size = `It has ${bytesText(contentBytes)} in ${counted(names, "name")}`;
       const count = isWhole || otherCopies > 0 ? "only one copy" : "no copy";
+      if (cache?.bytesMax) return [boundedProblem(volume, cache.bytesMax)];
       return [{
         subject: name,
         summary: `The volume ${name} has ${count}${gaps.length > 0 ? " that is known to be complete" : ""}`,
@@ -29,15 +30,37 @@ export const onlyCopy: Check = {
     }),
 };
 
+/** A bounded copy cannot become whole, and cannot fill another node. */
+function boundedProblem({ name, cache, gaps }: VolumeHealth, bytesMax: number): Problem {
+  const others = gaps.filter(({ stage }) => stage === "copy" || stage === "vault");
+  return {
+    subject: name,
+    summary: `The volume ${name} has no backup: ${
+      cache?.vault ?? "another node"
+    } may have the only copy of its contents`,
+    evidence: [
+      `This node keeps at most ${bytesText(bytesMax)} of them`,
+      ...others.map((gap) => capitalized(gapText(gap))),
+    ],
+    remedy: others.some((gap) => gap.stage === "vault" && needsAttention(gap))
+      ? vaultSync(name)
+      : vaultAdd(name),
+  };
+}
+
+function vaultSync(name: string): Problem["remedy"] {
+  return {
+    argv: ["lux9", "vault", "sync", name],
+    effect: "Updates the vault, once its disk or node is there.",
+  };
+}
+
 /** Completes a copy that exists. */
 function repairFor({ name, shared, gaps }: VolumeHealth): Problem["remedy"] | undefined {
   const partial = gaps.find(({ state }) => state === "on-demand");
   const effect = "Fetches all contents, and keeps them from then on.";
   if (partial?.stage !== "volume" && gaps.some(({ stage }) => stage === "vault")) {
-    return {
-      argv: ["lux9", "vault", "sync", name],
-      effect: "Updates the vault, once its disk or node is there.",
-    };
+    return vaultSync(name);
   }
   if (partial && shared) {
     return { argv: ["lux9", "subscribe", shared.name, "--contents", "whole"], on: partial.node, effect };
@@ -60,6 +83,10 @@ function remedyFor({ name, shared }: VolumeHealth, { mesh }: Health): Problem["r
       effect: "Offers it to all nodes of the mesh. Then one of them has to subscribe.",
     };
   }
+  return vaultAdd(name);
+}
+
+function vaultAdd(name: string): Problem["remedy"] {
   return {
     argv: ["lux9", "vault", "add", name, "DIR"],
     effect: "Keeps an encrypted copy in DIR, a folder on another disk, and prints its key.",

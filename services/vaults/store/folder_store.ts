@@ -70,8 +70,8 @@ export class FolderStore implements VaultStore {
     const stat = await unless(["ENOENT"], Deno.lstat(path));
     if (stat === undefined) {
       // An unplugged disk has lost nothing.
-      await Deno.stat(this.#folder("read"));
-      return undefined;
+      if (await unless(["ENOENT"], Deno.stat(this.#folder("read")))) return undefined;
+      throw new NineError("ENOENT", "The vault's folder is gone: mount its disk");
     }
     // Nothing else was ever written, and a fifo would block.
     return stat.isFile && stat.size <= OBJECT_BYTES_MAX

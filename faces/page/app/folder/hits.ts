@@ -21,8 +21,8 @@ export async function searchContents(
   linkTo: (path: string) => string,
   signal: AbortSignal,
 ): Promise<{ content: Child; count: string; isComplete: boolean }> {
-  const { hits, more, complete, trouble } = await get<
-    { hits: Hit[]; more: boolean; complete: boolean; trouble?: string }
+  const { hits, more, complete, trouble, absent } = await get<
+    { hits: Hit[]; more: boolean; complete: boolean; trouble?: string; absent?: number }
   >(
     "search/contents",
     { path: folder, words, limit: String(HITS_MAX) },
@@ -50,6 +50,7 @@ export async function searchContents(
       hits.length > 0
         ? h("ul", { class: "list" }, hits.map(row))
         : complete && empty("files", "No file has these words", "End a word with * to match its beginning."),
+      absent !== undefined && note(`Skipped the contents of ${plural(absent, "file")}, which are not on this node.`),
       note(
         trouble ?? (!complete ? "The node is still reading files." : more && "There are more. Add a word."),
       ),

@@ -54,7 +54,7 @@ function startLoads(): void {
     const [frame, file] = all.find(([frame]) => isOnScreen(frame)) ?? all[0];
     waiting.delete(frame);
     running++;
-    // A node that is out of reach leaves the icon.
+    // A node that is out of reach leaves the icon, and so does a file that has left its cache.
     load(file).then((src) => place(frame, src), () => {}).finally(() => {
       running--;
       startLoads();
@@ -72,10 +72,10 @@ async function load(file: FileInfo): Promise<string> {
   const bytesAt = (url: string) =>
     request(url).then(
       (response) => response.arrayBuffer(),
-      (thrown) => hasStatus(thrown, 0) ? Promise.reject(thrown) : undefined,
+      (thrown) => hasStatus(thrown, 0) || hasStatus(thrown, 409) ? Promise.reject(thrown) : undefined,
     );
-  const bytes = SHRUNK.test(extension) && await bytesAt(runUrl(PIPELINE, file.path)) ||
-    file.size <= WHOLE_BYTES_MAX && await bytesAt(fileUrl(file.path));
+  const bytes = SHRUNK.test(extension) && await bytesAt(`${runUrl(PIPELINE, file.path)}&fetch=false`) ||
+    file.size <= WHOLE_BYTES_MAX && await bytesAt(`${fileUrl(file.path)}?fetch=false`);
   const src = bytes ? URL.createObjectURL(new Blob([bytes], { type: `image/${extension}` })) : "";
   kept.set(versionOf(file), src);
   if (kept.size > KEPT_MAX) {

@@ -1,0 +1,25 @@
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import type { Facts } from "./facts.ts";
+import { commandOf, type Line } from "./line.ts";
+
+/** A line for each volume whose cache has trouble, or makes writers wait. */
+export function cacheLines({ health, mesh }: Facts): Line[] {
+  return health?.volumes.flatMap(({ name, cache }): Line[] => {
+    if (!cache?.trouble && !cache?.areWritersWaiting) return [];
+    const { bytesMax = 0, areWritersWaiting, trouble, vault } = cache;
+    const text = [
+      areWritersWaiting && `writers wait for room in its cache of ${bytesText(bytesMax)}`,
+      trouble,
+    ]
+      .filter(Boolean).join(". ");
+    if (!trouble) return [{ kind: "volume", name, level: "working", text }];
+    const command = areWritersWaiting
+      ? `${commandOf("volume", "cache", name, "SIZE")} # a larger bound lets them go on meanwhile`
+      : vault
+      ? commandOf("vault", "sync", name)
+      : mesh
+      ? "lux9 mesh status"
+      : commandOf("volume", "cache", name);
+    return [{ kind: "volume", name, level: "attention", text, command }];
+  }) ?? [];
+}
