@@ -16,6 +16,8 @@ import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
 import { Vault } from "./vault.ts";
 import { unpackRelease } from "../released/program.ts";
+import { Archive } from "./archive.ts";
+import { Bucket } from "./bucket.ts";
 
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
 /** History is bounded, or an hour of it would fill the disks. */
@@ -66,15 +68,26 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
   const vault = cleanUp.use(await Vault.add(lab, machines.slice(0, 2), diskMib));
-  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, vault, options.seed);
+  const bucket = cleanUp.use(await Bucket.start(machines[0]));
+  const nemesis = new Nemesis(
+    lab,
+    machines,
+    await Server.add(machines[1]),
+    folders,
+    vault,
+    bucket,
+    options.seed,
+  );
   try {
     await cleanUp.use(nemesis.projects).begin();
+    await nemesis.archive.begin();
     do {
       if (!await within(ROUND_MS, nemesis.playRound(options.bursts ?? BURSTS).then(() => true))) {
         throw new Error("A round hangs");
       }
     } while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
+    await machines[0].node.run("volume", "verify", "archive");
     return nemesis.counts();
   } catch (thrown) {
     throw new Error(await nemesis.report(thrown, options), { cause: thrown });
@@ -96,6 +109,7 @@ async function formMesh(machines: readonly Machine[]): Promise<void> {
 
 class Nemesis {
   readonly projects: Projects;
+  readonly archive: Archive;
   readonly #log: string[] = [];
   readonly #counts: Record<string, number> = {};
   readonly #rounds: Round[] = [];
@@ -109,6 +123,7 @@ class Nemesis {
     readonly server: Server,
     readonly folders: SharedFolders,
     readonly vault: Vault,
+    readonly bucket: Bucket,
     seed: number,
   ) {
     // One generator each, so that a seed gives each the same steps however they interleave.
@@ -123,6 +138,13 @@ class Nemesis {
       tell: (line) => this.#tell(line),
       count: (name) => this.#count(name),
     });
+    this.archive = new Archive(
+      machines[0],
+      bucket,
+      vault,
+      new Random(random.below(2 ** 31)),
+      (name) => this.#count(name),
+    );
   }
 
   async playRound(bursts: number): Promise<void> {
@@ -153,6 +175,7 @@ class Nemesis {
     });
     await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
     await this.projects.check();
+    await this.archive.check();
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -211,13 +234,20 @@ class Nemesis {
         await Promise.all([user.work(round), user.machine === this.server.machine && this.server.work()]);
       }
     }));
-    const developing = Promise.allSettled([this.projects.work()]);
+    const archiving = async () => {
+      for (; !isOver; await sleep(WORK_GAP_MS_MAX)) this.#tell(`archive ${await this.archive.work()}`);
+    };
+    const reading = async () => {
+      for (; !isOver; await sleep(WORK_GAP_MS_MAX)) await this.archive.readSnapshot();
+    };
+    const developing = Promise.allSettled([this.projects.work(), archiving(), reading()]);
     try {
       for (let strike = 0; strike < STRIKES; strike++) {
         await sleep(this.#random.below(STRIKE_GAP_MS_MAX));
         const [kind, line] = await this.#faults.strike();
         this.#count(kind);
         this.#tell(`FAULT ${line}`);
+        this.#tell(`FAULT bucket ${this.bucket.strike(this.#random)}`);
         this.#mustHaveNoTrouble();
       }
       this.#tell(`FAULT vault ${await this.vault.strike(this.#random)}`);

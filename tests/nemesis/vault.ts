@@ -34,7 +34,7 @@ export class Vault implements AsyncDisposable {
 
   async store({ node }: Machine, volume: string): Promise<void> {
     const { paperKey } = JSON.parse(await node.run("vault", "add", volume, this.#folder, "--json"));
-    if (paperKey !== undefined) await Deno.writeTextFile(this.#key, paperKey);
+    if (paperKey !== undefined) await Deno.writeTextFile(this.key, paperKey);
   }
 
   /** Unplugs or fills the disk, ends both, or flips a bit in an object. Returns a line for the log. */
@@ -85,7 +85,7 @@ export class Vault implements AsyncDisposable {
   /** Restores a volume from the disk and the paper key alone, and calls `check` with a folder of its files. */
   async restore(volume: string, check: (files: string) => unknown): Promise<void> {
     const files = `${this.disk}-files`;
-    await this.rescuer.run("vault", "restore", volume, this.#folder, "--key", this.#key, "--as", "restored");
+    await this.rescuer.run("vault", "restore", volume, this.#folder, "--key", this.key, "--as", "restored");
     await this.rescuer.run("get", "-r", "/vol/restored", files);
     await check(files);
     await using tree = await Tree.dial(this.rescuer.node.socket);
@@ -102,7 +102,7 @@ export class Vault implements AsyncDisposable {
     return `${this.disk}/vault`;
   }
 
-  get #key(): string {
+  get key(): string {
     return `${this.disk}-key`;
   }
 }
