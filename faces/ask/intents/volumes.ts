@@ -157,6 +157,19 @@ export const VOLUMES: readonly Intent[] = [{
   examples: `keep history for SPAN | limit the history of VOLUME to SIZE
     change the retention of VOLUME | keep only SPAN of versions`,
 }, {
+  run: "volume cache VOLUME SIZE",
+  says: "Keep at most SIZE of the volume VOLUME on this node, and the rest in its vault",
+  undo: { never: "lux9 volume cache with the size none fetches the contents again" },
+  cues: "=cache @size ++, =bound @size ++",
+  examples: "limit the cache of VOLUME to SIZE | cache at most SIZE of VOLUME | bound VOLUME to SIZE",
+}, {
+  run: "volume pin PATH",
+  says: "Fetch PATH, and keep its contents on this node",
+  undo: { run: "volume pin PATH --remove" },
+  needs: "volume",
+  cues: "=pin @path ++",
+  examples: "pin FOLDER | pin FILE in the cache | never evict FOLDER",
+}, {
   run: "volume local VOLUME GLOB",
   says: "Keep folders named GLOB on this node",
   undo: "configuration",

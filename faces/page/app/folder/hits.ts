@@ -50,7 +50,8 @@ export async function searchContents(
       hits.length > 0
         ? h("ul", { class: "list" }, hits.map(row))
         : complete && empty("files", "No file has these words", "End a word with * to match its beginning."),
-      absent !== undefined && note(`Skipped the contents of ${plural(absent, "file")}, which are not on this node.`),
+      absent !== undefined &&
+      note(`Skipped the contents of ${plural(absent, "file")}, which are not on this node.`),
       note(
         trouble ?? (!complete ? "The node is still reading files." : more && "There are more. Add a word."),
       ),
