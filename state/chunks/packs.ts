@@ -133,7 +133,7 @@ export class PackWriter extends Packs {
   fit(cacheBytes: number | undefined): void {
     this.#packBytes = cacheBytes === undefined
       ? PACK_BYTES
-      : Math.min(PACK_BYTES / 4, Math.max(1 << 20, cacheBytes / 64));
+      : Math.min(PACK_BYTES / 4, Math.max(1 << 18, cacheBytes / 64));
   }
 
   /** Begins a new pack, so that the current one can be collected. */

@@ -52,9 +52,11 @@ Deno.test("a volume that is larger than its bound", async (t) => {
 
   await t.step("keeps pins, texts and the last used without the vault, and writers wait for it", async () => {
     await on("volume", "pin", "/data/trip");
-    for (let i = 0; i < 6; i++) {
+    for (let i = 0; i < 12; i++) {
       await expect(node, "/data/hot", hot);
-      await client.writeFile(`/data/filler${i}`, randomBytes(1.2 * MB));
+      await client.writeFile(`/data/filler${i}`, randomBytes(0.8 * MB));
+// This waits for the index. A write counts as a use when it reaches its pack.
+await cache();
     }
     await on("vault", "sync");
     renameSync(usb, `${usb}-away`);

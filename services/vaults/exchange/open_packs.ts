@@ -3,7 +3,7 @@ import type { NumberedPack } from "./catalog_index.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 
 /** How many opened packs stay in memory, and how many of them may be read ahead. */
-const OPEN_MAX = 10;
+const OPEN_MAX = 8;
 const AHEAD_MAX = 4;
 
 /** A link on which a pack takes longer is full, and reading ahead would only delay the pack that a client waits for. */

@@ -19,6 +19,7 @@ import {
   withClaimsOf,
   without,
 } from "./claims.ts";
+import { CatalogIndex } from "./catalog_index.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;
@@ -83,6 +84,7 @@ export interface UpdateHost {
 /** Brings a replica and a locked vault to the same state, and repairs the vault if the replica can. */
 export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
   const identities = [...job.secrets.map(identityOf), ...job.paperKey ? [job.paperKey] : []];
+  if (job.audit === Infinity) CatalogIndex.remove(job.work);
   await using run = new Update(job, host);
   try {
     await run.run(await findHead(host.store, identities));

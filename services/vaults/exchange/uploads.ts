@@ -5,7 +5,8 @@ import { unpackPuts } from "../../../state/tree/mod.ts";
 import { keyOf, type StoredChunks } from "./stored_chunks.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 
-const REPLY_BYTES = 1024 * 1024;
+/** From 1 MiB on, each buffer would get fresh pages from the system. */
+const REPLY_BYTES = 960 * 1024;
 
 type Chunks = Extract<Message, { kind: "chunks" }>;
 

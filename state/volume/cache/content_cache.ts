@@ -144,8 +144,11 @@ export class ContentCache {
     if (!this.isFull || this.admitted.has(call.signal)) return undefined;
     if (this.#room === undefined) {
       this.#room = Promise.withResolvers();
-      this.#room.promise.catch(() => {});
-      this.#askForEviction();
+      // The disk may get room again.
+      const timer = setInterval(() => this.#wakeWriters(), DISK_MS);
+      this.#room.promise.catch(() => {}).then(() => clearInterval(timer));
+      // The eviction that runs may have found enough room before this write.
+      void Promise.resolve(this.#due).then(() => this.#room && this.#askForEviction());
     }
     return orAborted(this.#room.promise, call.signal);
   }
