@@ -128,8 +128,6 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     spools: store.spools,
     takesSpool: (bytes) => store.takesWholeFiles && store.space().free > bytes + SPARE_BYTES,
     cache: store.cache,
-    // A log that fails to shrink does no harm.
-    shrinkLog: () => store.shrinkLog().catch(() => {}),
     isAbsent(node) {
       const content = store.hasAbsent && store.index.meta("contents") === "on-demand" && settled(node);
       return !!content && store.lacks(content, 0, decodeDescriptor(content).size);

@@ -353,7 +353,9 @@ export class Backup {
       await runJob("update", job, {
         ...{ store: vault, signal, exchange: () => store.exchange() },
         spare: this.host.spare,
-        isFollowed: () => !job.volume.isWhole || this.#isClaiming,
+        isFollowed: () =>
+          store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && !job.volume.isWhole ||
+          this.#isClaiming,
         pass: passFrom(store, signal),
         remember: async (memory) => {
           await this.save({ memory, incarnation: job.volume.incarnation });

@@ -310,11 +310,6 @@ export class VolumeStore {
     await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
   }
 
-  /** Drops the log's copy of the contents that the packs have. */
-  shrinkLog(): Promise<void> {
-    return this.#shrinker.shrink(false);
-  }
-
   /** The bytes of chunks, from here or from elsewhere, without keeping them. */
   pass(ids: readonly Uint8Array[], signal: AbortSignal): ReturnType<OnDemand["pass"]> {
     return this.#onDemand.pass(ids, signal);
@@ -327,7 +322,9 @@ export class VolumeStore {
 
   behind(): Promise<void> | undefined {
     const { closing } = this.#gate;
-    if (closing === undefined) return this.#progress.behind() ?? this.#shrinker.relief();
+    if (closing === undefined) {
+      return this.#progress.behind() ?? this.#shrinker.relief(2 * this.cache.marginBytes);
+    }
     const { stuck } = this.#progress;
     if (stuck !== undefined) throw stuck;
     return closing.done.promise;

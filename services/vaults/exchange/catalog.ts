@@ -1,10 +1,13 @@
+import type { Buffer } from "node:buffer";
 import { type Pack, packCatalog, unpackCatalog } from "../format/mod.ts";
 import type { Ref } from "../head/mod.ts";
-import { CatalogIndex, type NumberedPack } from "./catalog_index.ts";
+import { CatalogIndex, Entry, type NumberedPack, packsIn } from "./catalog_index.ts";
 import { Damaged, type Objects } from "./objects.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** A part has about this many entries at most. */
 const ENTRIES_MAX = 98_304;
+const PART_STEP = 2 ** 32;
 
 /** The last part is written again with the new packs while it is smaller than this. */
 const TAIL_BYTES = 128 * 1024;
@@ -18,7 +21,7 @@ export interface Place {
 interface Part {
   readonly ref: Ref;
   /** Undefined if the part is damaged. Its chunks are unknown then. */
-  readonly packs: readonly NumberedPack[] | undefined;
+  readonly packs: Buffer | undefined;
 }
 
 /** The catalog of one head: its packs in memory, and their chunks in an index on the disk. */
@@ -27,7 +30,8 @@ export class Catalog implements Disposable {
   /** The parts that `append` and `drop` have written again. */
   readonly replaced: string[] = [];
   #parts: Part[] = [];
-  readonly #packs = new Map<number, NumberedPack>();
+  /** By a pack's number: its part times PART_STEP, plus the offset of its entry there. */
+  #slots = new Float64Array();
 
   private constructor(readonly objects: Objects) {}
 
@@ -45,7 +49,10 @@ export class Catalog implements Disposable {
   }
 
   get packs(): IteratorObject<NumberedPack> {
-    return this.#packs.values();
+    // Two parts of a united catalog may list one pack.
+    return this.#parts.values().flatMap(({ packs }, i) =>
+      packsIn(packs).filter(({ number, at }) => this.#slots[number] === i * PART_STEP + at)
+    );
   }
 
   get hasDamagedPart(): boolean {
@@ -53,15 +60,18 @@ export class Catalog implements Disposable {
   }
 
   pack(number: number): NumberedPack | undefined {
-    return this.#packs.get(number);
+    const slot = this.#slots[number] ?? -1;
+    return slot < 0
+      ? undefined
+      : new Entry(this.#parts[Math.floor(slot / PART_STEP)].packs!, slot % PART_STEP);
   }
 
   /** Newest first, damaged packs included. */
   placesOf(id: Uint8Array): Place[] {
-    if (this.#packs.size === 0) return [];
+    if (this.#parts.length === 0) return [];
     try {
       return this.index.placesOf(id).flatMap(({ pack: number, offset, length }) => {
-        const pack = this.#packs.get(number);
+        const pack = this.pack(number);
         return pack ? { pack, offset, length } : [];
       });
     } catch (thrown) {
@@ -95,7 +105,8 @@ export class Catalog implements Disposable {
       if (!isOfIndex) throw thrown;
       this[Symbol.dispose]();
       await Promise.try(() => CatalogIndex.remove(work!)).catch(() => {});
-      [this.index, this.#parts] = [new CatalogIndex(), []];
+      this.index = new CatalogIndex();
+      this.#use([]);
       return await this.follow(refs);
     }
     this.#use(parts);
@@ -113,7 +124,7 @@ export class Catalog implements Disposable {
   /** These packs with their chunks, from the authenticated parts. */
   async *listings(isWanted: (name: string) => boolean): AsyncGenerator<Pack> {
     for (const { ref, packs } of this.#parts) {
-      if (packs?.some(({ name }) => isWanted(name))) {
+      if (packsIn(packs).some(({ name }) => isWanted(name))) {
         yield* (await this.#need(ref)).filter(({ ref }) => isWanted(ref.name));
       }
     }
@@ -142,7 +153,7 @@ export class Catalog implements Disposable {
         if (keepsDamagedParts) parts.push(ref);
       } else if (
         ref.bytes < 8 * TAIL_BYTES || this.objects.damage.has(ref.name) ||
-        packs.some(({ name }) => names.has(name))
+        packsIn(packs).some(({ name }) => names.has(name))
       ) {
         this.replaced.push(ref.name);
         waiting = waiting.concat((await this.#need(ref)).filter(({ ref }) => !names.has(ref.name)));
@@ -159,7 +170,9 @@ export class Catalog implements Disposable {
   /** Call after a commit: forgets the parts of earlier heads. */
   async tidy(): Promise<void> {
     await this.objects.keepCached(this.parts);
-    await Promise.try(() => this.index.keepOnly(this.parts.map(({ name }) => name), [...this.#packs.keys()]))
+    await Promise.try(() =>
+      this.index.keepOnly(this.parts.map(({ name }) => name), [...this.packs.map(({ number }) => number)])
+    )
       .catch(() => {});
   }
 
@@ -168,19 +181,31 @@ export class Catalog implements Disposable {
   }
 
   #use(parts: Part[]): void {
+    const isSame = parts.length === this.#parts.length &&
+      parts.every(({ packs }, i) => packs === this.#parts[i].packs);
     this.#parts = parts;
-    this.#packs.clear();
-    for (const { packs = [] } of parts) for (const pack of packs) this.#packs.set(pack.number, pack);
+    if (isSame) return;
+    const last = parts.values().flatMap(({ packs }) => packsIn(packs)).reduce(
+      (max, { number }) => Math.max(max, number),
+      0,
+    );
+    this.#slots = new Float64Array(last + 1).fill(-1);
+    for (const [i, { packs }] of parts.entries()) {
+      for (const { number, at } of packsIn(packs)) this.#slots[number] = i * PART_STEP + at;
+    }
   }
 
-  async #indexed(part: Ref): Promise<NumberedPack[] | undefined> {
+  async #indexed(part: Ref): Promise<Buffer | undefined> {
     const packs = await this.#read(part);
     return packs && this.index.add(part.name, packs);
   }
 
   async #read(part: Ref): Promise<Pack[] | undefined> {
     const bytes = await this.objects.readCached(part);
-    return bytes && unpackCatalog(bytes);
+    if (bytes === undefined) return undefined;
+    const packs = unpackCatalog(bytes);
+    freeNow(new Uint8Array(bytes.buffer));
+    return packs;
   }
 
   async #need(part: Ref): Promise<Pack[]> {

@@ -21,8 +21,12 @@ export interface NumberedPack {
   readonly ref: Ref;
 }
 
-/** A view of a packed entry: a TiB has 260,000 packs. */
-class Entry implements NumberedPack {
+/** The packs of a part, as views of packed entries: a TiB has 260,000. */
+export function* packsIn(entries: Buffer | undefined): Generator<Entry> {
+  for (let at = 0; entries && at < entries.length; at += ENTRY_BYTES) yield new Entry(entries, at);
+}
+
+export class Entry implements NumberedPack {
   constructor(readonly entries: Buffer, readonly at: number) {}
 
   get number(): number {
@@ -65,18 +69,14 @@ export class CatalogIndex implements Disposable {
   }
 
   /** Undefined unless the part was added. A wrong entry could make a pack look unused, so the row has a checksum. */
-  packsOf(part: string): NumberedPack[] | undefined {
+  packsOf(part: string): Buffer | undefined {
     const row = this.#sql.part.get(part) as { packs: Uint8Array; sum: number } | undefined;
     if (row === undefined || crc32(row.packs) !== row.sum) return undefined;
-    const entries = Buffer.from(row.packs);
-    return Array.from(
-      { length: entries.length / ENTRY_BYTES },
-      (_, i) => new Entry(entries, i * ENTRY_BYTES),
-    );
+    return Buffer.from(row.packs.buffer, row.packs.byteOffset, row.packs.length);
   }
 
   /** Its chunks are found after `finish`. */
-  add(part: string, packs: readonly Pack[]): NumberedPack[] {
+  add(part: string, packs: readonly Pack[]): Buffer {
     const entries = Buffer.alloc(packs.length * ENTRY_BYTES);
     return transaction(this.#db, () => {
       for (const [i, pack] of packs.entries()) {
@@ -87,7 +87,7 @@ export class CatalogIndex implements Disposable {
       }
 
       this.#sql.addPart.run(part, entries, crc32(entries));
-      return this.packsOf(part)!;
+      return entries;
     });
   }
 
@@ -154,7 +154,7 @@ export class CatalogIndex implements Disposable {
 
 const SCHEMA = `
   PRAGMA busy_timeout = 600000; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-  PRAGMA cache_size = -8192; PRAGMA journal_size_limit = 4194304;
+  PRAGMA cache_size = -4096; PRAGMA journal_size_limit = 4194304;
   CREATE TABLE IF NOT EXISTS part(name TEXT PRIMARY KEY, packs BLOB NOT NULL, sum INTEGER NOT NULL);
   CREATE TABLE IF NOT EXISTS pack(number INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT NOT NULL UNIQUE);
   CREATE TABLE IF NOT EXISTS chunk(id BLOB, pack INTEGER, offset INTEGER, length INTEGER, PRIMARY KEY (id, pack)) WITHOUT ROWID;

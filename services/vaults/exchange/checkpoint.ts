@@ -103,9 +103,9 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   const { checkpoint, log, vector, copies, lacking, writers, statements } = { ...state, ...outcome.changes };
   const isUnused = (name: string) =>
     contents.unneeded.has(name) ? !contents.isFree(name) : !live.liveBytes.has(name);
-  const damaged = [...chunks.catalog.parts, ...chunks.catalog.packs].filter(({ name }) =>
-    objects.damage.has(name)
-  ).map(({ name }) => name);
+  const damaged = [chunks.catalog.parts.values(), chunks.catalog.packs].flatMap((
+    all: IteratorObject<{ name: string }>,
+  ) => [...all.map(({ name }) => name).filter((name) => objects.damage.has(name))]);
   await vault.commit({
     ...{ checkpoint, log, floor: state.floor, vector, copies, lacking, writers, statements, addedBytes: 0 },
     claims: claimsAfterCheckpoint(vault.head, incarnation, time, waiting, isUnused),

@@ -2,6 +2,7 @@ import { NineError, unless } from "../../../os/mod.ts";
 import { seal, unseal } from "../format/mod.ts";
 import type { Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** The size at which a pack, a bundle or a piece of a checkpoint is full. */
 export const FULL_BYTES = 4 * 1024 * 1024;
@@ -36,6 +37,12 @@ export class Objects {
   /** Undefined if it is damaged. */
   async read(ref: Ref): Promise<Uint8Array | undefined> {
     return (await this.#fetch(ref, true))?.bytes;
+  }
+
+  /** Reads an object only to note whether it is sound. */
+  async check(ref: Ref): Promise<void> {
+    const bytes = await this.read(ref);
+    if (bytes) freeNow(new Uint8Array(bytes.buffer));
   }
 
   /** Throws Damaged, which names the object by `what`. */

@@ -12,8 +12,8 @@ const SLOW_MS = 4000;
 /** Reads whole packs, as ranges would show the vault the sizes of chunks. After two neighbours it reads ahead. */
 export class OpenPacks {
   /** Least recently used first. */
-  readonly #open = new Map<NumberedPack, Promise<Uint8Array | undefined>>();
-  #last: NumberedPack | undefined;
+  readonly #open = new Map<string, Promise<Uint8Array | undefined>>();
+  #last: string | undefined;
   #ahead = 0;
 
   constructor(readonly catalog: Catalog) {}
@@ -21,10 +21,12 @@ export class OpenPacks {
   /** Undefined if the pack is damaged. The bytes are valid until the next call. */
   read(pack: NumberedPack): Promise<Uint8Array | undefined> {
     const bytes = this.#fetch(pack);
-    if (pack === this.#last) return bytes;
-    this.#last = pack;
+    if (pack.name === this.#last) return bytes;
+    this.#last = pack.name;
     // A pack of small chunks may lie between two packs of a file.
-    const isSequential = [1, 2].some((back) => this.#open.has(this.catalog.pack(pack.number - back)!));
+    const isSequential = [1, 2].some((back) =>
+      this.#open.has(this.catalog.pack(pack.number - back)?.name ?? "")
+    );
     for (let i = 1; isSequential && i <= this.#ahead; i++) {
       const next = this.catalog.pack(pack.number + i);
       if (next) void this.#fetch(next);
@@ -33,19 +35,20 @@ export class OpenPacks {
   }
 
   #fetch(pack: NumberedPack): Promise<Uint8Array | undefined> {
-    let bytes = this.#open.get(pack);
+    const { name } = pack;
+    let bytes = this.#open.get(name);
     if (bytes === undefined) {
       const beganMs = performance.now();
       bytes = this.catalog.objects.read(pack.ref);
       bytes.catch(() => undefined).then((read) => {
-        if (read === undefined) this.#open.delete(pack);
+        if (read === undefined) this.#open.delete(name);
         this.#ahead = performance.now() - beganMs > SLOW_MS
           ? this.#ahead >> 1
           : Math.min(AHEAD_MAX, this.#ahead + 1);
       });
     }
-    this.#open.delete(pack);
-    this.#open.set(pack, bytes);
+    this.#open.delete(name);
+    this.#open.set(name, bytes);
     if (this.#open.size > OPEN_MAX) {
       const [[oldest, unused]] = this.#open;
       this.#open.delete(oldest);

@@ -127,26 +127,32 @@ export class OpenVault implements AsyncDisposable {
    */
   async audit(count: number, suspects: ReadonlySet<string> = new Set()): Promise<string[]> {
     const { objects } = this;
-    const all = [
-      ...refsOf(this.head).map((ref) => ({ name: ref.name, ref })),
-      ...(await this.chunks()).catalog.packs,
-    ];
-    const [unused, unread] = [[] as string[], [] as { readonly ref: Ref }[]];
-    const groups = Map.groupBy(all, ({ name }) => name[0]);
+    const { catalog } = await this.chunks();
+    const others = refsOf(this.head).map((ref) => ({ name: ref.name, ref }));
+    const numbers = new Map(GROUPS.map((group) => [group, [] as number[]]));
+    for (const { name, number } of catalog.packs) numbers.get(name[0])!.push(number);
+    const [unused, chosen] = [[] as string[], [] as { readonly ref: Ref }[]];
+    let unread = 0;
     for (const group of GROUPS) {
       const found = new Set(await objects.store.list(group));
-      for (const each of groups.get(group) ?? []) {
+      for (
+        const each of [
+          ...others.filter(({ name }) => name[0] === group),
+          ...numbers.get(group)!.map((number) => catalog.pack(number)!),
+        ]
+      ) {
         const { name } = each;
         if (!found.delete(name)) objects.damage.set(name, "missing");
-        else if (suspects.has(name)) await objects.read(each.ref);
-        else if (!objects.sound.has(name)) unread.push(each);
+        else if (suspects.has(name)) await objects.check(each.ref);
+        else if (!objects.sound.has(name)) {
+          // Reservoir sampling.
+          const at = ++unread <= count ? chosen.length : Math.floor(Math.random() * unread);
+          if (at < count) chosen[at] = each;
+        }
       }
       for (const name of found) unused.push(name);
     }
-    const chosen = count >= unread.length
-      ? unread
-      : Array.from({ length: count }, () => unread.splice(Math.floor(Math.random() * unread.length), 1)[0]);
-    await mapConcurrently(chosen, READS_MAX, async ({ ref }) => void await objects.read(ref));
+    await mapConcurrently(chosen, READS_MAX, ({ ref }) => objects.check(ref));
     return unused;
   }
 }

@@ -10,6 +10,7 @@ import {
   OBJECT_BYTES_MAX,
   type VaultStore,
 } from "./vault_store.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** Objects leave this much of the disk free, or this part of a small one. So a head always fits, and so does the node's own work. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
@@ -98,6 +99,7 @@ export class FolderStore implements VaultStore {
         for (let done = 0; done < bytes.length;) done += await file.write(bytes.subarray(done));
         await file.sync();
       }
+      if (parent !== folder) freeNow(bytes);
       await Deno.rename(incoming, `${parent}/${name}`);
       await syncFile(parent);
     });

@@ -49,11 +49,13 @@ export class LogShrinker {
 
   /**
    * A promise that changes must wait for on a nearly full disk. It never rejects, because removing a file
-   * must always work.
+   * must always work. `owedMax` does the same for a cache, whose small writes lie in both the log and the packs.
    */
-  relief(): Promise<void> | undefined {
+  relief(owedMax = Infinity): Promise<void> | undefined {
     const { space, progress } = this.#options;
-    if (!space.isTight || progress.stuck !== undefined) return undefined;
+    if (!space.isTight && space.owed <= Math.max(owedMax, GROWN_BYTES) || progress.stuck !== undefined) {
+      return undefined;
+    }
     return (this.#running ?? this.shrink(true)).catch(() => {});
   }
 

@@ -9,7 +9,6 @@ export class CacheRoom {
   readonly #stopping = new AbortController();
   readonly signal = this.#stopping.signal;
   readonly #waits = new Set<{ trouble(): string | undefined }>();
-  #loggedBytes = 0;
 
   constructor(readonly files: TreeFiles) {}
 
@@ -37,12 +36,7 @@ export class CacheRoom {
 
   /** Waits for the room that a change needs, and for the absent contents around a patch. */
   prepare(change: TreeChange): Promise<void> | undefined {
-    if (change.op === "put" && "bytes" in change.source) {
-      // Small files are in the log as well as in the packs, and a segment may be larger than the bound.
-      if ((this.#loggedBytes += change.source.bytes.length) < 2 * this.spoolBytesMax) return this.wait();
-      this.#loggedBytes = 0;
-      return this.files.volume.shrinkLog().then(() => this.wait());
-    }
+    if (change.op === "put" && "bytes" in change.source) return this.wait();
     if (change.op !== "patch") return undefined;
     return this.files.at(change.path, async (node, { size }) => {
       await this.wait();

@@ -27,7 +27,6 @@ export interface VolumeAccess {
   /** False while the volume has format 7, or its disk has little more room than this. */
   takesSpool(bytes: number): boolean;
   readonly cache: Pick<VolumeStore["cache"], "marginBytes" | "status" | "roomToWrite" | "reserve">;
-  shrinkLog(): Promise<void>;
   /** Whether reading the file would fetch contents on demand. */
   isAbsent(node: object): boolean;
   /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */
