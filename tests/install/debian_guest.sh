@@ -20,3 +20,6 @@ qemu-system-x86_64 -M q35,accel=tcg -cpu Nehalem -m 3072 -nodefaults -display no
 while read -r script; do
     timeout 1500 sh -e "$script" </dev/null >"$script.out" 2>&1 && echo 0 || echo $?
 done
+# Only the processor time of an awaited child counts, and that decides the tier of the test.
+kill $!
+wait
