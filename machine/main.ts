@@ -47,11 +47,18 @@ for (const action of ["reboot", "poweroff"] as const) {
 // In a promise, so that an exception is logged like those of other tasks.
 setInterval(() => Promise.try(tick), TICK_MS);
 
-const device = await waitForDisk();
-const measuring = await measureIfPossible();
-if (!isStopping) start(device);
+try {
+  const device = await waitForDisk();
+  const measuring = await measureIfPossible();
+  if (!isStopping) start(device, measuring);
+} catch (thrown) {
+  // The listener above would keep the machine up for ever, without a node.
+  log(`Cannot start: ${reasonOf(thrown)}`);
+  c.sync();
+  Deno.exit(1);
+}
 
-function start(device: string): void {
+function start(device: string, measuring: Record<string, string>): void {
   mountDisk(device);
   restoreClock(image.builtMs);
   const name = Deno.readTextFileSync(NAME_FILE).trim();

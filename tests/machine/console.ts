@@ -13,7 +13,7 @@ export class Console implements AsyncDisposable {
   readonly #keys: WritableStreamDefaultWriter<Uint8Array>;
   readonly #ended: Promise<void>;
   #unread = "";
-  #isOff = false;
+  isOff = false;
 
   constructor([program, ...args]: readonly string[]) {
     this.process = new Deno.Command(program, { args, stdin: "piped", stdout: "piped" }).spawn();
@@ -26,7 +26,7 @@ export class Console implements AsyncDisposable {
   /** Waits for the console to show this, after all that was waited for before. */
   async says(pattern: RegExp, ms = STEP_MS): Promise<void> {
     await until(`the console shows ${pattern}`, async () => {
-      if (this.#isOff || pattern.test(this.#unread)) return true;
+      if (this.isOff || pattern.test(this.#unread)) return true;
       assert.doesNotMatch(this.#unread, /Kernel panic.*\n/);
       return await sleep(200, false);
     }, ms);
@@ -40,8 +40,10 @@ export class Console implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    while (!this.#isOff) {
-      this.process.kill("SIGTERM");
+    while (!this.isOff) {
+      try {
+        this.process.kill("SIGTERM");
+      } catch { /* It has exited, and its last output is still to be read. */ }
       await Promise.race([this.#ended, sleep(1000)]);
     }
     await this.#keys.close().catch(() => {});
@@ -51,13 +53,13 @@ export class Console implements AsyncDisposable {
   async #read(): Promise<void> {
     let lastLine = "";
     for await (const text of this.process.stdout.pipeThrough(new TextDecoderStream())) {
-      this.#unread += text;
+      this.#unread += text.replaceAll("\r", "");
       // A serial line brings a few characters at a time.
       const lines = (lastLine + text).split("\n");
       lastLine = lines.pop()!;
       if (lines.length > 0) console.log(stripVTControlCharacters(lines.join("\n")));
     }
     await this.process.status;
-    this.#isOff = true;
+    this.isOff = true;
   }
 }
