@@ -41,7 +41,7 @@ export const ALL: Tier = {
   heavy: "all",
   budgetMs: Infinity,
   deadlineMs: 180 * MINUTE,
-  jobMsMax: 30 * MINUTE,
+  jobMsMax: 60 * MINUTE,
 };
 
 /** `./lux9 test PATH…`. */
