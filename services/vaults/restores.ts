@@ -2,7 +2,7 @@ import { basename, dirname } from "node:path";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
-import { errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Memory } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
@@ -166,7 +166,14 @@ export class Restores {
   async #row(request: RestoreRequest, folder: string, name: string): Promise<RestoreRow> {
     const row = await this.#one(request, folder, name).catch((thrown) => {
       request.signal.throwIfAborted();
-      return { problems: [reasonOf(thrown)] };
+      const needsBound = errnoOf(thrown) === Errno.ENOSPC && !request.isCheck && !request.bounded;
+      return {
+        problems: [
+          needsBound
+            ? "It does not fit this node's disk: make room, or add --cache SIZE, which leaves the contents in the vault"
+            : reasonOf(thrown),
+        ],
+      };
     });
     return { volume: name, vault: nameOf(this.host, request.place), ...row };
   }

@@ -1,7 +1,7 @@
 import { NineError, unless } from "../../../os/mod.ts";
 import { restoreClone } from "../../../state/clone/mod.ts";
 import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
-import { cloningFolder, VolumeStore } from "../../../state/volume/mod.ts";
+import { cloningFolder, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { replicaOf } from "./conversation.ts";
 import { Damaged } from "./objects.ts";
@@ -64,6 +64,11 @@ export async function materialize(
 
 /** Removes a replica that is not open, or the beginning of one. */
 export async function removeReplica(folder: string): Promise<void> {
+  // The Worker that checked a failed clone may keep its packs open, and so their room, after it was terminated.
+  const packs = `${cloningFolder(folder)}/${PACKS}`;
+  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(packs))) ?? []) {
+    await Deno.truncate(`${packs}/${name}`);
+  }
   for (const path of [folder, cloningFolder(folder)]) {
     await unless(["ENOENT"], Deno.remove(path, { recursive: true }));
   }
