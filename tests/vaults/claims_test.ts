@@ -69,6 +69,18 @@ Deno.test("a pack goes when all claimants have released it, unless a record uses
   assert.ok(all.bytes < 1e6, `${all.bytes} bytes are left`);
 });
 
+Deno.test("a lost pack is no problem once all of it is stored again, although an absent replica claims it", async () => {
+  await using all = new BoundedWorld();
+  const [one] = [await all.add(true), await all.add(true)];
+  await one.copy.write("photo", contentOf(2e6));
+  await one.update();
+  const { objects } = all.bucket;
+  objects.delete([...objects].find(([, { bytes }]) => bytes.length > 1.5e6)![0]);
+  await assert.rejects(all.restore(), /1 object is missing/);
+  await one.update({ audit: Infinity });
+  await all.restore();
+});
+
 Deno.test("a vault that loses its state, or a pack for a while", async (t) => {
   await using all = new BoundedWorld();
   const [one, whole, { objects }] = [await all.add(true), await all.add(false), all.bucket];

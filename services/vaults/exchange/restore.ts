@@ -7,6 +7,7 @@ import { materialize, removeReplica } from "./materialize.ts";
 import { type LockedStore, Objects } from "./objects.ts";
 import { findHead, OpenVault } from "./open_vault.ts";
 import { checkContents } from "./check_contents.ts";
+import { idOfKey } from "./stored_chunks.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 
 /** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
@@ -84,6 +85,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     const { bytes, lacking } = isOnDemand
       ? await checkContents(vault, job.into, job.readsAll === true)
       : { bytes: verified, lacking: lackingIn(job.into) };
+    await forgetReplacedPacks(vault);
     return {
       ...{ ...describedBy(opened), files, bytes, lacking },
       ...problem !== undefined && { time: opened.head.checkpoint!.time },
@@ -101,6 +103,18 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     await removeReplica(job.into);
     throw thrown;
   }
+}
+
+/** A claim keeps a damaged pack in the catalog after its repair. That is no damage if other packs have all its chunks. */
+async function forgetReplacedPacks(vault: OpenVault): Promise<void> {
+  const known = new Set(vault.head.damaged);
+  const chunks = await vault.chunks();
+  if (known.size === 0 || chunks.catalog.parts.some(({ name }) => vault.objects.damage.has(name))) return;
+  const replaced: string[] = [];
+  for await (const pack of chunks.catalog.listings((name) => known.has(name))) {
+    if (pack.chunks.every(({ id }) => chunks.placesOf(idOfKey(id)).length > 0)) replaced.push(pack.ref.name);
+  }
+  for (const name of replaced) vault.objects.damage.delete(name);
 }
 
 /** The user of a bound has said that the contents take too much room. */
