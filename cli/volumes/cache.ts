@@ -136,6 +136,7 @@ async function show(tree: Tree, name: string, json: boolean | undefined, isCheck
       : `${name} keeps ${bytesText(bytes)} of at most ${bytesText(bytesMax)} here, and the rest in ${
         vault ?? "another copy"
       }`,
+    ...bytesMax === undefined && vault ? [`Some contents are still to be fetched from ${vault}`] : [],
     ...pins.map((pin) => `pinned: ${pin === "/" ? at || pin : at.replace(/\/$/, "") + pin}`),
     ...areWritersWaiting ? ["Writers wait for room"] : [],
     ...trouble ? [trouble] : [],

@@ -10,6 +10,10 @@ const PASSED_AT_ONCE = 32;
 const SLOW_FAILURE_MS = 2000;
 const FILES_AT_ONCE = 500;
 
+export function hasAllContents({ index }: VolumeStore): boolean {
+  return index.meta("contents") !== "on-demand" && index.lacking() === 0;
+}
+
 /** For one update. It waits only once for a source that is away, and then stores the rest. */
 export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass"] {
   let isGivenUp = false;

@@ -13,7 +13,7 @@ import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
 import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
-import { lacksOnlyHistory, passFrom } from "./absent_contents.ts";
+import { hasAllContents, lacksOnlyHistory, passFrom } from "./absent_contents.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -92,6 +92,12 @@ export class Backup {
   /** Whether the vault has this replica's claim. */
   get isClaimed(): boolean {
     return claimOf(this.file.memory.head, this.file.incarnation ?? "") !== undefined;
+  }
+
+  /** Whether contents have left the replica for this vault. That outlasts the bound, until they are all back. */
+  hasContentsOf(store: VolumeStore): boolean {
+    const { vault } = store.cache.settings;
+    return vault === undefined ? this.isClaimed && !hasAllContents(store) : vault === backupName(this.file);
   }
 
   /** Updates the vault in the background from now on. */
@@ -214,7 +220,7 @@ export class Backup {
       ...head?.checkpoint && { time: date(head.time) },
       ..."bucket" in place && { requests: this.host.buckets.requestsOf(place) },
       ...head && { paperKey: paperName(head.paper) },
-      ...this.#takesEvicted && { takesEvicted: true },
+      ...this.#store && this.hasContentsOf(this.#store.store) && { takesEvicted: true },
       ...head?.claims &&
         {
           claims: head.claims.map(({ by, name, time }) => ({
@@ -249,12 +255,9 @@ export class Backup {
   }
 
   /** The claim ends only when the replica has all contents again, history included. */
-  #claimFor({ index }: VolumeStore): UpdateJob["claim"] {
+  #claimFor(store: VolumeStore): UpdateJob["claim"] {
     if (this.#takesEvicted) return { name: this.#nodeName };
-    return this.isClaimed && !this.#isClaiming && index.meta("contents") !== "on-demand" &&
-        index.lacking() === 0
-      ? "none"
-      : undefined;
+    return this.isClaimed && !this.#isClaiming && hasAllContents(store) ? "none" : undefined;
   }
 
   async #openToRead(signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {

@@ -20,7 +20,7 @@ export interface VaultRow {
   readonly bytes?: number;
   /** To a bucket since the node's start, for all of its volumes. */
   readonly requests?: number;
-  /** The contents of this node's bounded copy leave to this vault, so it may have their only copy. */
+  /** The contents of this node's bounded copy leave to this vault, or are not all back yet, so it may have their only copy. */
   readonly takesEvicted?: boolean;
   /** The bounded copies for which the vault keeps contents. `time` is when each last let it free any. */
   readonly claims?: readonly {

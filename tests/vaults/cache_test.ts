@@ -55,8 +55,8 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     for (let i = 0; i < 12; i++) {
       await expect(node, "/data/hot", hot);
       await client.writeFile(`/data/filler${i}`, randomBytes(0.8 * MB));
-// This waits for the index. A write counts as a use when it reaches its pack.
-await cache();
+      // This waits for the index. A write counts as a use when it reaches its pack.
+      await cache();
     }
     await on("vault", "sync");
     renameSync(usb, `${usb}-away`);
@@ -110,6 +110,18 @@ await cache();
       "--yes",
     );
     assert.ok(bytesIn(usb) < before - 29 * MB, `${bytesIn(usb)} of ${before}`);
+  });
+
+  await t.step("keeps its vault while the end of the bound is unfinished", async () => {
+    renameSync(usb, `${usb}-away`);
+    try {
+      await fails(/still lacks contents/, "volume", "cache", "data", "none");
+      await fails(/only copy/, "vault", "rm", "data", usb);
+      assert.match(await on("volume", "cache", "data"), /still to be fetched from .*usb/);
+      assert.match(await on("vault", "ls"), /no backup/);
+    } finally {
+      renameSync(`${usb}-away`, usb);
+    }
   });
 
   await t.step("becomes whole again", async () => {

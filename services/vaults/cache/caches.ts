@@ -166,7 +166,7 @@ export class Caches {
       : undefined;
     if (
       store?.index.meta("volume") !== id ||
-      store.cache.settings.vault !== backupName(backup.file) && !(drops && backup.isClaimed)
+      !backup.hasContentsOf(store) && !(drops && backup.isClaimed)
     ) return;
     throw new NineError(
       "EBUSY",
