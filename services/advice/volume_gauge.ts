@@ -92,7 +92,12 @@ export class VolumeGauge {
       return this.#judge([...Map.groupBy(others, ({ key }) => key)].map(([key, news]) => (
         {
           name: news[0].name || key,
-          contents: news[0].isOnDemand ? "on-demand" : "whole",
+          // A copy that is known only through a vault has no name. It may be bounded too, or the lost one.
+          contents: news[0].isOnDemand
+            ? "on-demand"
+            : !news[0].name && this.store.cache.isBounded
+            ? undefined
+            : "whole",
           behindMs: behindMs(news),
         }
       )));

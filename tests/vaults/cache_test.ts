@@ -1,9 +1,11 @@
 /** Bounded volumes, by their commands. */
 import assert from "node:assert/strict";
+import type { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { readdirSync, renameSync, statSync } from "node:fs";
 import { until } from "../slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
+import { lux9 } from "../scenarios/lux9_command.ts";
 
 const MB = 1e6;
 
@@ -14,7 +16,7 @@ function bytesIn(folder: string): number {
   );
 }
 
-async function expect(node: VaultNode, path: string, bytes: ReturnType<typeof randomBytes>) {
+async function expect(node: VaultNode, path: string, bytes: Buffer) {
   assert.ok(bytes.equals(await node.client.readFile(path).catch(() => new Uint8Array())), path);
 }
 
@@ -91,6 +93,7 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     await other.on("vault", "restore", usb, "--cache", "8MB", ...key);
     assert.ok(bytesIn(`${other.home}/volumes/data/packs`) < MB);
     await expect(other, "/snap/data/monday/photo", old);
+    assert.match((await lux9("status", "--short", "--home", other.home)).out, /not backed up/);
     await other.on("snapshot", "create", "data", "tuesday");
     await client.remove("/data/photo");
     await on("volume", "purge", "/data/photo", "--yes");
