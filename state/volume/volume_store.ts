@@ -11,7 +11,7 @@ import { ChangeGate } from "./change_gate.ts";
 import { GroupCommit } from "./group_commit.ts";
 import { COPY_DAYS, type News, RETENTION, type Retention, type Rights } from "./messages.ts";
 import { now } from "./now.ts";
-import { OnDemand } from "./copies/on_demand.ts";
+import { blockOf, OnDemand } from "./copies/on_demand.ts";
 import { ExchangePorts } from "./copies/exchange_ports.ts";
 import { OpenWrites } from "./copies/open_writes.ts";
 import { type Opened, openVolume } from "./opening.ts";
@@ -305,9 +305,14 @@ export class VolumeStore {
     withLists = false,
   ): Promise<void> {
     const { size } = decodeDescriptor(content);
-    if (this.cache.isBounded) await this.cache.roomToFetch(signal);
+    const wanted = { descriptor: content, size, start, end, withLists };
+    const { from, to, key } = blockOf(wanted);
+    using room = this.cache.isBounded
+      ? await this.cache.roomToFetch(key, Math.max(0, to - from), signal)
+      : undefined;
+    if (room && !this.lacks(content, start, end, withLists)) return;
     this.#space.admitBeside(Math.min(end, size) - Math.min(start, size));
-    await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
+    await this.#onDemand.fetch(wanted, signal);
   }
 
   /** The bytes of chunks, from here or from elsewhere, without keeping them. */

@@ -47,7 +47,7 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     using _watch = setInterval(() => peak = Math.max(peak, packBytes()), 20);
     await client.writeFile("/data/photo", large);
     await expect(node, "/data/photo", large);
-    await expect(node, "/snap/data/monday/photo", old);
+    await Promise.all([expect(node, "/snap/data/monday/photo", old), expect(node, "/data/photo", large)]);
     assert.ok(peak < 20 * MB, `${peak} bytes in packs`);
     await until("the packs fit the bound", () => packBytes() < 8.5 * MB);
   });

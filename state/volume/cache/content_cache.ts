@@ -5,6 +5,7 @@ import type { Questions } from "../questions.ts";
 import type { StateWorker } from "../supervision/state_worker.ts";
 import { type CacheSettings, readCacheSettings, writeCacheSettings } from "./cache_settings.ts";
 import type { UsedPacks } from "./used_packs.ts";
+import { FetchWindow } from "./fetch_window.ts";
 
 /** Eviction begins when less than this part of the bound is free. */
 const MARGIN = 1 / 8;
@@ -17,6 +18,7 @@ const FRUITLESS_MAX = 6;
 const DISK_PART = 3 / 4;
 const DISK_BYTES_MIN = 4 * 1024 * 1024;
 const DISK_MS = 500;
+const TRIES_MAX = 6;
 const AHEAD_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The place that has the contents which leave: a vault that answers for each chunk, or a whole copy as of a record. */
@@ -66,6 +68,8 @@ export class ContentCache {
   /** The last bytes came by a fetch. */
   #isReading = false;
   #fruitless = 0;
+  #freeing: Promise<void> | undefined;
+  readonly #window = new FetchWindow(() => this.aheadBytes);
   #disk = { bytes: 0, untilMs: -Infinity };
   #due: Promise<void> | undefined;
   #addedSinceDue = Infinity;
@@ -153,10 +157,21 @@ export class ContentCache {
     return orAborted(this.#room.promise, call.signal);
   }
 
-  /** A reader waits for an eviction, but never for an upload. */
-  async roomToFetch(signal: AbortSignal): Promise<void> {
-    if (this.isFull && this.#options.freeBytes() < DISK_BYTES_MIN) this.#askForEviction();
-    if (this.#due && this.isFull) await orAborted(this.#due, signal);
+  /** Room for one block, until the result is disposed of. A reader waits for evictions, but never for an upload. */
+  async roomToFetch(block: string, bytes: number, signal: AbortSignal): Promise<Disposable> {
+    using held = new DisposableStack();
+    held.use(await this.#window.enter(block, bytes, signal));
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
+      const isDiskFull = this.#options.freeBytes() < DISK_BYTES_MIN;
+      if (isDiskFull) this.#disk.untilMs = -Infinity;
+      if (!this.isFull) break;
+      if (this.#addedSinceDue > this.marginBytes || isDiskFull && (tries === 0 || !this.troubles.eviction)) {
+        this.#askForEviction();
+      }
+      if (this.#due) await orAborted(this.#due, signal);
+    }
+    if (this.#freeing) await orAborted(this.#freeing, signal);
+    return held.move();
   }
 
   /**
@@ -166,7 +181,7 @@ export class ContentCache {
   evict(elsewhere?: Elsewhere): Promise<number> {
     return this.#turn.run(async () => {
       if (!this.isBounded) return 0;
-      const { packs, questions, compact } = this.#options;
+      const { packs, questions } = this.#options;
       const [added, unfreed, { pins, vault }] = [this.#added, this.#unfreed, this.#settings];
       const upTo = elsewhere && "upTo" in elsewhere ? elsewhere.upTo : vault === undefined ? 0 : undefined;
       try {
@@ -175,7 +190,9 @@ export class ContentCache {
         this.#added -= added;
         if (elsewhere && this.isDue) await this.#evictSome(elsewhere);
         const evicted = this.#unfreed - unfreed;
-        if (await compact()) this.#unfreed = 0;
+        const freed = this.#free();
+        this.#freeing = freed.catch(() => {}).finally(() => this.#freeing = undefined);
+        await freed;
         return evicted;
       } finally {
         this.#wakeWriters();
@@ -230,6 +247,14 @@ export class ContentCache {
       this.#unfreed += bytes;
       left -= skipsUnsent ? bytes : offered;
       if (bytes > 0) this.#fruitless = 0;
+    }
+  }
+
+  /** A commit at the wrong moment keeps the space from being freed, so no fetch begins meanwhile. */
+  async #free(): Promise<void> {
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
+      if (await this.#options.compact()) this.#unfreed = 0;
+      if (this.#unfreed === 0) return;
     }
   }
 

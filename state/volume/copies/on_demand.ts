@@ -164,10 +164,8 @@ export class OnDemand {
     for (const id of [...this.#waiting.keys()]) this.#end(id, error);
   }
 
-  #fetched({ descriptor, size, start, end, withLists }: Wanted): Promise<void> {
-    const from = Math.floor(start / FETCH_BYTES) * FETCH_BYTES;
-    const to = Math.min(size, Math.ceil(end / FETCH_BYTES) * FETCH_BYTES);
-    const key = `${descriptor.toHex()} ${from} ${to} ${withLists}`;
+  #fetched(wanted: Wanted): Promise<void> {
+    const [{ descriptor, withLists }, { from, to, key }] = [wanted, blockOf(wanted)];
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
     if (!this.#options.isCarried()) {
@@ -220,4 +218,13 @@ export class OnDemand {
     if (error) waiting.came.reject(error);
     else waiting.came.resolve();
   }
+}
+
+/** The aligned range that is fetched for a read. */
+export function blockOf(
+  { descriptor, size, start, end, withLists }: Wanted,
+): { from: number; to: number; key: string } {
+  const from = Math.floor(start / FETCH_BYTES) * FETCH_BYTES;
+  const to = Math.min(size, Math.ceil(end / FETCH_BYTES) * FETCH_BYTES);
+  return { from, to, key: `${descriptor.toHex()} ${from} ${to} ${withLists}` };
 }
