@@ -18,7 +18,7 @@ export interface Wording {
 /** Plans that change something, and remove, overwrite and publish nothing. */
 const HARMLESS = new RegExp(
   `^(${
-    `mkdir, borrow, snapshot create, volume (create|import|clone), folder (scan|pause|resume), mesh (init|pause|resume|deny|voters),
+    `mkdir, borrow, snapshot create, volume (create|import|clone|pin), folder (scan|pause|resume), mesh (init|pause|resume|deny|voters),
   invite, join, forward, cpu, lock, once, update (pause|resume), up, down, init, mount, umount, bind, import, token create, mcp serve, quota,
   home, vault (sync|restore), server (restart|stop|start|add|new), translator (install|new|build), registry (install|update), dev add,
   exec, enter, image`.split(/,\s+/).join("|")
@@ -95,6 +95,11 @@ export const WORDINGS: Readonly<Record<string, Wording>> = {
     also: "retention =history =versions only old set change",
     unless: "older",
     after: { RETENTION: "- in of for on" },
+  },
+  "volume cache VOLUME SIZE": {
+    needs: "=cache =bound",
+    also: "limit most set",
+    after: { VOLUME: "- of for", SIZE: "- to at" },
   },
   "volume rm NAMEDVOLUME": {
     needs: "remove unwanted, volume",
