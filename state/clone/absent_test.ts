@@ -65,3 +65,35 @@ Deno.test("contents that no replica has are absent, not damaged, and arrive from
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("a volume with merged texts is cloned without their contents", async (t) => {
+  const folder = await Deno.makeTempDir({ prefix: "lux9-absent-" });
+  const text = (first: string, last: string) => `${first}\n${"a line\n".repeat(100)}${last}\n`;
+  try {
+    {
+      await using a = await Volume.open(`${folder}/a`);
+      for (const name of ["merged.md", "conflicting.md"]) await a.put(name, text("first", "last"));
+      await receiveClone(`${folder}/b`, await a.source());
+      await using b = await Volume.open(`${folder}/b`);
+      for (const name of ["merged.md", "conflicting.md"]) await a.put(name, text("by a", "last"));
+      await b.put("merged.md", text("first", "from b"));
+      await b.put("conflicting.md", text("from b", "last"));
+      await carry(await a.store.exchange(), await b.store.exchange());
+    }
+    for (const contents of ["on-demand", "whole"] as const) {
+      await t.step(contents === "whole" ? "from a damaged copy" : "on demand", async () => {
+        if (contents === "whole") flip(`${folder}/a`);
+        await using a = await Volume.open(`${folder}/a`);
+        await receiveClone(`${folder}/${contents}`, await a.source(), { contents });
+        assert.deepEqual(verify(`${folder}/${contents}`).problems, []);
+        await using b = await Volume.open(`${folder}/b`);
+        await using clone = await Volume.open(`${folder}/${contents}`);
+        await carry(await a.store.exchange(), await b.store.exchange());
+        await carry(await b.store.exchange(), await clone.store.exchange());
+        assert.deepEqual(clone.tree(), b.tree());
+      });
+    }
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});

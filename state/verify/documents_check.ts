@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { S } from "../../9p/qid.ts";
 import type { Timestamp } from "../../9p/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { automerge } from "../automerge/mod.ts";
 import {
   type NodeRow,
@@ -15,6 +16,7 @@ import {
 import {
   type DocId,
   isOnlyIn,
+  MERGE_BYTES_MAX,
   type Merger,
   type NodeId,
   ROOT,
@@ -58,7 +60,7 @@ export class DocumentsCheck {
     const documents = new StoredDocuments(this.db, automerge);
     const tree = new SqliteTreeIndex(this.db);
     try {
-      const shown = shownTree(documents.all(), this.#merger(), {
+      const shown = shownTree(documents.all(), this.#merger(tree), {
         isWhole: (node, doc) => this.#isWhole(node, doc),
         take: (node) => {
           this.onFile();
@@ -116,8 +118,15 @@ export class DocumentsCheck {
   }
 
   /** Only the index holds the result of a text merge, so this merges again and compares. */
-  #merger(): Merger {
+  #merger(tree: SqliteTreeIndex): Merger {
     return (request) => {
+      // A clone has the result's row even if contents are absent or damaged, and the check of the chunks counts those.
+      const stored = tree.node(request.node);
+      if (stored?.isMerged && stored.content) {
+        const texts = [stored.content, request.base, ...request.sides];
+        const { size, descriptor } = stored.content;
+        if (texts.some((text) => text && this.#isUnreadable(text))) return { size, descriptor };
+      }
       const merged = mergedText(request, this.chunks);
       if (merged === undefined) return "unmergeable";
       const found = this.#found?.node === request.node ? this.#found.row : this.#rowOfNode(request.node);
@@ -127,6 +136,17 @@ export class DocumentsCheck {
         Buffer.compare(merged, bytesOf(this.chunks, { size, descriptor })) === 0;
       return { size: merged.byteLength, descriptor: isSame ? descriptor : NOTHING };
     };
+  }
+
+  #isUnreadable(text: Pick<Version, "size" | "descriptor">): boolean {
+    try {
+      // Larger ones are no sides of a merge, and need not fit the memory.
+      if (text.size <= MERGE_BYTES_MAX) bytesOf(this.chunks, text);
+      return false;
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO) throw thrown;
+      return true;
+    }
   }
 
   #idOf(ino: number): NodeId | undefined {
