@@ -91,9 +91,13 @@ function canaryFor(version: string, named: string | undefined, view: OrderView):
   const behind = candidates.filter(([, report]) => compareVersions(report.version, version) < 0);
   // A node that runs the version has tried it.
   const runner = candidates.find(([, report]) => report.version === version);
-  if (runner) return runner[0];
-  if (behind.length === 0) {
-    const [name, report] = candidates[0];
+  const ahead = [...candidates, ...reports].find(([, report]) =>
+    compareVersions(report.version, version) > 0
+  );
+  const isAnyBehind = [...reports.values()].some((report) => compareVersions(report.version, version) < 0);
+  if (runner && (isAnyBehind || !ahead)) return runner[0];
+  if (ahead && behind.length === 0) {
+    const [name, report] = ahead;
     throw new NineError(
       "EINVAL",
       `${version} is older than ${report.version}, which ${name} runs: only lux9 update rollback goes back`,

@@ -44,3 +44,14 @@ Deno.test("an order that cannot be followed is refused with the reason", () => {
   };
   for (const [line, reason] of Object.entries(refusals)) assert.throws(() => order(line), reason);
 });
+
+Deno.test("a roll that could only take nodes back is refused, also if another node runs its version", () => {
+  const reports = new Map([...VIEW.reports, ["beta", { ...report, version: "1.0.0" }]]);
+  const roll = (canary?: string) =>
+    nextOrder({ kind: "roll", version: "1.0.0", canary }, { ...VIEW, reports });
+  for (const canary of [undefined, "beta"]) {
+    assert.throws(() => roll(canary), /older than 2\.0\.0, which alpha runs/);
+  }
+  reports.set("away", { ...report, version: "0.9.0" });
+  assert.equal(roll().goal?.version, "1.0.0");
+});
