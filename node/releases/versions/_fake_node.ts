@@ -1,4 +1,5 @@
 /** A node for the tests of the keeper: HOME VERSION GOAL. 1.0.0 asks once for GOAL. 2.0.0 is healthy, 3.0.0 is not. With the GOAL "crash", 2.0.0 crashes. */
+import { existsSync } from "node:fs";
 import { KeeperLink } from "./keeper_link.ts";
 import { Starts } from "./starts.ts";
 
@@ -28,6 +29,10 @@ if (trial) {
   }
 }
 if (version === "2.0.0" && goal === "crash") Deno.exit(9);
+if (goal === "crash once" && !existsSync(`${home}/crashed`)) {
+  Deno.writeTextFileSync(`${home}/crashed`, "");
+  Deno.exit(9);
+}
 new Starts(home).clear();
 // The exit code names the version that serves in the end.
 Deno.exit(parseInt(version));

@@ -104,14 +104,14 @@ export class Keeper {
     else this.#starts.clear();
   }
 
-  /** Only while there is a way back, which ends the loop. Otherwise restarting is the service manager's job. */
+  /** A crash loop ends by going back. Without a way back, further restarts are the service manager's job. */
   async #mayRestart(reason: string): Promise<boolean> {
     if (!this.#starts.hasCrashed) return false;
     const { refusal } = await wayBack(this.#options.versions, this.#state);
     const advice = refusal &&
       `, and cannot go back: ${refusal}. If it keeps crashing, install a newer release`;
     this.#options.say(`${this.#state.current?.version} ${reason}${advice ?? ""}`);
-    return refusal === undefined;
+    return refusal === undefined || !this.#starts.isCrashLoop;
   }
 
   /** False if there is no way back. */

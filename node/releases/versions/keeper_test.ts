@@ -120,3 +120,11 @@ Deno.test("a crash loop goes back, but not to a version that is too old, withdra
       for (let start = 0; start < 4; start++) assert.equal(await keep(versions, "crash"), end);
     }
   }));
+
+Deno.test("a node without a way back is started again after a single crash", () =>
+  inBase(async (base) => {
+    const versions = new VersionsFolder(newHome(base));
+    await keep(versions, "2.0.0");
+    await versions.saveWithdrawals({ "1.0.0": "loses locks" });
+    assert.equal(await keep(versions, "crash once"), "2 new");
+  }));
