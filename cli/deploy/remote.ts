@@ -4,7 +4,8 @@ import { shellWord } from "../output.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import type { Host } from "./fleet.ts";
 
-const OUTPUT_LENGTH_MAX = 64 * 1024;
+/** Room for the status of a large mesh. */
+const OUTPUT_LENGTH_MAX = 8 * 1024 * 1024;
 /** Separates a script's output from that of the user's start files. */
 const BEGIN = "lux9-deploy-begins";
 const PROGRAM = '"$HOME/.local/lib/lux9"';
@@ -20,6 +21,9 @@ const REPORT = z.object({
   key: z.string().optional(),
   isCopy: z.boolean().optional(),
 });
+
+const WAITING = z.array(z.object({ volume: z.string(), reason: z.string() })).default([]);
+const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING });
 
 export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
   const [system, installed] = (await ssh(host, ["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
@@ -65,6 +69,16 @@ export async function init(
     }`,
   ], new Blob([`${invitation}\n${yaml ?? ""}`]).stream());
   return REPORT.parse(JSON.parse(output));
+}
+
+/** A line for each subscription and share of the host's `lux9.yaml` that is not in force. */
+export async function waitingLines(host: string): Promise<string[]> {
+  const output = await ssh(host, [`${PROGRAM}/lux9 mesh status --json`]);
+  const { waiting, waitingShares } = MESH_STATUS.parse(JSON.parse(output));
+  return [
+    ...waiting.map(({ volume, reason }) => `Waiting to subscribe to ${volume}: ${reason}`),
+    ...waitingShares.map(({ volume, reason }) => `Waiting to share ${volume}: ${reason}`),
+  ];
 }
 
 async function ssh(

@@ -34,6 +34,12 @@ interopTest("a fleet", missing, (t) =>
         "…box: failed: …denied…gate: failed: Another node has…nas: changed…role to member\n  Start…2 of 3 hosts failed…",
         1,
       ));
+    await t.step("shares and subscriptions that are not in force are named", () =>
+      shows(
+        `echo '{shares: [{volume: ntoes}], subscriptions: [{volume: nots}]}' > typos.yaml
+        lux9 deploy bob@nas --config typos.yaml`,
+        "…Waiting to subscribe to nots: …Waiting to share ntoes: …no volume…",
+      ));
     await t.step("the playbook changes nothing the second time", async () => {
       Deno.writeTextFileSync(`${folder}/play.yaml`, /```yaml\n(.*?)```/s.exec(page("how-to/fleets.md"))![1]);
       await shows(
