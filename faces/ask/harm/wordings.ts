@@ -96,7 +96,7 @@ export const WORDINGS: Readonly<Record<string, Wording>> = {
     unless: "older",
     after: { RETENTION: "- in of for on" },
   },
-  "volume cache VOLUME SIZE": {
+  "volume cache VOLUME": {
     needs: "=cache =bound",
     also: "limit most set",
     after: { VOLUME: "- of for", SIZE: "- to at" },
