@@ -292,9 +292,11 @@ class Restorer {
     if (this.#target === ROOT_INO || this.#isInReach(ino, 0)) return true;
     // A directory has only one name, which is now outside the path. The path's parent may have moved with it.
     if (isDirectory(row)) return false;
-    // Look for another link that was outside the path in the snapshot, and is unchanged.
-    return changes.namesOf(ino, index.seq).some(({ parent, since }) =>
-      since <= this.#options.seq && !this.#wasBelow(parent, 0)
+    // Look for another link that was outside the path in the snapshot, and is unchanged. The path's own name is none, even if its folder has moved.
+    const own = this.#operation.path.split("/").at(-1);
+    return changes.namesOf(ino, index.seq).some(({ parent, name, since }) =>
+      since <= this.#options.seq && !this.#wasBelow(parent, 0) &&
+      !(parent === this.#targetParent && name === own)
     );
   }
 

@@ -298,3 +298,16 @@ async function waitUntil(isSo: () => boolean): Promise<void> {
 function shape(lines: string[]): string[] {
   return lines.map((line) => line.replace(/( \S+:\S+ \d+) \d+ /, "$1 "));
 }
+
+Deno.test("restore of a file whose folder was renamed makes a copy, and keeps the later edits there", async () => {
+  await withVolume(async (server, root, store) => {
+    const drafts = mkdir(server, root, "drafts");
+    put(server, drafts, "plan", "old");
+    await store.snapshot("then", "me");
+    server.rename(drafts, root, "final", false, call);
+    rewrite(server, walk(server, root, "final/plan"), "edited");
+    await store.restore("then", ["drafts", "plan"], "undo", "me");
+    assert.equal(get(server, walk(server, root, "drafts/plan")), "old");
+    assert.equal(get(server, walk(server, root, "final/plan")), "edited");
+  });
+});
