@@ -226,5 +226,5 @@ export class Peer {
 }
 
 function nameOf(id: Uint8Array): string {
-  return id.toHex();
+  return String.fromCharCode(...id);
 }
