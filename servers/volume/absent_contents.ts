@@ -74,3 +74,20 @@ export function fetchAround(
   const to = end + AROUND_BYTES;
   return store.lacks(content, from, to, true) ? store.fetch(content, from, to, call.signal, true) : undefined;
 }
+
+/**
+ * A promise that a write must wait for before it asks again. After a fetch it no longer waits for room: a small cache
+ * would make that by evicting the fetched chunks, without end.
+ */
+export function readyToWrite(
+  store: VolumeStore,
+  contents: Contents,
+  range: readonly [number, number],
+  writer: { readonly call: Call; hasFetched: boolean },
+): Promise<void> | undefined {
+  const waits = store.behind() ?? (writer.hasFetched ? undefined : store.cache?.roomToWrite(writer.call));
+  if (waits !== undefined) return waits;
+  const fetched = fetchAround(store, contents, range, writer.call);
+  writer.hasFetched ||= fetched !== undefined;
+  return fetched;
+}

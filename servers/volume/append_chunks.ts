@@ -1,6 +1,6 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import { type Chunks, spansOf } from "../../state/ingest/mod.ts";
-import { fetchAround } from "./absent_contents.ts";
+import { readyToWrite } from "./absent_contents.ts";
 import type { VolumeStore } from "./store.ts";
 import type { Place } from "./tree/place.ts";
 import { trees } from "./tree/tree.ts";
@@ -17,13 +17,8 @@ export async function appendChunks(
 ): Promise<void> {
   const [tree, { inode }, { offset }] = [trees.get(store)!, place, chunks];
   const contents = inode.contents!;
-  for (
-    let waits;
-    (waits = store.behind() ?? store.cache?.roomToWrite(call) ??
-      fetchAround(store, contents, [offset, offset], call));
-  ) {
-    await waits;
-  }
+  const writer = { call, hasFetched: false };
+  for (let waits; (waits = readyToWrite(store, contents, [offset, offset], writer));) await waits;
   if (contents.size !== offset) {
     throw new NineError("ESTALE", `${place.path} was changed while it was filled`);
   }

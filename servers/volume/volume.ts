@@ -22,7 +22,7 @@ import type { Logged } from "../../state/operation/mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { isSystemXattr, permissionsOf } from "./access_list.ts";
-import { fetchAround, readAfterFetch } from "./absent_contents.ts";
+import { fetchAround, readAfterFetch, readyToWrite } from "./absent_contents.ts";
 import { attrOf, Inode } from "./tree/inode.ts";
 import { list } from "./tree/listing.ts";
 import { isWithin, type Place } from "./tree/place.ts";
@@ -231,14 +231,13 @@ export function volume(
     write(place, handle, offset, data, call) {
       const contents = place.inode.contents!;
       const at = handle.append ? contents.size : offset;
-      const waits = store.behind() ?? store.cache?.roomToWrite(call) ??
-        fetchAround(store, contents, [at, at + data.byteLength], call);
+      const writer = { call, hasFetched: false };
+      const waits = readyToWrite(store, contents, [at, at + data.byteLength], writer);
       if (waits === undefined) return writeThrough(place, handle, offset, data, call);
       const own = data.slice();
       const again = (): Later<number> => {
         const at = handle.append ? contents.size : offset;
-        const waits = store.behind() ?? store.cache?.roomToWrite(call) ??
-          fetchAround(store, contents, [at, at + own.byteLength], call);
+        const waits = readyToWrite(store, contents, [at, at + own.byteLength], writer);
         return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);
       };
       return waits.then(again);

@@ -134,3 +134,15 @@ Deno.test("a volume that is larger than its bound", async (t) => {
     await on("volume", "verify", "data");
   });
 });
+
+Deno.test("a write goes on although the contents around it fill the cache", async () => {
+  await using node = await startNode();
+  const film = randomBytes(4 * MB);
+  Deno.writeFileSync(`${node.home}/a/film`, film);
+  await node.on("vault", "add", "data", node.usb, ...node.key);
+  await node.on("volume", "cache", "data", "1MB");
+  let isWritten = false;
+  node.on("put", `${node.home}/a/film`, "/data/film").then(() => isWritten = true, () => {});
+  await until("the file is written", () => isWritten);
+  await expect(node, "/data/film", film);
+});
