@@ -33,7 +33,14 @@ export interface Gauged {
   /** `time` is absent before a vault's first upload is complete. A quick list looks at no disk. */
   vaults(
     isQuick: boolean,
-  ): Promise<(VaultFacts & { volume: string; time?: string; takesEvicted?: boolean })[]>;
+  ): Promise<
+    (VaultFacts & {
+      volume: string;
+      time?: string;
+      takesEvicted?: boolean;
+      claims?: readonly { node: string }[];
+    })[]
+  >;
   foldersOf(volume: string): Promise<FolderFacts[]>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
@@ -75,6 +82,9 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
             contents: node.contentsOn(name, member),
             isAway: (node.mesh()?.peer(member)?.way ?? "away") === "away",
           })));
+        gauge.claimants = allVaults.flatMap(({ volume, claims = [] }) =>
+          volume === name ? claims.map(({ node }) => node) : []
+        );
         const facts = isQuick
           ? gauge.measureQuickly(at[0], mesh?.kept)
           : await gauge.measure(at[0], mesh?.kept, isShort(disk));

@@ -25,6 +25,8 @@ const HOME_OR_ADDRESS = /[:!/]/;
 
 /** Measures one volume by its index. */
 export class VolumeGauge {
+  /** The members that have a claim in a vault. One that is away may have got its bound after its last news. */
+  claimants: readonly string[] = [];
   #counts: Pick<VolumeHealth, "names" | "contentBytes"> | undefined;
   #conflicts: Pick<VolumeHealth, "conflicts" | "oldestConflicts"> | undefined;
   #countedUntilMs = 0;
@@ -111,7 +113,11 @@ export class VolumeGauge {
       ...this.#judge(
         members.filter(({ key }) => shared.holders.has(key)).map(({ key, name }) => {
           const [{ contents, isAway }, news] = [this.holder(key), newsOf.get(key)];
-          return { node: name, contents, behindMs: isAway && news ? behindMs(news) : 0 };
+          return {
+            node: name,
+            contents: isAway && this.claimants.includes(name) ? "bounded" : contents,
+            behindMs: isAway && news ? behindMs(news) : 0,
+          };
         }),
       ),
       shared: { name: shared.name, candidates: candidates.map(({ name }) => name) },

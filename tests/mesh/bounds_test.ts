@@ -182,3 +182,19 @@ interopTest(
     });
   },
 );
+
+interopTest("a copy that got a bound while it was away is no backup", await networkMissing(), async () => {
+  await using lab = await Lab.meshed(["laptop", "desk"]);
+  const [laptop, desk] = lab.nodes;
+  const usb = `${lab.network.folder}/usb`;
+  await laptop.run("mkdir", "/data/films");
+  await desk.run("vault", "add", "data", usb, ...await addFirstVault(laptop, usb));
+  await laptop.run(...BOUND);
+  assert.match(await laptop.run("status", "--wait"), /has a copy elsewhere/);
+  await laptop.stop();
+  await desk.run(...BOUND);
+  await desk.stop();
+  await laptop.start();
+  await laptop.run("vault", "sync");
+  assert.match(await laptop.run("status", "--short"), /data is not backed up/);
+});
