@@ -56,10 +56,12 @@ async function remove(
   }
   if (where.dryRun) {
     const { vaults } = await withNode(where, vaultsOf);
-    if (
-      !vaults.some((one) => one.volume === volume && Object.values(vaultArgument(name)).includes(one.vault))
-    ) {
-      refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
+    const row = vaults.find((one) =>
+      one.volume === volume && Object.values(vaultArgument(name)).includes(one.vault)
+    );
+    if (row === undefined) return refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
+    if (row.takesEvicted || drop && row.claims?.some(({ isThis }) => !isThis)) {
+      refuse(`${name} may have the only copy of contents of ${volume}: see lux9 vault ls`);
     }
     return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
   }

@@ -80,6 +80,7 @@ Deno.test("a volume that is larger than its bound", async (t) => {
   await t.step("keeps its vault, and fills a second one through it", async () => {
     await fails(/only copy/, "vault", "rm", "data", usb, "--drop", "--yes");
     await fails(/only copy/, "vault", "rm", "data", usb);
+    await fails(/only copy/, "vault", "rm", "data", usb, "--dry-run");
     await on("vault", "add", "data", `${usb}2`);
     assert.equal((await on("vault", "check", ...key)).match(/can be restored/g)?.length, 2);
     await on("vault", "rm", "data", `${usb}2`);

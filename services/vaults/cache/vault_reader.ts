@@ -41,9 +41,11 @@ export class VaultReader {
   /** Calls `attempt` while the vault is one of the replica's peers. Throws if the vault cannot be read. */
   async fetch(attempt: () => Promise<boolean>): Promise<boolean> {
     await this.#ready();
-    if (await attempt()) return true;
-    // This tells a vault that lacks the contents from a job that has failed.
-    await this.#ask([]);
+    // The question tells a vault that lacks the contents from a job that has failed. One that is just ending may still answer it once.
+    for (let tries = 0; tries < 2; tries++) {
+      if (await attempt()) return true;
+      await this.#ask([]);
+    }
     return false;
   }
 
