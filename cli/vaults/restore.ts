@@ -41,7 +41,7 @@ its home.
 Examples:
   lux9 vault restore /media/usb/backup
   lux9 vault restore photos attic --as photos-again
-  lux9 vault restore s3://backups/home --endpoint https://s3.example.org --cache 20GB`)
+  lux9 vault restore s3://backups/home --endpoint URL --cache 20GB`)
     .action(restore);
 }
 
