@@ -4,7 +4,7 @@ import { SERVICE_KEYS } from "../../services/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
-import { meshOf, unusedText, usesInvitation } from "../mesh/joining.ts";
+import { checkRemovalHolds, meshOf, unusedText, usesInvitation } from "../mesh/joining.ts";
 import { usualNodeName } from "../mesh/node_name.ts";
 import { NAME, type Wishes, wishesOf } from "./questions.ts";
 import type { Report } from "./steps.ts";
@@ -71,12 +71,13 @@ export function declaredWishes(found: Survey, declaration: Declaration, report: 
 }
 
 function meshWish(
-  { standing }: Survey,
+  { home, standing }: Survey,
   { name, found, invitation, wait = WAIT_SEC }: Declaration,
   report: Report,
 ): Wishes["mesh"] {
   const node = name ?? usualNodeName();
   if (invitation !== undefined) {
+    checkRemovalHolds(home, standing, invitation);
     if (!standing || usesInvitation(standing, invitation, node)) return { invitation, node, waitSec: wait };
     if (standing.id !== meshOf(invitation)) throw new Exit("failed", unusedText(standing, invitation));
     report.invitation = "unused";

@@ -1,11 +1,17 @@
 /** The parts that `join`, `up --join` and `init` have in common. */
 import { existsSync, rmSync } from "node:fs";
-import { parseInvitation } from "../../mesh/member/mod.ts";
-import { MeshFolder, type Standing, standingOf, takesNewIdentity } from "../../mesh/membership/mod.ts";
+import { invitationSigner, parseInvitation } from "../../mesh/member/mod.ts";
+import {
+  MeshFolder,
+  type Standing,
+  standingOf,
+  StoredMembership,
+  takesNewIdentity,
+} from "../../mesh/membership/mod.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { note, print, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
 import { VERSION } from "../version.ts";
@@ -68,6 +74,7 @@ export async function joinAtStart(
   const now = await standingIn(home, tree);
   try {
     if (now && !usesInvitation(now, invitation, name)) return note(unusedText(now, invitation));
+    checkRemovalHolds(home, now, invitation);
     const { mesh, node } = await joinByNode(tree, invitation, name);
     print(`Joined the mesh ${mesh} as ${node}`);
     if (node !== name) note(otherNameText(name, node));
@@ -77,6 +84,20 @@ export async function joinAtStart(
       `The invitation was not used, and ${now.node} stays ${
         now.isExpelled ? "removed from" : "in"
       } the mesh ${now.mesh}: ${reasonOf(thrown)}`,
+    );
+  }
+}
+
+/** A script or a service passes the same invitation at every run, which must not undo `mesh revoke`. Throws EACCES. */
+export function checkRemovalHolds(home: string, now: Standing | undefined, invitation: string): void {
+  if (!now?.isExpelled) return;
+  const { membership, self } = new StoredMembership(MeshFolder.of(home));
+  if (self?.isForked && !self.removed) return;
+  const { key } = invitationSigner(parseInvitation(invitation, 0).secret);
+  if (membership.invitations.values().some((one) => one.key === key && one.joined.includes(now.key))) {
+    throw new NineError(
+      "EACCES",
+      `${now.node} was removed after it joined by this invitation: lux9 invite on an admin makes a new one`,
     );
   }
 }

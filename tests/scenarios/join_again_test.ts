@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { joinAtStart } from "../../cli/mesh/joining.ts";
+import { meshStatusOf } from "../../cli/mesh/order_mesh.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { treeOf } from "../agreed/local_node.ts";
 import { until } from "../slowness.ts";
-import { ok } from "./lux9_command.ts";
+import { lux9, ok } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";
 
 const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';
@@ -23,4 +25,27 @@ Deno.test("a node joins again at the moment when its status says that it was rem
   await join("gamma");
   await revoked;
   assert.notEqual(await state(), "removed");
+});
+
+Deno.test("init and up --join do not bring a removed node back by its old invitation", async () => {
+  await using alpha = await TestNode.start({ yaml, data: "volume" });
+  await using beta = await TestNode.start({ yaml, data: "volume" });
+  await using tree = await treeOf(beta.home);
+  const isRemoved = async () => (await meshStatusOf(tree)).state === "removed";
+  const invite = () => ok("invite", "--uses", "5", "--home", alpha.home);
+  await ok("mesh", "init", "lab", "--name", "alpha", "--home", alpha.home);
+  const line = await invite();
+  await joinAtStart(tree, beta.home, line, "beta");
+  await ok("mesh", "revoke", "beta", "--home", alpha.home);
+  await until("beta knows of its removal", isRemoved, 30_000);
+
+  await joinAtStart(tree, beta.home, line, "beta");
+  assert.ok(await isRemoved());
+  const file = `${beta.home}/invitation`;
+  await Deno.writeTextFile(file, line);
+  const init = await lux9("init", "--join", file, "--home", beta.home);
+  assert.match(init.err, /removed after it joined by this invitation/);
+
+  await joinAtStart(tree, beta.home, await invite(), "beta");
+  assert.ok(!await isRemoved());
 });
