@@ -460,6 +460,23 @@ Deno.test("recut reads no hole, old or new, however large", () => {
   assert.ok(read < 1_000_000, `${read} bytes read`);
 });
 
+Deno.test("recut does not read the far side of a hole, which may be absent", () => {
+  const { store, reader } = chunkStore();
+  const [from, to] = [300_000, 4_000_000];
+  const before = randomBytes(to + 300_000).fill(0, from, to);
+  const old = reader.open(store.putContent(before));
+  for (const offset of [from - 5000, from - 5, from, 2_000_000, to - 10, to, to + 5000]) {
+    for (const bytes of [before.slice().fill(1, offset, offset + 10), before.subarray(0, offset)]) {
+      const read = (at: number, into: Uint8Array) => {
+        assert.ok(Math.abs(at - offset) < 1_000_000, `A change at ${offset} reads at ${at}`);
+        into.set(bytes.subarray(at, at + into.length));
+      };
+      const cut = recut(store, old, { size: bytes.length, read }, [{ offset, length: 10 }]);
+      assert.deepEqual(cut, store.putContent(bytes));
+    }
+  }
+});
+
 /** Runs of random bytes, of zeros around the length of a hole, and of ones, which are cut at CHUNK_MAX. */
 function runs(random: Random, count: number): Uint8Array {
   const parts = Array.from({ length: count }, () => {

@@ -1,6 +1,6 @@
 import { ID_BYTES } from "./chunk_id.ts";
 import { NineError } from "../../os/mod.ts";
-import { Cutter } from "./cutter.ts";
+import { Cutter, HOLE_MIN } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
 import type { Content } from "./chunk_reader.ts";
@@ -42,7 +42,10 @@ export interface Change {
  *
  * - between two chunks, if the byte before is not zero (otherwise a new hole may cross the boundary);
  * - at the end of a hole, if the byte after it is unchanged;
+ * - at the start of a hole, if enough of it is unchanged to stay a hole;
  * - at the start of the content.
+ *
+ * The data on the far side of a long hole is not read, since a replica fetches only the chunks near a change.
  *
  * Needs 40 bytes of memory per chunk, and throws EFBIG for more than PIECES_MAX.
  */
@@ -76,6 +79,13 @@ export function recut(
     return Math.max(0, Math.min(starts[within + 1], ranges[near]?.offset ?? Infinity) - offset);
   };
 
+  const isUnchangedAfterHole = (offset: number) => {
+    const next = pieceAt(starts, offset);
+    if (starts[next] !== offset || isHole(next) || !isHole(next - 1)) return false;
+    while (near < ranges.length && ranges[near].end <= offset) near++;
+    return offset < (ranges[near]?.offset ?? Infinity);
+  };
+
   let piece = 0;
   for (let range = 0; range < ranges.length;) {
     const changedAt = ranges[range].offset;
@@ -83,8 +93,10 @@ export function recut(
     let start = piece;
     while (start < pieces.length && starts[start + 1] <= changedAt) start++;
     for (; start > piece; start--) {
-      if (start === pieces.length || isHole(start)) continue;
-      if (isHole(start - 1) ? starts[start] < changedAt : !isZeroBefore(starts[start])) break;
+      if (start === pieces.length) continue;
+      if (isHole(start)) {
+        if (!isHole(start - 1) && changedAt - starts[start] >= HOLE_MIN) break;
+      } else if (isHole(start - 1) ? starts[start] < changedAt : !isZeroBefore(starts[start])) break;
     }
     for (; piece < start; piece++) keep(piece);
 
@@ -110,6 +122,7 @@ export function recut(
       if (zeros > 0) {
         cutter.zeros(zeros);
         at += zeros;
+        if (zeros >= HOLE_MIN && isUnchangedAfterHole(at)) cutter.finish();
         continue;
       }
       const part = block.subarray(0, Math.min(STEP, now.size - at));
