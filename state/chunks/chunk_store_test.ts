@@ -401,6 +401,13 @@ Deno.test("recut equals cutting the whole content, and reads only around the cha
         const cut = recut(store, reader.open(descriptor), now, changes);
         const whole = store.putContent(next);
         assert.deepEqual(cut, whole);
+        const early = recut(
+          store,
+          reader.open(descriptor),
+          { ...now, isAbsent: (id) => id[0] < 128 },
+          changes,
+        );
+        assertBytes(readAll(reader, early), next);
         bytes = next;
         descriptor = cut;
       }

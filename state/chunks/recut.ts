@@ -22,6 +22,8 @@ export interface ChangedContent {
   read(offset: number, into: Uint8Array): void;
   /** How many bytes from `offset` on are known to be zeros without reading them, or 0. */
   zerosAt?(offset: number): number;
+  /** Whether a chunk of the old content is not on this replica. */
+  isAbsent?(id: Uint8Array): boolean;
 }
 
 /** A range of a content that may have changed. */
@@ -46,6 +48,8 @@ export interface Change {
  * - at the start of the content.
  *
  * The data on the far side of a long hole is not read, since a replica fetches only the chunks near a change.
+ * Repeated bytes may have no shared boundary there. Cutting then ends at the first absent chunk, and the result
+ * has the right bytes, but not the canonical pieces.
  *
  * Needs 40 bytes of memory per chunk, and throws EFBIG for more than PIECES_MAX.
  */
@@ -79,11 +83,12 @@ export function recut(
     return Math.max(0, Math.min(starts[within + 1], ranges[near]?.offset ?? Infinity) - offset);
   };
 
-  const isUnchangedAfterHole = (offset: number) => {
-    const next = pieceAt(starts, offset);
-    if (starts[next] !== offset || isHole(next) || !isHole(next - 1)) return false;
+  // The id of the old chunk that begins at this offset, unless its first byte has changed.
+  const unchangedChunkAt = (offset: number) => {
     while (near < ranges.length && ranges[near].end <= offset) near++;
-    return offset < (ranges[near]?.offset ?? Infinity);
+    if (offset >= (ranges[near]?.offset ?? Infinity)) return undefined;
+    const next = pieceAt(starts, offset);
+    return starts[next] === offset ? pieces.id(next) : undefined;
   };
 
   let piece = 0;
@@ -122,10 +127,17 @@ export function recut(
       if (zeros > 0) {
         cutter.zeros(zeros);
         at += zeros;
-        if (zeros >= HOLE_MIN && isUnchangedAfterHole(at)) cutter.finish();
+        if (zeros >= HOLE_MIN && unchangedChunkAt(at) && isHole(pieceAt(starts, at - 1))) cutter.finish();
         continue;
       }
-      const part = block.subarray(0, Math.min(STEP, now.size - at));
+      let until = now.size;
+      if (now.isAbsent && at < old.descriptor.size) {
+        const id = at > changedAt && unchangedChunkAt(at);
+        if (id && now.isAbsent(id)) cutter.finish();
+        if (stop >= 0) break;
+        until = Math.min(until, starts[pieceAt(starts, at) + 1]);
+      }
+      const part = block.subarray(0, Math.min(STEP, until - at));
       now.read(at, part);
       cutter.write(part);
       at += part.length;

@@ -226,6 +226,7 @@ export class ContentWriter {
       size: extents.size,
       read: (offset: number, into: Uint8Array) => void extents.read(source, offset, into),
       zerosAt: (offset: number) => offset < extents.baseEnd ? 0 : extents.nextWritten(offset) - offset,
+      isAbsent: this.store.index.hasAbsent ? (id: Uint8Array) => !this.store.index.find(id) : undefined,
     };
     // Cutting the tail together with the body restores the canonical form. That needs the end of the content
     // locally.

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { readdirSync, renameSync, statSync } from "node:fs";
+import { O } from "../../9p/mod.ts";
 import { until } from "../slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
 import { lux9 } from "../scenarios/lux9_command.ts";
@@ -146,4 +147,23 @@ Deno.test("a write goes on although the contents around it fill the cache", asyn
   node.on("put", `${node.home}/a/film`, "/data/film").then(() => isWritten = true, () => {});
   await until("the file is written", () => isWritten);
   await expect(node, "/data/film", film);
+});
+
+Deno.test("a patch reaches the vault although it moves the cuts of evicted contents", async () => {
+  await using node = await startNode();
+  // Equal bytes are cut at fixed distances, so the new cuts never meet the old ones.
+  const image = randomBytes(9 * MB).fill(255, 0, 8 * MB);
+  await node.client.writeFile("/data/image", image);
+  await node.on("vault", "add", "data", node.usb, ...node.key);
+  await using other = await startNode();
+  await other.on("vault", "restore", node.usb, ...node.key, "--cache", "8MB");
+  const patch = randomBytes(200_000);
+  image.set(patch, 1000);
+  {
+    await using file = await other.client.open("/data/image", O.WRONLY);
+    await file.write(1000, patch);
+  }
+  await other.on("vault", "sync");
+  await node.on("vault", "sync");
+  await expect(node, "/data/image", image);
 });
