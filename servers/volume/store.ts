@@ -100,6 +100,8 @@ export interface VolumeStore {
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded?: () => { files: number; bytes: number };
+  /** Whether writes stay in the log because settling them has failed. */
+  hasStuckWrites?: () => boolean;
   /** The total and the free space for contents, in bytes. */
   space(): { readonly bytes: number; readonly free: number };
 }

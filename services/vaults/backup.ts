@@ -120,8 +120,12 @@ export class Backup {
       const reason = "this node only reads the volume, so a node that may change it must store the changes";
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
-    if (this.#applied >= last && !this.#store?.store.isFull) return { incidents, gaps: [] };
-    const reason = "it cannot record its latest writes, as on a full disk: see lux9 status";
+    const store = this.#store?.store;
+    const isKeepingUp = this.#applied >= last && !store?.isFull;
+    if (isKeepingUp && !store?.hasStuckWrites?.()) return { incidents, gaps: [] };
+    const reason = isKeepingUp
+      ? "it cannot record writes to damaged or missing contents: see lux9 cat /log/errors"
+      : "it cannot record its latest writes, as on a full disk: see lux9 status";
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
   }
 

@@ -57,6 +57,7 @@ export class VolumeStore {
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;
+  hasStuckWrites: (() => boolean) | undefined;
   readonly contents: ChunkReader;
   readonly cache: ContentCache;
   readonly #packs: UsedPacks;

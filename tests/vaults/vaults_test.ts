@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { O } from "../../9p/mod.ts";
 import { lux9 } from "../scenarios/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -78,4 +79,18 @@ Deno.test("a disk with an older state gets the later snapshots too", async () =>
   await lux9("vault", "add", "data", usb, "--home", node.home);
   await on("vault", "restore", usb, "--as", "again", ...key);
   assert.match(await on("snapshot", "ls", "again"), /monday/);
+});
+
+Deno.test("vault sync fails while a write stays in the log", async () => {
+  await using node = await startNode();
+  await node.client.writeFile("/data/photo", randomBytes(300_000));
+  await node.on("vault", "add", "data", node.usb, ...node.key);
+  Deno.truncateSync(`${node.home}/volumes/data/packs/000001`, 1000);
+  {
+    await using file = await node.client.open("/data/photo", O.WRONLY);
+    await file.write(200_000, randomBytes(10));
+  }
+  await node.fails(/cannot record/, "vault", "sync");
+  await node.client.writeFile("/data/photo", randomBytes(300_000));
+  await node.on("vault", "sync");
 });

@@ -69,6 +69,8 @@ export class Tree {
   #pending: Pending[] = [];
   /** The files with writes for which no `settle` is logged yet, oldest first. Their places are pinned. */
   readonly #written = new Map<Inode, Written>();
+  /** The files whose last settling failed. */
+  readonly #stuck = new Set<Inode>();
   readonly #heldBytesMax: number;
   #loggedBytes = 0;
   /** The index in `#pending` of the first entry that is still pending. */
@@ -98,6 +100,10 @@ export class Tree {
     this.#listen(store);
     trees.set(store, this);
     store.unrecorded = () => this.#unrecorded();
+    store.hasStuckWrites = () =>
+      this.#stuck.values().some(({ ino, nlink }) =>
+        nlink > 0 && store.index.unsettledFrom(ino) !== undefined
+      );
     store.heldFiles = () =>
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
   }
@@ -242,6 +248,7 @@ export class Tree {
   /** Records that the file is deleted, with its unsettled writes. */
   forgotten(inode: Inode): void {
     inode.isForgotten = true;
+    this.#stuck.delete(inode);
     this.#usage?.forgotten(inode.ino);
     this.#unwritten(inode);
   }
@@ -254,6 +261,7 @@ export class Tree {
     const { inode } = place;
     for (const span of spans) inode.contents!.add(span);
     Object.assign(inode, { version, muid: by, ...(time ? { mtime: time, ctime: time } : {}) });
+    this.#stuck.add(inode);
     this.wrote(place);
   }
 
@@ -328,7 +336,11 @@ export class Tree {
   #settled(place: Place, number: number): void {
     const { contents, ino } = place.inode;
     const first = this.store.index.unsettledFrom(ino);
+    this.#stuck.delete(place.inode);
     if (first === undefined || first > number) contents!.settled(number);
-    else if (!place.inode.isForgotten) this.wrote(place);
+    else if (!place.inode.isForgotten) {
+      this.#stuck.add(place.inode);
+      this.wrote(place);
+    }
   }
 }
