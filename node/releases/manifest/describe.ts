@@ -4,6 +4,8 @@ import { listFiles } from "./files.ts";
 import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
 
 const SOURCE_BYTES_MAX = 1024 * 1024;
+/** Deno writes these into a bundle that runs, also while it is being published. */
+const CACHES = /^\.lux9\/deno-dir\/(?!npm(\/|$))/;
 
 /** The manifest of an unpacked bundle. `usualArch` holds for one without Deno. */
 export async function describeRelease(
@@ -11,7 +13,7 @@ export async function describeRelease(
   usualArch: string = Deno.build.arch,
 ): Promise<ReleaseManifest> {
   const { version, storageFormat } = await releaseFacts(folder);
-  const files = await listFiles(folder, (path) => path === MANIFEST_FILE);
+  const files = await listFiles(folder, (path) => path === MANIFEST_FILE || CACHES.test(path));
   if (!files.some(({ path, executable }) => path === "lux9" && executable)) {
     throw notARelease("it has no executable file lux9");
   }

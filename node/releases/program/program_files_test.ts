@@ -63,3 +63,13 @@ Deno.test("ProgramFiles: each kind of installation has its bundle's digest, unti
     assert.ok(!await isEqual(), `${kind} has another file`);
   }
 });
+
+Deno.test("describeRelease: a bundle that has run is the same release", async () => {
+  using stack = new DisposableStack();
+  const top = stack.adopt(Deno.makeTempDirSync(), (path) => Deno.removeSync(path, { recursive: true }));
+  const caches = { ".lux9/deno-dir/gen/a.js": "", ".lux9/deno-dir/v8_code_cache_v2-wal": "" };
+  const fresh = await describeRelease(writeRelease(`${top}/fresh`, "0.3.0", { [SHIPPED]: "" }));
+  const used = await describeRelease(writeRelease(`${top}/used`, "0.3.0", { [SHIPPED]: "", ...caches }));
+  assert.deepEqual(used, fresh);
+  assert.ok(used.files.some(({ path }) => path === SHIPPED));
+});
