@@ -40,11 +40,18 @@ async function takeSteps(
   { steps, notes }: Outcome,
 ): Promise<void> {
   const { name, role } = host;
+  if (role === undefined) await refuseWiderRole(tree, name);
   const { arch, isInstalled } = await probe(host.host);
   if (!isInstalled) {
     if (!dryRun) await install(host.host, await archiveFor(arch));
     steps.push(`Install Lux9 for ${arch}`);
     if (dryRun) {
+      // Only the program can tell whether the host still has that node's home.
+      if ((await meshStatusOf(tree)).members.some((one) => one.name === name)) {
+        notes.push(
+          `The name ${name} is taken: if this host has lost its home, first run lux9 mesh revoke ${name}`,
+        );
+      }
       if (host.yaml) steps.push("Apply the configuration");
       return void steps.push(`Join the mesh as ${name}`, "Start the node");
     }
@@ -90,6 +97,16 @@ async function takeSteps(
   }
   if (member?.way !== "self") await awaitAnswer(tree, name);
   if (host.yaml) notes.push(...await waitingLines(host.host));
+}
+
+/** The host inherits the shares of a removed node of its name, so the default role must not add rights. */
+async function refuseWiderRole(tree: Tree, name: string): Promise<void> {
+  const former = (await meshStatusOf(tree)).removed?.find((one) => one.name === name)?.role;
+  if (former !== "reader" && former !== "relay") return;
+  const was = former === "relay" ? "relay or vault" : former;
+  throw new Error(
+    `The removed ${name} was a ${was}, and would come back as a member: give it a role, by --role or in the fleet file`,
+  );
 }
 
 async function awaitAnswer(tree: Tree, name: string): Promise<void> {

@@ -48,6 +48,8 @@ export interface MeshStatus {
   /** The port mapping at the router; absent unless `mesh.upnp` is set. */
   readonly upnp?: Mapping;
   readonly members: readonly MemberStatus[];
+  /** Former members, with their last roles (`relay` for a vault); absent if there are none. */
+  readonly removed?: readonly Pick<MemberStatus, "name" | "role">[];
   readonly volumes: readonly VolumeStatus[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
@@ -74,6 +76,8 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   const { id, name } = kept.membership;
   const self = kept.self!;
   const yggdrasil = mesh.addresses.find(isInYggdrasil);
+  const removed = [...kept.membership.members.values()].filter((member) => member.removed)
+    .map((member) => ({ name: member.name, role: shownRole(member) }));
   return {
     mesh: name,
     id,
@@ -87,6 +91,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     entrances: mesh.entrances,
     ...forwardOf(mesh),
     members: memberStatus(mesh),
+    ...removed.length > 0 && { removed },
     volumes,
   };
 }

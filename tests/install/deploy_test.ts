@@ -40,6 +40,14 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy bob@nas --config typos.yaml`,
         "…Waiting to subscribe to nots: …Waiting to share ntoes: …no volume…",
       ));
+    await t.step("a dry run on an empty host sees that its name is taken", () =>
+      shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
+    await t.step("a removed vault does not come back as a member", () =>
+      shows(
+        `lux9 mesh role gate vault; lux9 mesh revoke gate; ssh cat@vps .local/bin/lux9 mesh leave --yes
+        lux9 deploy cat@vps --name gate || lux9 deploy cat@vps --name gate --role relay`,
+        "…gate: failed: The removed gate was a relay or vault…gate: changed, and answers…",
+      ));
     await t.step("the playbook changes nothing the second time", async () => {
       Deno.writeTextFileSync(`${folder}/play.yaml`, /```yaml\n(.*?)```/s.exec(page("how-to/fleets.md"))![1]);
       await shows(
