@@ -24,7 +24,7 @@ Deno.test("a release reaches a member, and one changed file costs at most 5 % of
     await on("alpha", "release", "init", "--root-key", `${folder}/root.key`);
 
     const files = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`lib/${i}`, randomBytes(50_000)]));
-    const bundle = Deno.env.get("LUX9_BUNDLE") ?? writeRelease(`${folder}/lux9`, "0.2.0", files);
+    const bundle = Deno.env.get("LUX9_BUNDLE") ?? writeRelease(`${folder}/lux9`, "9.2.0", files);
     async function bytesReceivedAfter(version: string): Promise<[number, number]> {
       Deno.writeTextFileSync(`${bundle}/cli/version.ts`, `export const VERSION = "${version}";\n`);
       await on("alpha", "release", "publish", bundle);
@@ -37,16 +37,16 @@ Deno.test("a release reaches a member, and one changed file costs at most 5 % of
       const { transfers } = JSON.parse(await beta.readText("/mesh/status.json")).volumes[0].here;
       return [transfers[0].received.bytes, releases!.find(version).bytes];
     }
-    const [first, size] = await bytesReceivedAfter("0.2.0");
-    const delta = (await bytesReceivedAfter("0.3.0"))[0] - first;
+    const [first, size] = await bytesReceivedAfter("9.2.0");
+    const delta = (await bytesReceivedAfter("9.3.0"))[0] - first;
     console.log(`A release of ${size} bytes took ${first}, and the next one ${delta}`);
     assert.ok(delta > 0 && delta <= 0.05 * Math.min(size, first));
 
-    writeRelease(`${folder}/bad/lux9`, "0.4.0", files);
-    const archive = `${folder}/lux9-0.5.0-linux-x86_64.tar.gz`;
+    writeRelease(`${folder}/bad/lux9`, "9.4.0", files);
+    const archive = `${folder}/lux9-9.5.0-linux-x86_64.tar.gz`;
     const refusal = async () => (await lux9("release", "publish", archive, "--home", `${folder}/alpha`)).err;
     await run("tar", "-czf", archive, "-C", `${folder}/bad`, "lux9");
-    assert.match(await refusal(), /holds 0\.4\.0/);
+    assert.match(await refusal(), /holds 9\.4\.0/);
     await Deno.truncate(archive, 100_000);
     assert.match(await refusal(), /truncated/);
     await Deno.symlink(folder, `${folder}/bad/lux9/link`);

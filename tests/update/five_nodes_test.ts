@@ -28,7 +28,7 @@ await testShort([{
     assert.match((await beta.try("update", "pause")).err, /needs the role admin/);
 
     const waits = await underLoad(lab, async () => {
-      await roll("0.2.0");
+      await roll("9.2.0");
       const done = await statusWhen(
         alpha.home,
         "the roll ends",
@@ -37,7 +37,7 @@ await testShort([{
       );
       assert.deepEqual(
         done.nodes.map(({ version }) => version),
-        NAMES.map(() => "0.2.0"),
+        NAMES.map(() => "9.2.0"),
         JSON.stringify(done),
       );
     });
@@ -50,7 +50,7 @@ await testShort([{
       /reach the mesh/,
     ]] as const;
     for (const [at, [fault, reason]] of bad.entries()) {
-      await roll(`0.3.${at}`, FAULTS[fault]);
+      await roll(`9.3.${at}`, FAULTS[fault]);
       const { roll: stopped, nodes } = await statusWhen(
         alpha.home,
         fault,
@@ -59,7 +59,7 @@ await testShort([{
       assert.match(stopped?.reason ?? "", reason);
       assert.deepEqual(
         nodes.map(({ version, failures }) => [version, failures.length]),
-        nodes.map(({ name }) => ["0.2.0", name === "beta" ? at + 1 : 0]),
+        nodes.map(({ name }) => ["9.2.0", name === "beta" ? at + 1 : 0]),
       );
       tell(stopped!.reason!);
     }

@@ -1,6 +1,7 @@
 /** Release 16372cea publishes today's bundle, updates itself to it, and finds it again at its next start. Under its keeper, a later crash loop goes back. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { VERSION } from "../../cli/version.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
@@ -8,7 +9,6 @@ import { inFolder } from "../scenarios/lux9_command.ts";
 import { statusWhen } from "./updates.ts";
 
 const timeoutMs = 400_000;
-const NEXT = "90.0.0";
 const UNSHARE = ["--map-root-user", "--net", "--mount", "sh", "-ec"];
 
 async function whyNot(): Promise<string | undefined> {
@@ -27,8 +27,6 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
     const { programOf } = await import(`${dirname(old)}/releases/versions/program.ts`);
     const bundle = (await mustRun(LAUNCHER, ["task", "bundle", folder], { timeoutMs })).trim();
     await mustRun("tar", ["-xzf", bundle, "-C", folder], { timeoutMs });
-    Deno.writeTextFileSync(`${folder}/lux9/cli/version.ts`, `export const VERSION = "${NEXT}";\n`);
-    await mustRun("tar", ["-I", "gzip -1", "-cf", "next.tar.gz", "lux9"], { cwd: folder, timeoutMs });
 
     for (const hasShell of [true, false]) {
       await t.step(hasShell ? "with a shell" : "without a shell", async () => {
@@ -55,19 +53,19 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
           await runs("0.1.0");
           await lux9("put", old, "/data/file");
           await lux9("release", "init", "--root-key", `${home}.key`);
-          await lux9("release", "publish", `${folder}/next.tar.gz`);
-          await lux9("update", "roll", NEXT, "--wait");
-          await runs(NEXT);
+          await lux9("release", "publish", bundle);
+          await lux9("update", "roll", VERSION, "--wait");
+          await runs(VERSION);
         }
         await using nodes = new AsyncDisposableStack();
         let keeper = nodes.use(start());
-        await runs(NEXT);
+        await runs(VERSION);
         assert.equal(await lux9("cat", "/data/file"), Deno.readTextFileSync(old));
         const [sum] = (await mustRun("sha256sum", [old])).split(" ");
         assert.ok((await lux9("cat", "/x/sha256/data/file")).startsWith(sum));
         if (!hasShell) return;
 
-        assert.match(await lux9("status"), /install 90\.0\.0 by hand/);
+        assert.match(await lux9("status"), new RegExp(`install ${VERSION} by hand`));
         Deno.writeTextFileSync(`${folder}/lux9/cli/version.ts`, 'export const VERSION = "91.0.0";\n');
         await lux9("release", "publish", `${folder}/lux9`);
         await lux9("update", "roll", "91.0.0", "--wait");
@@ -81,7 +79,7 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
         }
         assert.equal((await keeper.status).code, 1);
         nodes.use(start());
-        await runs(NEXT);
+        await runs(VERSION);
         await lux9("ls", "/later");
       });
     }

@@ -1,5 +1,6 @@
 /** One real node with a server, a folder and listeners, under releases that break them or crash later. */
 import assert from "node:assert/strict";
+import { VERSION } from "../../cli/version.ts";
 import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { until } from "../slowness.ts";
@@ -46,18 +47,18 @@ http: ["127.0.0.1:0"]
 
     for (const [i, [part, patches]] of Object.entries(BREAKS).entries()) {
       await t.step(`the gate waits for ${part}`, async () => {
-        await publish(`0.2.${i}`, patches);
-        await run("update", "roll", `0.2.${i}`);
+        await publish(`9.2.${i}`, patches);
+        await run("update", "roll", `9.2.${i}`);
         await statusWhen(home, "the gate names it", ({ trial }) => trial?.waiting.includes(part));
         await run("update", "abort");
-        await runs("0.1.0");
+        await runs(VERSION);
       });
     }
 
     await t.step("a server that never worked is no obstacle, and the command follows", async () => {
-      await publish("0.10.0", NEW_KEY);
-      await run("update", "roll", "0.10.0", "--wait");
-      assert.equal(await commandVersion(), "0.10.0");
+      await publish("9.10.0", NEW_KEY);
+      await run("update", "roll", "9.10.0", "--wait");
+      assert.equal(await commandVersion(), "9.10.0");
     });
 
     await t.step("a crash loop goes back, with the settings that the old version reads", async () => {
@@ -74,21 +75,21 @@ http: ["127.0.0.1:0"]
         roll?.state === "stopped");
       assert.match(`${last?.reason} ${warning}`, /crashed 3 times.*unread\.yaml/);
       assert.ok(config().includes("lagHours: 7") && !config().includes("later"));
-      assert.equal(await commandVersion(), "0.1.0");
-      assert.match(await run("release", "list"), /^0\.10\.0 .* {2}failed on /m);
+      assert.equal(await commandVersion(), VERSION);
+      assert.match(await run("release", "list"), /^9\.10\.0 .* {2}failed on /m);
     });
 
     await t.step("a wrong lux9.yaml is no crash, and a rollback needs no node", async () => {
-      await run("update", "roll", "0.10.0", "--wait");
+      await run("update", "roll", "9.10.0", "--wait");
       await run("serve", folder, "/extra");
       await run("down");
       const text = config();
       edit("typo: 1");
       assert.equal((await lux9("up", "--detach", "--home", home)).code, 1);
       edit(text);
-      assert.match(await run("update", "rollback", "--dry-run"), /^Would take this node back from 0\.10\.0/);
-      assert.match(await run("update", "rollback"), /went back from 0\.10\.0 to 0\.1\.0/);
-      assert.match(await run("up", "--detach"), /^lux9 0\.1\.0 serves/);
+      assert.match(await run("update", "rollback", "--dry-run"), /^Would take this node back from 9\.10\.0/);
+      assert.match(await run("update", "rollback"), new RegExp(`went back from 9.10.0 to ${VERSION}`));
+      assert.match(await run("up", "--detach"), new RegExp(`^lux9 ${VERSION} serves`));
       assert.equal(config(), text);
     });
   }));
