@@ -94,6 +94,19 @@ Deno.test("a stream leaves the relay, and ends when its other end has restarted"
   assert.ok(stream.hasEnded);
 });
 
+Deno.test("a stream ends within two seconds if its other end was killed, and waits after a mere reset", async () => {
+  for (const isOrphaned of [true, false]) {
+    using pair = new Pair();
+    const stream = await pair.open();
+    Object.assign(stream.carrier!, { isOrphaned });
+    pair.isCut = true;
+    pair.there.allow(new Set());
+    await turn();
+    await pair.pass(2000, true);
+    assert.equal(stream.hasEnded, isOrphaned);
+  }
+});
+
 Deno.test("a sync is paced only on a relay", async () => {
   using pair = new Pair();
   for (pair.isRelayed of [false, true]) {

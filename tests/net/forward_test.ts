@@ -212,12 +212,12 @@ interopTest("lux9 forward", missing ? `needs ${missing}` : await networkMissing(
       async () => {
         const clients = [await waiting(alpha, "17000"), await waiting(beta, "9000")];
         await node.stop("SIGKILL");
-        for (const client of node === beta ? [clients[0]] : clients) {
-          await client.says(/ConnectionResetError/);
-        }
+        if (node === alpha) await clients[0].says(/ConnectionResetError/);
         reverse.text = "";
         await node.start();
         await lab.allMeet();
+        // To the other node, a kill with unread bytes looks like a cut until now (decision 81).
+        await clients[node === beta ? 0 : 1].says(/ConnectionResetError/);
         await reverse.says(/listens on 127.0.0.1:9000 again/);
         await using _ = await waiting(alpha, "17000");
       },
