@@ -19,12 +19,16 @@ export async function clockErrorMs(server: string, port = PORT): Promise<number 
   const sentMs = Date.now();
   socket.send(request, server, port);
   const reply = await socket.receive(ANSWER_MS);
-  if (!reply || reply.length < AT.end || !reply.subarray(AT.originate, AT.originate + 8).equals(nonce)) {
-    return;
-  }
+  const serverMs = reply && serverTimeMs(reply, nonce);
+  return serverMs === undefined ? undefined : (sentMs + Date.now()) / 2 - serverMs;
+}
+
+/** Undefined for a reply that RFC 4330, section 5, says to discard. */
+export function serverTimeMs(reply: Buffer, nonce: Uint8Array): number | undefined {
+  if (reply.length < AT.end || !reply.subarray(AT.originate, AT.originate + 8).equals(nonce)) return;
   const isRefusal = reply[AT.stratum] === 0 || reply[AT.mode] >> 6 === NOT_SYNCHRONIZED;
-  if ((reply[AT.mode] & 7) !== MODE_SERVER || isRefusal) return;
+  if ((reply[AT.mode] & 7) !== MODE_SERVER || isRefusal || reply.readBigUInt64BE(AT.transmit) === 0n) return;
   // The subtraction wraps as the field does in 2036.
   const seconds = reply.readUInt32BE(AT.transmit) - SECONDS_1900_TO_1970 >>> 0;
-  return (sentMs + Date.now()) / 2 - (seconds + reply.readUInt32BE(AT.transmit + 4) / 2 ** 32) * 1000;
+  return (seconds + reply.readUInt32BE(AT.transmit + 4) / 2 ** 32) * 1000;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createSocket } from "node:dgram";
-import { clockErrorMs } from "./sntp.ts";
+import { clockErrorMs, serverTimeMs } from "./sntp.ts";
 
 Deno.test("clockErrorMs: reads a time beyond 2036, and ignores a server that refuses", async () => {
   const serverMs = Date.UTC(2040, 0);
@@ -18,4 +18,8 @@ Deno.test("clockErrorMs: reads a time beyond 2036, and ignores a server that ref
   assert.ok(before <= sentMs && sentMs <= Date.now());
   stratum = 0;
   assert.equal(await clockErrorMs("127.0.0.1", server.address().port), undefined);
+});
+
+Deno.test("serverTimeMs: a time of zero is no time, and not the year 2036", () => {
+  assert.equal(serverTimeMs(Buffer.concat([Buffer.of(4 << 3 | 4, 2)], 48), new Uint8Array(8)), undefined);
 });
