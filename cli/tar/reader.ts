@@ -16,7 +16,7 @@ import { checkMap, parseMap, readGnuMap, readLeadingMap } from "./sparse.ts";
 import { xattrsOf } from "./xattrs.ts";
 
 const BUFFER = 64 * 1024;
-/** What may follow the end of the archive, which whoever writes it wants to get rid of. */
+/** Bytes after the end of the archive are read up to this, so that its writer does not block. */
 const TRAILER_BYTES_MAX = 1024 * 1024;
 /** The path of pax headers by version 0.1.0, which wrote names of attributes as they are. */
 const PLAIN_PATH = "PaxHeaders/records";
@@ -47,6 +47,7 @@ export class TarReader implements Source {
   #padding = 0;
   #name = "";
   readonly #global: PaxRecords = new Map();
+  #globalBytes = 0;
   #peeked: { readonly member: TarEntry | Refused | undefined } | undefined;
 
   readonly #names: TextDecoder | undefined;
@@ -70,6 +71,7 @@ export class TarReader implements Source {
     await this.#skip(this.#left + this.#padding);
     this.#left = this.#padding = 0;
     const local: PaxRecords = new Map();
+    let localBytes = 0;
     let isPlain = false;
     let gnuMap: Sparse | undefined;
     for (;;) {
@@ -89,6 +91,15 @@ export class TarReader implements Source {
           isPlain = nameOf(header.path) === PLAIN_PATH;
           for (const [key, value] of decodePax(await this.#whole(header.size, PAX_BYTES_MAX))) {
             (header.type === "x" ? local : this.#global).set(key, value);
+          }
+          // Records add up over any number of headers.
+          if (header.type === "x") localBytes += header.size;
+          else this.#globalBytes += header.size;
+          if (Math.max(localBytes, this.#globalBytes) > PAX_BYTES_MAX) {
+            throw new NineError(
+              "EINVAL",
+              `The archive has too many bytes of pax records at byte ${at}; the limit is ${PAX_BYTES_MAX}`,
+            );
           }
           if (this.#global.size > 1000) {
             throw new NineError("EINVAL", "The archive has too many global records");
