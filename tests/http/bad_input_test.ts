@@ -159,6 +159,22 @@ Deno.test("HTTP with bad input", async (t) => {
     assert.equal(await get(rig, "/data/a"), "0123456789");
   });
 
+  await t.step("a token's 257th unanswered request is refused, and another token is served", async () => {
+    const token = await rig.newToken();
+    const headers = { authorization: `Bearer ${token}`, "content-length": 99 };
+    const uploadsAre = (count: number) =>
+      until(`${count} uploads`, async () => (await parts(rig, "/data")).length === count, 60_000);
+    {
+      using uploads = new DisposableStack();
+      for (let i = 0; i < 256; i++) uploads.use(await raw(rig, `PUT ${A}${i}`, headers, "half"));
+      await uploadsAre(256);
+      await expect(429, rig.fetch(A, { token }));
+      await expect(200, rig.fetch(A));
+    }
+    await uploadsAre(0);
+    await expect(200, rig.fetch(A, { token }));
+  });
+
   await t.step("10,000 silent sockets are shed, and an upload goes on", async ({ name }) => {
     const limit = Number(/open files +(\d+)/.exec(Deno.readTextFileSync("/proc/self/limits"))![1]);
     if (!skipUnless(name, { isThere: () => limit > 11_000, reason: `ulimit -n is ${limit}` })) return;

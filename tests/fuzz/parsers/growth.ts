@@ -3,8 +3,8 @@ import type { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import { Random } from "../random.ts";
 import { pumped, SEED, TIMES } from "./inputs.ts";
-import { MODULES } from "./modules.ts";
-import { type Parser, PARSERS } from "./parsers.ts";
+import { ALL_PARSERS } from "./all.ts";
+import type { Parser } from "./parsers.ts";
 
 /** Ten times this is within the limit of a recipe. */
 const BYTES = Number(Deno.env.get("LUX9_FUZZ_BYTES") ?? 3000);
@@ -12,7 +12,7 @@ const BYTES = Number(Deno.env.get("LUX9_FUZZ_BYTES") ?? 3000);
 const RATIO_MAX = 35;
 const NOISE_MS = 30;
 
-for (const [name, parser] of Object.entries({ ...PARSERS, ...MODULES })) {
+for (const [name, parser] of ALL_PARSERS) {
   if (Deno.args.length > 0 && !Deno.args.some((part) => name.includes(part))) continue;
   const random = new Random(SEED);
   let worstMs = 0;

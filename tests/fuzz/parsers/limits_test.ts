@@ -10,6 +10,9 @@ import { LIST } from "../../../translators/listing/mod.ts";
 import { parsePipeline } from "../../../translators/pipeline/mod.ts";
 import { runModule } from "./modules.ts";
 import { frame, PARSERS, resumed, sender } from "./parsers.ts";
+import { encodeHeader } from "../../../cli/tar/header.ts";
+import { TarReader } from "../../../cli/tar/mod.ts";
+import { parseFirmwareLog } from "../../../mesh/tpm/firmware_log.ts";
 
 const KIB = 1024;
 const run = (name: string, text: string) => PARSERS[name].run(Buffer.from(text));
@@ -17,6 +20,17 @@ const padded = (name: string) => (count: number) =>
   run(name, `${PARSERS[name].samples[0]}#`.padEnd(count, "x"));
 const list = (item: string, count: number) => `[${Array(count).fill(item)}]`;
 const nested = (count: number, open = "[", close = "]") => open.repeat(count) + close.repeat(count);
+
+/** Reads headers of these sizes, which have six digits. */
+function readPaxHeaders(type: string, sizes: number[]) {
+  const fields = { path: Buffer.from("a"), target: Buffer.of(), mode: 0, uid: 0, gid: 0, mtime: 0 };
+  const blocks = sizes.flatMap((size, i) => [
+    encodeHeader({ ...fields, uname: "", gname: "", major: 0, minor: 0, type, size }),
+    Buffer.from(`${`${size} key${i}=`.padEnd(size - 1)}\n`),
+    Buffer.alloc(-size & 511),
+  ]);
+  return new TarReader(sender(Buffer.concat(blocks), Infinity)).next();
+}
 
 const LIMITS: readonly (readonly [name: string, limit: number, read: (count: number) => unknown])[] = [
   ["bytes of lux9.yaml", KIB * KIB, padded("lux9.yaml")],
@@ -33,6 +47,19 @@ const LIMITS: readonly (readonly [name: string, limit: number, read: (count: num
   ["lists of an If header", 256, (n) => run("If headers", "(<a>)".repeat(n))],
   ["levels of the view json", 128, (n) => runModule("json", Buffer.from(nested(n)), [], LIST)],
   ["levels of yaml2json", 127, (n) => runModule("yaml2json", Buffer.from(nested(n)))],
+  ["bytes of a tar member's pax headers", KIB * KIB, (n) => readPaxHeaders("x", [500_000, n - 500_000])],
+  ["bytes of global pax headers", KIB * KIB, (n) => readPaxHeaders("g", [500_000, n - 500_000])],
+  ["files of a release", 50_000, (n) => {
+    const manifest = JSON.parse(PARSERS["manifests of releases"].samples[0].toString());
+    manifest.files = Array.from({ length: n }, (_, i) => ({ ...manifest.files[0], path: `${i}` }));
+    return run("manifests of releases", JSON.stringify(manifest));
+  }],
+  ["events of a firmware's log", 2000, (n) => {
+    const log = Buffer.from(PARSERS["a firmware's event log"].samples[0]);
+    return parseFirmwareLog(
+      Buffer.concat([log.subarray(0, 32 + log.readUInt32LE(28)), Buffer.alloc(16 * n)]),
+    );
+  }],
   [
     "bytes of a punch",
     8 * KIB,

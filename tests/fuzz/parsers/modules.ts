@@ -38,9 +38,9 @@ export function runModule(
   throw new NineError("EINVAL", Buffer.from(stderr).toString());
 }
 
-async function samplesOf(name: GalleryName): Promise<Uint8Array[]> {
+export async function samplesOf(name: GalleryName, bytesMax = SAMPLE_BYTES_MAX): Promise<Uint8Array[]> {
   return (await loadCases(galleryFolder(name))).filter(({ fails, input }) =>
-    !fails && input.length < SAMPLE_BYTES_MAX
+    !fails && input.length < bytesMax
   ).map(({ input }) => input);
 }
 

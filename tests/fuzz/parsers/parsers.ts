@@ -1,6 +1,7 @@
 /** The parsers in TypeScript, each with valid inputs. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { resolve } from "node:path";
 import { parseAddress } from "../../../9p/mod.ts";
 import { parseLine } from "../../../cli/completion/shell_line.ts";
 import { parseFleet } from "../../../cli/deploy/fleet.ts";
@@ -36,6 +37,9 @@ import { galleryFolder } from "../../../translators/gallery/gallery.ts";
 import { parseManifest } from "../../../translators/manifest/manifest.ts";
 import { formatPipeline, parsePipeline } from "../../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../../translators/recipe/recipe.ts";
+import { serverTimeMs } from "../../../machine/network/sntp.ts";
+import { parseFirmwareLog } from "../../../mesh/tpm/firmware_log.ts";
+import { parseManifest as parseReleaseManifest } from "../../../node/releases/manifest/manifest.ts";
 
 export interface Parser {
   readonly samples: readonly Uint8Array[];
@@ -50,7 +54,7 @@ const ofText = (run: (text: string) => unknown, ...samples: string[]): Parser =>
 const ofBytes = (run: Parser["run"], ...samples: Uint8Array[]): Parser => ({ samples, run });
 const hex = (digits: string) => Buffer.from(digits.replaceAll(" ", ""), "hex");
 
-const BUCKET = {
+export const BUCKET = {
   endpoint: "https://s3.example.org",
   keys: { id: "KEYID", secret: "hunter2" },
 } as BucketSettings;
@@ -100,6 +104,27 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
         "00".repeat(235)
       } 63825363 350105 340103 0104ffffff00 03040a000001 330400000e10 7908180a00010a000001 ff`,
     ),
+  ),
+  "SNTP replies": ofBytes(
+    (bytes) => assert.ok((serverTimeMs(bytes, DATA) ?? 0) >= 0),
+    hex(`2402 ${"00".repeat(22)} ${DATA.toString("hex")} ${"ee".repeat(16)}`),
+  ),
+  "a firmware's event log": ofBytes(
+    (bytes) => assert.ok(parseFirmwareLog(bytes).every(({ digest }) => digest.length === 64)),
+    Deno.readFileSync(new URL("../../../mesh/tpm/testdata/ovmf_event_log.bin", import.meta.url)),
+  ),
+  "manifests of releases": ofText(
+    (text) => {
+      for (const { path } of parseReleaseManifest(text).files) {
+        assert.equal(resolve("/v", path), `/v/${path}`);
+      }
+    },
+    JSON.stringify({
+      version: "1.2.3-rc.1",
+      arch: "x86_64",
+      storageFormat: 8,
+      files: [{ path: "a/b", sha256: "0".repeat(64), size: 1 }],
+    }),
   ),
   "offers of a punch": ofText(
     (text) => {

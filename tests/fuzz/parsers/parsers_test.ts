@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../os/mod.ts";
 import { mutations, SEED } from "./inputs.ts";
-import { MODULES } from "./modules.ts";
-import { PARSERS } from "./parsers.ts";
+import { ALL_PARSERS } from "./all.ts";
 
-for (const [name, { samples, run }] of Object.entries({ ...PARSERS, ...MODULES })) {
+for (const [name, { samples, run }] of ALL_PARSERS) {
   Deno.test(`${name}: a mutated input is read or refused`, async () => {
     let read = 0;
     for (const input of mutations(samples, 300)) {
