@@ -5,13 +5,13 @@ import {
   type IndexWriter,
   isDirectory,
   type NodeRow,
-  ROOT_INO,
   SqliteTreeIndex,
   unpackNode,
 } from "../store/mod.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
 import { LiveIds } from "./live_ids.ts";
 import { mergedContents } from "./merged_contents.ts";
+import { inoAt } from "../store/ino_at.ts";
 
 /** Bounds one transaction, during which clients wait. */
 const CHUNKS_AT_ONCE = 20_000;
@@ -123,10 +123,7 @@ export class CacheEviction {
 
   #keepPinned(path: string): void {
     const { index } = this.#options;
-    const top = path.split("/").filter(Boolean).reduce<number | undefined>(
-      (dir, name) => dir && index.edge(dir, name)?.ino,
-      ROOT_INO,
-    );
+    const top = inoAt(index, path);
     for (const left = top === undefined ? [] : [top]; left.length > 0;) {
       const node = index.node(left.pop()!);
       if (node && isDirectory(node)) { for (const ino of index.inside(node.ino)) left.push(ino); }

@@ -14,7 +14,7 @@ import { within } from "../../../lib/async/pause.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { writeUnconfirmed } from "../unconfirmed.ts";
-import { freePayload } from "../wire/peer_frames.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as WorkerScope<ToCopyWorker, FromCopyWorker>;
@@ -35,7 +35,7 @@ let toldMs = 0;
 const source: Source = {
   async read() {
     // Pieces of packs are written by now. A piece of rows may end within a row, and is then read again.
-    for (const { payload } of frames) if (payload[0] === STATE.pack) freePayload(payload);
+    for (const { payload } of frames) if (payload[0] === STATE.pack) freeNow(payload);
     while (came.length === 0 && !isEnded) await new Promise<void>((next) => wake = next);
     frames = came.splice(0).map((payload): Frame => ({ kind: FRAME.message, payload }));
     // The caller consumes them before its next read.

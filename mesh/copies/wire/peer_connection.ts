@@ -7,7 +7,6 @@ import { ExchangeDriver } from "../exchange_driver.ts";
 import {
   answerSchema,
   closeSchema,
-  freePayload,
   type Holding,
   knownSchema,
   openSchema,
@@ -25,6 +24,7 @@ import {
   treeSchema,
 } from "./peer_frames.ts";
 import type { PeerLink } from "./peer_link.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** An exchange is aborted after this long without a message in either direction. */
 const SILENT_MS = 60_000;
@@ -319,7 +319,7 @@ export class PeerConnection {
       onBegun?.();
       for await (const payload of exchange.messages()) {
         await link.send({ kind: PEER.message, channel, payload });
-        freePayload(payload);
+        freeNow(payload);
         movedMs = saidMs = performance.now();
       }
       own = exchange.told;

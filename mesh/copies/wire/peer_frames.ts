@@ -206,11 +206,3 @@ export const PEER_FRAMES: FrameFormat<PeerFrame> = {
   },
   frame: (head, payload) => ({ kind: head.getUint8(4), channel: head.getUint32(5, true), payload }),
 };
-
-/**
- * Frees a payload that has its own buffer and is not used again. Left to the garbage collector, a transfer causes a full
- * collection every few dozen frames, and each frame gets fresh pages from the kernel.
- */
-export function freePayload({ buffer, byteLength }: Uint8Array): void {
-  if (buffer instanceof ArrayBuffer && byteLength === buffer.byteLength && byteLength > 0) buffer.transfer(0);
-}

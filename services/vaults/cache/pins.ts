@@ -3,8 +3,9 @@ import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { backOffMs, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { isDirectory, type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
+import { isDirectory, type NodeRow } from "../../../state/store/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { inoAt } from "../../../state/store/ino_at.ts";
 
 const NAMES_AT_ONCE = 500;
 const FILES_AT_ONCE = 8;
@@ -103,10 +104,7 @@ async function* lackingBelow(
   signal: AbortSignal,
 ): AsyncGenerator<NodeRow[]> {
   signal.throwIfAborted();
-  const ino = path.split("/").filter(Boolean).reduce<number | undefined>(
-    (dir, name) => dir && store.index.edge(dir, name)?.ino,
-    ROOT_INO,
-  );
+  const ino = inoAt(store.index, path);
   const top = ino && store.index.node(ino);
   if (!top) throw new NineError("ENOENT", `The volume has no ${path}`);
   if (top.target) throw new NineError("EINVAL", `${path} is a symbolic link: pin its target`);
