@@ -1,7 +1,7 @@
 /** A user or group in storage: `alice`, `uid:1000`, `gid:100`, `node:alpha`, `none`. Numbers exist at the wire only. */
 export type Principal = string;
 
-/** What an unmapped principal is at the wire, and what a number that means nobody is called. */
+/** The number of an unmapped principal on the wire. */
 export const NOBODY = 65534;
 /** uid and gid fields use this for "not given". */
 export const NONUNAME = 0xffffffff;

@@ -1,6 +1,6 @@
 import { type Later, then as goOn } from "./server/file_server.ts";
 
-/** What `await import()` gives: to the type checker a module with a `then` is a Promise. */
+/** The result of `await import()`: to the type checker a module with a `then` is a Promise. */
 type Module = Omit<typeof import("./mod.ts"), "then">;
 /**
  * Keeps the type checker from taking the first signature for a Promise's: for that it asks that the module have this

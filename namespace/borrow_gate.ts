@@ -22,7 +22,7 @@ export type Wait = <T>(act: () => Later<T>) => Promise<T>;
 export interface HeldBorrows {
   /** Undefined if the request may go on at once. */
   wait(use: Use, call: Call): Wait | undefined;
-  /** A file that a holder has opened stays the holder's, whoever uses the handle. */
+  /** A file that a holder has opened stays the holder's, for every user of the handle. */
   opened(handle: object, call: Call): void;
   /** Describes a borrow that covers any file of the store. */
   describeIn(store: unknown): string | undefined;

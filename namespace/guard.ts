@@ -37,7 +37,7 @@ import {
 } from "./permission.ts";
 import type { Positions } from "./positions.ts";
 
-/** What the guard asks about files. */
+/** The guard's queries about files. */
 export interface Files {
   getattr(node: Node, handle: undefined, call: Call): Later<Attr>;
   /** The directory that has the node's name. */

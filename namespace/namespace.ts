@@ -198,7 +198,7 @@ export class Namespace {
     }
   }
 
-  /** What is mounted where, in the order of looking up. */
+  /** The mount table, in the order of looking up. */
   mounts(): { path: string; members: { label: string; create: boolean }[] }[] {
     return [...this.#tree.root.mounted()].map((point) => ({
       path: point.path,

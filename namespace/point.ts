@@ -5,7 +5,7 @@ import { type Backing, Node } from "./node.ts";
 export class Point {
   readonly node: Node = new Node(undefined, undefined, this);
   readonly children = new Map<string, Point>();
-  /** What is mounted here, in the order in which names are looked up. */
+  /** The mounts at this point, in the order in which names are looked up. */
   members: Mount[] = [];
   /** The file that this point covers. It is visible while nothing is mounted here, and in unions with it. */
   underlying: Backing | undefined;

@@ -44,7 +44,7 @@ export function scoped(
     return Math.min(Access.READ, Math.max(own, ...levels));
   }
 
-  /** What every scope may use, although no listing leads there. */
+  /** The access that every scope has, although no listing leads there. */
   function commonAccess(node: Node, name?: string): number {
     const mount = tree.backing(node, undefined)?.mount;
     // `/x` stores nothing, and opens its inputs through this server.

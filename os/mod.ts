@@ -1,5 +1,5 @@
 /**
- * What all parts need from the operating system: errors, durable files, retries, and the set-up of a process. Every part may
+ * The layer over the operating system: errors, durable files, retries, and the set-up of a process. Every part may
  * import it.
  *
  * @module

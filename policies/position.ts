@@ -20,7 +20,7 @@ export function zoneOf(top: string, isControl: (top: string) => boolean): number
   return top === "ctl" ? Zone.CTL : top === "n" ? Zone.PEERS : isControl(top) ? Zone.CONTROL : Zone.FILES;
 }
 
-/** What the rules say of one subject and one file. */
+/** The rules' verdicts on one subject and one file. */
 export interface Verdicts {
   /** Only for the actions that a rule decides. */
   readonly decisions: ReadonlyMap<Action, Decision>;

@@ -1,6 +1,6 @@
 import type { FileServer, Later, Tree } from "../9p/mod.ts";
 
-/** What the node gives to a server. */
+/** The node's services and settings for a server. */
 export interface Context {
   /** In the node's tree, the server is the user `srv:NAME`. */
   readonly name: string;

@@ -76,7 +76,7 @@ async function readSums(): Promise<Map<string, string>> {
   );
 }
 
-/** What is wrong with the module, or nothing. */
+/** The module's problem, if it has one. */
 async function compareModule(name: GalleryName, built: string): Promise<string> {
   const sums = await readSums();
   const bytes = await Deno.readFile(built);

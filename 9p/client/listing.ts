@@ -5,7 +5,7 @@ import type { Page, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
-/** What one request of a listing asks for at most, bytes. */
+/** The largest request of a listing. */
 const PAGE_BYTES = 64 * 1024;
 
 /** All entries of an open directory, from its start. */

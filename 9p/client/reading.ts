@@ -3,7 +3,7 @@ import type { RemoteFile } from "./remote_file.ts";
 /** Read-ahead, in bytes and requests. */
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_REQUESTS_MAX = 32;
-/** What one request asks for where the file's size is not known, bytes. */
+/** The size of a read if the file's size is unknown. */
 const BLIND_BYTES = 64 * 1024;
 
 export interface ReadOptions {

@@ -12,7 +12,7 @@ export interface Waiting {
   readonly take: (reply: Message) => void;
   readonly fail: (reason: unknown) => void;
   readonly signal: AbortSignal | undefined;
-  /** What was sent, until nobody waits any more. */
+  /** The sent message, until nobody waits any more. */
   body: object | undefined;
   /** Set once a Tflush was sent for it: the reason for its caller, and what ends the waiting for its Rflush. */
   cancelled:

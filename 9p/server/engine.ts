@@ -59,12 +59,12 @@ const OWNER_SHARE = 1 / 16;
 /** The share of the remaining fids that a non-owner's session may take, so that one client never takes them all. */
 const SESSION_SHARE = 1 / 4;
 
-/** What all connections together may hold without asking the budget, bytes each way. */
+/** The bytes each way that all connections together may hold without asking the budget. */
 const SHARED_BYTES = 32 * 1024 * 1024;
 /** Each connection's minimum share, however many there are. */
 const SHARE_BYTES_MIN = 16 * 1024;
 
-/** What all sessions on one tree share. */
+/** The state that all sessions on one tree share. */
 export class Engine {
   readonly principals: Principals;
   readonly msizeMax: number;

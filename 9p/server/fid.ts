@@ -4,7 +4,7 @@ import type { Account } from "./accounts.ts";
 import type { Call, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 
-/** What a fid is used for beyond naming a file. */
+/** A fid's use beyond naming a file. */
 export type Use =
   | { kind: "idle" }
   | {

@@ -2,7 +2,7 @@
  * The one abstraction that carries everything: a file server, an object of functions over its own nodes.
  *
  * Write the functions your files need and leave out the rest: a request for a missing one is answered with an error.
- * What the engine or the namespace has checked before it calls is said at each function; "allowed" means that Unix
+ * Each function names the checks that the engine or the namespace has made before; "allowed" means that Unix
  * permission bits and policies have been asked. Throw `NineError`; anything else becomes EIO.
  *
  * Every function answers either at once, by a value, or later, by a Promise. Do what takes no time at once: a Promise
@@ -97,7 +97,7 @@ export interface Timestamp {
   nsec: number;
 }
 
-/** What to change in a file's attributes; what is absent stays. Everything happens or nothing. */
+/** An atomic change of a file's attributes. Absent fields stay as they are. */
 export interface Change {
   /** Permission bits, 07777. */
   mode?: number;
@@ -122,7 +122,7 @@ export interface Entry {
   attr?: Attr;
 }
 
-/** What a new file gets. */
+/** The attributes of a new file. */
 export interface Creation {
   /** `S` type bits and permission bits, already masked as the dialect wants. */
   mode: number;
@@ -336,7 +336,7 @@ export function plainAttr(
   };
 }
 
-/** What df shows of a tree without space of its own, under the magic number of v9fs, as programs on the other side expect. */
+/** The figures for df of a tree without space of its own, under the magic number of v9fs, as programs on the other side expect. */
 export function plainStatfs(): StatFs {
   return {
     type: 0x01021997,

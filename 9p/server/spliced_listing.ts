@@ -8,7 +8,7 @@ import type { U64 } from "../qid.ts";
  * directory is open.
  */
 export class SplicedListing {
-  /** What the server's cookies were behind our own entries, position by position. */
+  /** The server's cookies behind our own entries, position by position. */
   readonly #cookies: U64[] = [0];
 
   /** `rest` lists the other server's entries after a cookie of its own. */

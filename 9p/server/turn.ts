@@ -1,6 +1,6 @@
 /** Bytes that reads may copy in one turn of the event loop, unless the first alone is larger: a few ms of work. */
 const TURN_BYTES = 8 * 1024 * 1024;
-/** What every read may have, bytes. */
+/** Every read may have this many bytes. */
 const SHORT_BYTES = 64 * 1024;
 
 /**

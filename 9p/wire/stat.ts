@@ -79,7 +79,7 @@ export function untouched(): Stat {
   };
 }
 
-/** What the length ~0 becomes when it is read as a double. */
+/** The length ~0, read as a double. */
 export const DONT_TOUCH_LENGTH = 2 ** 64;
 
 /** Reads size[2] and the entry behind it. */

@@ -37,7 +37,7 @@ export class Writer {
     return this.#bytes.byteLength;
   }
 
-  /** What was written, as a view. */
+  /** The written bytes, as a view. */
   written(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.length);
   }

@@ -6,7 +6,7 @@ import type { Host } from "./fleet.ts";
 
 /** Room for the status of a large mesh. */
 const OUTPUT_LENGTH_MAX = 8 * 1024 * 1024;
-/** Separates a script's output from that of the user's start files. */
+/** Separates a script's output from the output of the user's start files. */
 const BEGIN = "lux9-deploy-begins";
 const PROGRAM = '"$HOME/.local/lib/lux9"';
 

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 
-/** What a command inherits from the caller of `lux9`. Each character of a text is one byte. */
+/** The state that a command inherits from the caller of `lux9`. Each character of a text is one byte. */
 export interface Caller {
   /** `NAME=VALUE` */
   readonly environment: readonly string[];

@@ -10,7 +10,7 @@ import { adoptOrphans, SIGNALS } from "./libc.ts";
 
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGWINCH"] as const;
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none", ...NO_INSPECTOR];
-/** What a shell exits with for a command that it cannot start. */
+/** A shell's exit code for a command that it cannot start. */
 export const NOT_STARTED = 127;
 /** The exit code for a lock or borrow that was refused or lost: EX_TEMPFAIL of sysexits.h. */
 export const NOT_HELD = 75;

@@ -35,7 +35,7 @@ export async function findMoment(
   return name;
 }
 
-/** The name below `/snap/VOLUME`: that of a snapshot, or a time in UTC. */
+/** The name below `/snap/VOLUME`: a snapshot's name, or a time in UTC. */
 export function momentNamed(
   volume: string,
   text: string,

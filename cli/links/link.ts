@@ -99,7 +99,7 @@ async function add(files: string[], options: Options): Promise<void> {
   if (json) printJson(linked);
 }
 
-/** Makes the volume, unless this node or its mesh has one. The link's own subscription brings that of the mesh. */
+/** Makes the volume, unless this node or its mesh has one. The link's own subscription brings the mesh's volume. */
 async function provideVolume(
   tree: Tree,
   paths: readonly string[],

@@ -39,7 +39,7 @@ export async function startMount(
     session,
     async stop() {
       await Promise.race([session.flush(), sleep(STOP_MS_MAX)]);
-      // The number of a mount that has ended may be that of a new one already.
+      // A new mount may already have the number of an ended one.
       if (!session.hasEnded && mountedAt(folder)?.device === mounted.device) await unmount(folder, true);
       await session.stop();
       await dismissSweeper();

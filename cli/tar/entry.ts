@@ -18,7 +18,7 @@ export interface TarEntry {
   readonly size: number;
   readonly mtime: Timestamp;
   readonly atime?: Timestamp;
-  /** What a link is another name of, or where a symlink points to. */
+  /** The target of a hard or symbolic link. */
   readonly target: string;
   readonly major: number;
   readonly minor: number;

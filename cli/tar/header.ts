@@ -2,7 +2,7 @@ import { BLOCK } from "./entry.ts";
 import { NineError } from "../../os/mod.ts";
 import { paxText } from "./pax.ts";
 
-/** What one header block says. */
+/** The fields of one header block. */
 export interface Header {
   readonly type: string;
   readonly path: Uint8Array;
@@ -38,7 +38,7 @@ const FIELDS = {
 } as const;
 type Field = keyof typeof FIELDS;
 
-/** What a field of so many octal digits and a NUL holds. */
+/** The largest number that a field of so many octal digits and a NUL holds. */
 export const OCTAL_MAX = { 8: 0o7777777, 12: 0o77777777777 } as const;
 export const PATH_BYTES_MAX = 100;
 export const NAME_BYTES_MAX = 31;

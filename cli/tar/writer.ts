@@ -6,7 +6,7 @@ import { encodePax, type PaxRecords } from "./pax.ts";
 import { xattrKey } from "./xattrs.ts";
 
 const utf8 = new TextEncoder();
-/** What a file has records of, where that is no file itself. */
+/** The path of a pax header. */
 const PAX_PATH = utf8.encode("PaxHeaders/member");
 
 /** Writes an archive. `write` takes all that it is given before it is given more. */
@@ -26,7 +26,7 @@ export class TarWriter {
     const path = pathBytes(entry.path);
     const target = pathBytes(entry.target);
     const isAscii = (text: string) => [...text].every((char) => char < "\x80");
-    /** What the header says of it; the whole of it in a record where that does not do. */
+    /** The text for the header. If it does not fit, a pax record has all of it. */
     const name = (key: string, text: string, bytes: Uint8Array, most: number) => {
       if (bytes.length <= most && isAscii(text)) return bytes;
       if (!isUtf8(bytes)) pax.set("hdrcharset", utf8.encode("BINARY"));

@@ -20,7 +20,7 @@ export class OpenFile {
       // Opening a fifo would wait.
       if (file.qid.version === 0) checkRegular(infoOf(path, await file.getattr()));
       const [, early] = await Promise.all([file.open(O.RDONLY), file.getattr()]);
-      // An open that waits, as that of a computed file, is answered last and may bring another version.
+      // An open that waits, as for a computed file, is answered last and may bring another version.
       const attr = early.qid.version === file.qid.version ? early : await file.getattr();
       return new OpenFile(file, checkRegular(infoOf(path, attr)));
     } catch (thrown) {
@@ -62,7 +62,7 @@ export class OpenFile {
   }
 
   async *#pieces(start: number, end: number, signal: AbortSignal): AsyncGenerator<Uint8Array, undefined> {
-    // What a file of unknown length gives may depend on how often it is asked.
+    // The bytes of a file of unknown length may depend on how often it is asked.
     const atOnce = end === Infinity ? 1 : READS_AT_ONCE;
     const reads: { readonly into: Uint8Array; readonly count: Promise<number> }[] = [];
     const ask = (offset: number, into: Uint8Array) => {

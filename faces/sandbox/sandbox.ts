@@ -32,7 +32,7 @@ export interface SandboxOptions extends ServingOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** In the sandbox; by default the first bind that is a folder, else HOME. */
   readonly cwd?: string;
-  /** Default: that of this process. */
+  /** Default: this process's umask. */
   readonly umask?: number;
   readonly binds: readonly Bind[];
   /** An unpacked image, which is shown read-only instead of the machine's programs. */

@@ -7,7 +7,7 @@ const AWAKE_MS = 1;
 const SLICE_MS = 1;
 
 /**
- * One piece of work in a turn of the event loop, whoever it is for, and a nap between them as soon as they have taken
+ * One piece of work in a turn of the event loop, for all users together, and a nap between them as soon as they have taken
  * long: so requests are answered between them.
  */
 class Turns {

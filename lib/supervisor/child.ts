@@ -4,7 +4,7 @@ import { type Action, type Command, type Event, INITIAL, type State, step, troub
 
 /** One life of a child: a Worker or a process. */
 export interface Instance {
-  /** Of a process. A Worker has that of its node. */
+  /** Of a process. A Worker has its node's pid. */
   readonly pid?: number;
   /** Of a confined process. */
   readonly fences?: Fences;

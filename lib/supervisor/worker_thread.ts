@@ -58,7 +58,7 @@ export class WorkerThread<To, From> implements Instance {
     setTimeout(poll, POLL_MS);
   }
 
-  /** V8's heap and the buffers that it owns. Native memory cannot be told apart from that of other threads. */
+  /** V8's heap and the buffers that it owns. Native memory cannot be told apart by thread. */
   async memory(): Promise<{ heapBytes: number } | undefined> {
     if (this.#isEnding) return undefined;
     Atomics.store(this.#shared, HEAP_KIB, 0);

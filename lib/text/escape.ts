@@ -1,5 +1,5 @@
 /**
- * What a terminal obeys, what turns the direction of text, and what cannot be seen: control and format characters,
+ * Characters that steer a terminal, turn the direction of text, or are invisible: control and format characters,
  * lone surrogates, private and unassigned ones, separators of lines.
  */
 const OBEYED = /[\p{C}\u2028\u2029]/gu;

@@ -1,13 +1,13 @@
 /** The part of the isolate's time that one sender gets in the long run. */
 const SHARE = 0.1;
-/** What it may take at once after a rest. */
+/** The time that a sender may take at once after a rest. */
 const BURST_MS = 100;
-/** What reading a message costs, beside the work that is measured. */
+/** The cost of reading a message, beside the work that is measured. */
 const MESSAGE_MS = 0.1;
 /** On a busy machine, work looks longer than it was. An honest sender is not to wait long for that. */
 const WAIT_MS_MAX = 500;
 
-/** Bounds the time that the messages of one sender take from the main isolate: whoever floods is read slowly. */
+/** Bounds the time that the messages of one sender take from the main isolate: a flood is read slowly. */
 export class TimeBudget {
   /** When all that was spent is paid for, by performance.now(). */
   #paidMs = -Infinity;

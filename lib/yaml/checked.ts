@@ -93,7 +93,7 @@ function plain(document: Document.Parsed, file: string): unknown {
   }
 }
 
-/** The offset of the value at `path`, or of its `key`. For a missing value, that of its nearest parent. */
+/** The offset of the value at `path`, or of its `key`. For a missing value, its nearest parent's offset. */
 function offsetOf(document: Document.Parsed, path: readonly PropertyKey[], key?: string): number {
   for (let depth = path.length; depth >= 0; depth--) {
     const node = document.getIn(path.slice(0, depth), true);

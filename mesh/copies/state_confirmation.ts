@@ -23,7 +23,7 @@ export interface AskedPeer {
 }
 
 /**
- * A state transfer from an ordinary member could be forged. This compares the resulting tree with that of an authority: the
+ * A state transfer from an ordinary member could be forged. This compares the resulting tree with an authority's tree: the
  * sharer or an admin.
  */
 export class StateConfirmation implements Disposable {

@@ -520,6 +520,6 @@ export async function pinOf({ tpm }: MeshConfig = {}): Promise<TpmPin | undefine
   if (tpm === undefined) return undefined;
   const { quoteOf }: typeof import("../tpm/mod.ts") = await import(import.meta.resolve("../tpm/mod.ts"));
   const { key, pcrs } = await quoteOf(tpm, new Uint8Array());
-  // The variable is that of machine/layout.ts.
+  // machine/layout.ts defines the variable.
   return { key, pcrs, ...Deno.env.has("LUX9_MEASURED") && { servers: [] } };
 }

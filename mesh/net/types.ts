@@ -25,7 +25,7 @@ export interface NetOptions {
   readonly listen?: readonly string[];
   /** The port to try first for an address with port 0. */
   readonly port?: number;
-  /** Further addresses to announce, such as that of a router which forwards a port. */
+  /** Further addresses to announce, such as the address of a router which forwards a port. */
   readonly announce?: readonly string[];
   /** The external addresses that a router has mapped to this node now. They are announced too. */
   mapped?(): readonly string[];

@@ -17,7 +17,7 @@ export interface Era {
 export interface Host {
   readonly rules: Rules;
   readonly identity: Signer;
-  /** The id of the mesh, which is also that of era 0. */
+  /** The id of the mesh, and of era 0. */
   readonly mesh: string;
   readonly founder: string;
   /** A steady clock, ms. */

@@ -140,7 +140,7 @@ export class MeshVolume {
     if (this.store.state.worker === undefined) this.store.exchange().then((port) => port.close(), () => {});
   }
 
-  /** This replica's status and that of the other holders, which are asked for theirs. */
+  /** The status of this replica and of the other holders, which are asked for it. */
   async status(): Promise<CopyReport> {
     const { mesh, id } = this.#options;
     const holders = mesh.kept.membership.volumes.get(id)?.holders;

@@ -161,7 +161,7 @@ export function isBorrow<B extends Borrow>(wants: B | Access): wants is B {
   return wants.kind === "shared" || wants.kind === "exclusive";
 }
 
-/** Whether `wants` cannot happen while the borrow is held, whoever asks. */
+/** Whether `wants` cannot happen while the borrow is held, for any user. */
 export function conflicts(borrow: Borrow, wants: Borrow | Access): boolean {
   if (borrow.kind === "shared" && (wants.kind === "shared" || wants.kind === "read")) return false;
   if (isBorrow(wants)) return covers(borrow.roots, wants.roots, true);

@@ -12,7 +12,7 @@ export function isAtEndpoint(sockaddr: Uint8Array, wanted: Endpoint): boolean {
   return [0, 1, 2, 3].every((i) => sockaddr[4 + i] === wanted[12 + i]);
 }
 
-/** What an IPv4 address has before it in IPv6, RFC 4291 2.5.5.2. */
+/** The prefix of an IPv4 address in IPv6, RFC 4291 2.5.5.2. */
 export const MAPPED = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 
 export function endpointOf(address: Deno.Addr): Endpoint | undefined {

@@ -4,7 +4,7 @@ import { failedExpectations } from "./expectations.ts";
 import { parsePolicy, type PolicyFile } from "./policy_file.ts";
 import { standIn } from "./surroundings.ts";
 
-/** What is wrong with a text for `/agreed/policies`, with line and column; undefined if it is valid. */
+/** The error in a text for `/agreed/policies`, with line and column; undefined if it is valid. */
 export function agreedPolicyProblem(
   file: string,
   text: string | Uint8Array,

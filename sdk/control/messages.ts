@@ -72,7 +72,7 @@ export type Report =
   | { readonly kind: "restored" }
   | { readonly kind: "adopted" }
   | { readonly kind: "configured"; readonly failure?: string }
-  /** What keeps the server from working. Without a text, it works again. */
+  /** The reason why the server cannot work. Without a text, it works again. */
   | { readonly kind: "trouble"; readonly text?: string }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

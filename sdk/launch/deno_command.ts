@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
-/** What Deno lets the server's code do. The kernel's fences are the first line; these are the second. */
+/** Deno's permissions for the server's code. The kernel's fences are the first line; these are the second. */
 export interface Permissions {
   /** Files and folders of the machine: the server's code and packages, and grants. */
   readonly read: readonly string[];

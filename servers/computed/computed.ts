@@ -68,7 +68,7 @@ export interface Computed {
   explain(call: Call): Promise<unknown>;
   /** Computes it on any willing node, and says how that went. */
   make?(call: Call): Promise<unknown>;
-  /** What it is made from directly. */
+  /** Its direct sources. */
   sources?(call: Call): Promise<unknown>;
   /** Warnings about its contents, a line each. */
   notes?(call: Call): Promise<readonly string[]>;

@@ -6,7 +6,7 @@ const [TIOCSPTLCK, TIOCGPTN] = [0x40045431, 0x80045430];
 /** For tests: the far end of a serial line, which a driver opens at `path`. */
 export class Pty implements Disposable {
   readonly path: string;
-  /** What the driver has sent. */
+  /** The bytes that the driver has sent. */
   received = Buffer.alloc(0);
   /** Called whenever `received` has grown. */
   onBytes: (() => void) | undefined;

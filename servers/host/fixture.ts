@@ -17,7 +17,7 @@ import type { HostOptions } from "./tree.ts";
 /** For tests: a folder below the temporary one, served, and gone at the end of the `using` block. */
 export class Fixture implements Disposable {
   readonly folder = Deno.makeTempDirSync({ prefix: "lux9_host_" });
-  /** What is served. Beside it, in `folder`, is the outside. */
+  /** The served folder. Beside it, in `folder`, is the outside. */
   readonly served = `${this.folder}/served`;
   readonly server: HostServer;
   readonly root: Place;

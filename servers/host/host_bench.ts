@@ -1,5 +1,5 @@
 /**
- * What one operation costs without the protocol: `deno bench -A servers/host/host_bench.ts`. The folder is below
+ * The cost of one operation without the protocol: `deno bench -A servers/host/host_bench.ts`. The folder is below
  * TMPDIR.
  */
 import { Fixture, owner, sleep } from "./fixture.ts";

@@ -11,7 +11,7 @@ import { stat, statFd } from "./libc/statx.ts";
  * page, so any reader could fill the memory.
  */
 const COHERENT_MAGICS = new Set(DISK_MAGICS);
-/** What is mapped at once, and what a read may reach beyond it, bytes: whole pages. */
+/** The size of a mapping, and how far a read may reach beyond it: whole pages. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 const BEYOND_BYTES = 256 * 1024;
 /** Of all files of a server together: 128 MiB of addresses, the memory behind which is the system's cache of files. */

@@ -2,7 +2,7 @@ import type { Principal } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { jsonLine } from "./feed.ts";
 
-/** What a line takes beside its bytes, about. */
+/** The approximate overhead of a line. */
 const LINE_BYTES = 128;
 
 interface Line {
@@ -28,7 +28,7 @@ export class Errors {
 
   constructor(readonly bytesMax: number) {}
 
-  /** What is kept, bytes. */
+  /** The size of the kept lines. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -51,7 +51,7 @@ export interface LogOptions extends FeedOptions {
   readonly audit?: () => Promise<StoredLog>;
   readonly uid: Principal;
   readonly gid: Principal;
-  /** What a reader with scopes sees of an event. Without it they see none. */
+  /** The part of an event that a reader with scopes sees. Without it they see none. */
   readonly inScopes?: (scopes: NonNullable<User["scopes"]>, event: EventLine) => EventLine | undefined;
   /** Bytes of errors that are kept; the user with the most loses the oldest first. */
   readonly errorBytesMax?: number;

@@ -1,5 +1,5 @@
 /**
- * What happened: every change as it is made, and the reasons behind one's own errors.
+ * The logs: every change as it is made, and the reasons behind one's own errors.
  *
  * @module
  */

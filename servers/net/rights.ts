@@ -36,7 +36,7 @@ const GUARDED: readonly (readonly [string, number])[] = [
   ["fd00:ec2::", 32],
 ];
 
-/** What one user may reach. */
+/** The addresses that one user may reach. */
 export class Rights {
   /** `ranges` is undefined for the owner, who may use every address. */
   constructor(readonly user: string, readonly ranges: (right: Right) => readonly Range[] | undefined) {}

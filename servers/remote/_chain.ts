@@ -4,7 +4,7 @@ import { dial, type Duplex, type FileServer, type Later, NineError, then, Tree }
 import { mem } from "../mem/mod.ts";
 import { type Remote, remote, type RemoteOptions } from "./mod.ts";
 
-/** What the other side does for its clients. */
+/** The other side's operations for its clients. */
 export const ACTS = [
   "walk",
   "getattr",

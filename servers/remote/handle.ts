@@ -51,7 +51,7 @@ interface Listing {
   isEnd: boolean;
 }
 
-/** What one entry takes on the wire, about, bytes. */
+/** The approximate size of an entry on the wire. */
 const ENTRY_BYTES = 32;
 const PAGE_BYTES_MIN = 2048;
 const PAGE_BYTES_MAX = 64 * 1024;

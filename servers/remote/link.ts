@@ -50,7 +50,7 @@ export interface OnDemand {
 }
 
 export interface LinkOptions extends ClientOptions, AttachOptions {
-  /** What messages call the other side. Default: its address. */
+  /** The other side's name in messages. Default: its address. */
   readonly name?: string;
   /** How long after a disconnection requests wait for the server to return, ms. Default: 2000. */
   readonly waitMs?: number;

@@ -1,7 +1,7 @@
 import { ioBuffer } from "../../lib/io/io_buffer.ts";
 import { FRAME_HEAD_BYTES, frameHead, FrameParser, type ResumableStream } from "../../mesh/resumable/mod.ts";
 
-/** A frame's number is that of a conversation of `/net/tcp`. */
+/** A frame's number names a conversation of `/net/tcp`. */
 export const TUNNEL = {
   data: 0,
   /** Asks for the conversation's socket. The answer is `credit` or `reset`. */

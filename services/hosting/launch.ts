@@ -63,7 +63,7 @@ export async function launchOf(
     const command = entry.exec.map((word, i) =>
       i === at && version ? version.main : i <= at && word.includes("/") ? pathIn(home, word) : word
     );
-    // The variable is that of systemd's credentials, which many programs know.
+    // systemd uses this variable for credentials, so many programs know it.
     const env = secretNames.length > 0 ? { CREDENTIALS_DIRECTORY: secretsFolder(home) } : undefined;
     const code = secretNames.map((secret) => join(secretsFolder(home), secret));
     if (at > 0 && command[at].includes("/")) code.push(command[at]);

@@ -11,7 +11,7 @@ export interface Sending {
   readonly name?: string;
   readonly fids?: readonly number[];
   readonly bytes?: number;
-  /** What it reads in the end; by default as much as it may. */
+  /** The bytes that it reads in the end; by default as many as it may. */
   readonly moves?: number;
   /** How long it keeps the node busy. */
   readonly costMs?: number;

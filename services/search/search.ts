@@ -197,7 +197,7 @@ export class Search {
         if (attr === "gone" || stampOf(attr) !== row.stamp) {
           isStale = true;
           this.#notes?.mark(row.path, false);
-          // The indexed text may be that of a file which had other permissions. The owner could read that one too.
+          // The indexed text may come from a file which had other permissions. The owner could read that one too.
           if (attr === "gone" || !isUnscopedOwner(call.user)) continue;
         }
         found.getOrInsert(attr.qid.path, { row, attr });

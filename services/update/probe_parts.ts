@@ -38,7 +38,7 @@ export async function probeParts(tree: Tree): Promise<Parts> {
     if (trouble === undefined) probe(`the server ${name}`, list(at ?? `/srv/${name}`));
     else parts.set(`the server ${name}`, trouble);
   }
-  // Not by the schema: before a rollback, the text is that of a later version.
+  // Not by the schema: before a rollback, the text belongs to a later version.
   const config = parse(await unless(["ENOENT"], tree.readText("/configuration/running.yaml")) ?? "");
   for (const { at, host } of config?.mounts ?? []) if (host) probe(`the folder at ${at}`, list(at));
 

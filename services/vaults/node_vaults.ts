@@ -202,7 +202,7 @@ export class NodeVaults {
     }
   }
 
-  /** `recipient` is that of a paper key that the user has seen. Without `paperKey` it is new. */
+  /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
   async #add(
     { volume, vault, recipient, paperKey }: Command<"add">,
     folder?: string,

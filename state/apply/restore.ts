@@ -76,7 +76,7 @@ class Restorer {
   /** The hidden folder in which files are parked until they get their name. */
   #parking: { readonly ino: number; readonly rootBefore: NodeRow; readonly name: string } | undefined;
   readonly #parked = new Map<number, string>();
-  /** Maps the inode of a deleted file to that of its new copy. */
+  /** Maps the inode of a deleted file to the inode of its new copy. */
   readonly #copies = new Map<number, number>();
   /** Maps a current inode to the snapshot's inode whose contents and attributes it must get. */
   readonly #toRestore = new Map<number, number>();

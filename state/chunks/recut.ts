@@ -33,7 +33,7 @@ export interface Change {
 }
 
 /**
- * Returns the descriptor of a partly changed content. The result equals that of cutting the whole content
+ * Returns the descriptor of a partly changed content. The result is the same as from cutting the whole content
  * again, but only the bytes around the changes are read and hashed. `changes` may be in any order and may
  * overlap. They need not include a change of size.
  *

@@ -74,7 +74,7 @@ const wish = object<Wish>({
 });
 
 /**
- * What the carrier must do next. `again`: this replica has taken a new author, and another session continues
+ * The carrier's next step. `again`: this replica has taken a new author, and another session continues
  * from there. `rejoin`: this replica lacks pruned records and must merge the peer's state, with `{do:
  * "rejoin"}` here and `{do: "state"}` there.
  */
@@ -90,7 +90,7 @@ export type Told =
     readonly summary: Summary;
     /** The paths of up to a thousand texts that the session merged here. Older releases leave this out. */
     readonly merged?: readonly string[];
-    /** What to do next, whatever the other side reports. */
+    /** The next step, regardless of the other side's report. */
     readonly next?: Next;
   }
   | { readonly peer: string | undefined; readonly dry: Summary }

@@ -101,7 +101,7 @@ export class ReplicaKeeper {
   }
 
   /**
-   * Applies remote changes in one transaction, after all logged operations. `version` is that of the last
+   * Applies remote changes in one transaction, after all logged operations. `version` belongs to the last
    * logged operation, and `held` lists the open files. Returns the refused records.
    */
   receive(news: News, version: number, held: HeldFiles): readonly Refused[] {

@@ -9,7 +9,7 @@ import {
 } from "../tree/mod.ts";
 
 /**
- * What a file in the index refers to: a node of the tree, or a losing version of one, which the index shows
+ * The identity of a file in the index: a node of the tree, or a losing version of one, which the index shows
  * as a separate file.
  */
 export interface FileRef {

@@ -65,7 +65,7 @@ function read(folder: string, disk: Disk, paths: readonly string[]): Template {
   return { database: Deno.readFileSync(join(folder, DATABASE)), files };
 }
 
-/** Turns the database in a folder into that of an on-demand clone. */
+/** Turns the database in a folder into an on-demand clone's database. */
 function emptied(folder: string, applied: number): void {
   const guard = new DatabaseGuard(realDisk(folder));
   guard.open(0);

@@ -81,7 +81,7 @@ export class PowerLossCopy extends Copy {
     }
   }
 
-  /** The number of the last logged operation. `synced` is that of the last durable one. */
+  /** The number of the last logged operation. `synced` numbers the last durable one. */
   get last(): number {
     return this.#log.last;
   }

@@ -112,7 +112,7 @@ export class IndexReader implements Disposable {
   }
 
   /**
-   * The files with a conflict name. That includes real names, such as that of a file whose writer
+   * The files with a conflict name. That includes real names, such as the name of a file whose writer
    * continued after losing a conflict.
    */
   conflictFiles(): readonly ConflictRow[] {

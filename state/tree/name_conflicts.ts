@@ -81,7 +81,7 @@ export function decideName(
 
 /**
  * Whether a revived file supersedes `other`. It does if it was saved over `other` by a rename, a concurrent
- * write built on the saved contents, and `other` still has just those contents. The result is that of a plain
+ * write built on the saved contents, and `other` still has just those contents. The result is as after a plain
  * rename.
  *
  *     A: mv tmp f (a save)

@@ -9,7 +9,7 @@ import { checkRestorable } from "./restorable.ts";
 /** The most open files that a restore operation can list. */
 const HELD_MAX = 1_000_000;
 
-/** What a change of the whole volume needs, during which clients wait: a restore or a merge. */
+/** The options for a change of the whole volume, during which clients wait: a restore or a merge. */
 export interface GatedOptions {
   readonly progress: IndexProgress;
   readonly gate: ChangeGate;

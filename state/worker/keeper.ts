@@ -472,7 +472,7 @@ export class Keeper implements Disposable {
     return bytes;
   }
 
-  /** Ends the round. The result is that of `collect`. */
+  /** Ends the round, and returns the same figures as `collect`. */
   compact(): ReturnType<Keeper["collect"]> {
     this.eviction = undefined;
     this.#guard.recordCheckpoint();

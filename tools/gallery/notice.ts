@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
-/** What is linked into a module. */
+/** The code that is linked into a module. */
 export interface Linked {
   readonly name: string;
   readonly version: string;

@@ -4,7 +4,7 @@ export interface Case {
   /** A step's name follows its test's, with ` > ` between them. */
   readonly name: string;
   readonly result: "passed" | "failed" | "ignored";
-  /** What a failed one said. */
+  /** The message of a failed test. */
   readonly message: string;
 }
 

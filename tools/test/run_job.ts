@@ -5,7 +5,7 @@ import type { Job } from "./plan.ts";
 import { StuckWatch } from "./stuck_watch.ts";
 import { cpuMsOf, endLeftovers, kill, processesWith } from "./surroundings.ts";
 
-/** What came of a job. */
+/** The result of a job. */
 export interface Outcome {
   readonly name: string;
   readonly passed: number;
@@ -67,7 +67,7 @@ export async function runJob(
       ...args,
     ],
     cwd: root,
-    // Other programs speak the language of C, whoever runs the tests.
+    // Other programs use the C locale on every machine.
     env: {
       ...placesWithoutHome(root),
       LC_ALL: "C",
@@ -133,7 +133,7 @@ async function endProcesses({ name, value }: JobOptions["mark"]): Promise<void> 
   for (const { pid } of await processesWith(name, value)) kill(pid, "SIGKILL");
 }
 
-/** From what the shell's `times` prints: its own time, then that of its children, as `1m2.34s 0m5.67s`. */
+/** Parses the output of the shell's `times`: its own time, then its children's, as `1m2.34s 0m5.67s`. */
 export function childrenMs(times: string): number {
   const children = times.trim().split("\n")[1] ?? "";
   const parts = [...children.matchAll(/(\d+)m([\d.]+)s/g)];

@@ -1,4 +1,4 @@
-/** What the tiers know of test files. A `place` is the beginning of their paths: a file, or a folder with its slash. */
+/** The groups of test files for the tiers. A `place` is the beginning of their paths: a file, or a folder with its slash. */
 import { cpuSecOf } from "./times.ts";
 
 /** An end-to-end test of each feature. Most run the feature's page of the manual, which takes one node for all of its examples. */

@@ -1,4 +1,4 @@
-/** What the suite must leave as it found it: processes, mounts, named network namespaces, temporary files. */
+/** The state that the suite must leave as it found it: processes, mounts, named network namespaces, temporary files. */
 
 const MARK = "LUX9_TEST_RUN";
 /** How long what is ending anyway may take. */
@@ -26,7 +26,7 @@ export class Surroundings {
     return { mark: { name: MARK, value: `${this.#run}-${this.#jobs++}` }, temporary: this.temporary };
   }
 
-  /** What was left behind, a sentence each. Processes are ended, and mounts in the temporary folder let go. */
+  /** The leftovers, a sentence each. Processes are ended, and mounts in the temporary folder let go. */
   async after(): Promise<string[]> {
     const problems = await endLeftovers(MARK, this.#run);
     for (const mount of added(this.mounts, await mountPoints()).reverse()) {

@@ -77,7 +77,7 @@ export async function writeResult({ path, bytes, about }: Result): Promise<void>
   }
 }
 
-/** What `use` finds in the file; undefined where that fails. */
+/** The result of `use` on the file; undefined where that fails. */
 function inFile<T>(path: string, use: (fd: number) => T): T | undefined {
   let fd: number | undefined;
   try {

@@ -2,7 +2,7 @@
 const USERS_MAX = 1000;
 const OTHERS = "others together";
 
-/** What the results of one user take. */
+/** The space that the results of one user take. */
 export interface Share {
   readonly user: string;
   /** In the order of use. */

@@ -12,11 +12,11 @@ export const ABOUT = z.strictObject({
   /** SHA-256 of the output, hex. */
   hash: z.string().regex(/^[0-9a-f]{64}$/),
   size: z.number().int().nonnegative(),
-  /** What the run took: wasmtime's units, microseconds, bytes. */
+  /** The run's cost: wasmtime's units, microseconds, bytes. */
   fuel: z.number().nonnegative(),
   wallUs: z.number().nonnegative(),
   memoryBytes: z.number().nonnegative(),
-  /** What the module wrote to standard error. */
+  /** The module's standard error. */
   notes: z.string().optional(),
   /** The other node that made it. Costs and notes are then those of the whole pipeline, and each note names its module. */
   node: z.string().optional(),

@@ -10,7 +10,7 @@ export class Dependents {
   readonly #inputsOf = new Map<string, readonly string[]>();
   #pairs = 0;
 
-  /** What an output is made from now. A path that ends with `/` stands for all names in that directory. */
+  /** Sets an output's current inputs. A path that ends with `/` stands for all names in that directory. */
   set(output: string, inputs: readonly string[]): void {
     const before = this.#inputsOf.get(output);
     if (before && before.length === inputs.length && before.every((path, i) => path === inputs[i])) return;

@@ -7,7 +7,7 @@ import type { SharedRun } from "./runs/shared_run.ts";
 
 const INPUT_NOTES_MAX = 16;
 
-/** What one module did for a result. */
+/** One module's part in a result. */
 export interface StageReport {
   readonly name: string;
   readonly version: string;

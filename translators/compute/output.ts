@@ -82,12 +82,12 @@ export abstract class Output {
 
   abstract get path(): string;
 
-  /** The path whose change events concern it: that of the recipe's output, or of the file below `/x`. */
+  /** The path whose change events concern it: the recipe's output, or the file below `/x`. */
   get origin(): string {
     return this.path;
   }
 
-  /** What a walk finds at its place: itself, or the top directory of its tree. */
+  /** The file that a walk finds at its place: itself, or the top directory of its tree. */
   resolve(_call: Call): Later<Output> {
     return this;
   }
@@ -205,14 +205,14 @@ export abstract class Output {
     return this.outputs.opening.wait(evaluation.result()).then(() => opened);
   }
 
-  /** What its translators noted, if the result is in the cache. Nothing runs for this. */
+  /** Its translators' notes, if the result is in the cache. Nothing runs for this. */
   async notes(call: Call): Promise<readonly string[]> {
     const evaluation = await this.evaluate(call, false);
     evaluation?.release();
     return evaluation?.notes ?? [];
   }
 
-  /** What it is made from directly. */
+  /** Its direct sources. */
   abstract sources(call: Call): Promise<Sources>;
 
   /** How its result comes about. It is evaluated for that. */

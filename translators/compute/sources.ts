@@ -2,7 +2,7 @@ import type { Stage } from "../pipeline/mod.ts";
 import type { Outputs } from "./outputs.ts";
 import type { Place } from "./places.ts";
 
-/** What a computed file is made from directly. Finding that runs no module, but to list a tree that has an input. */
+/** The direct sources of a computed file. Finding them runs no module, except to list a tree that has an input. */
 export interface Sources {
   readonly recipe?: string;
   /** In the order in which they run. One that the node cannot load has no hash. */

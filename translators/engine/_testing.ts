@@ -91,7 +91,7 @@ export function engineTest(test: Deno.TestDefinition): void {
   Deno.test({ ...test, ignore: test.ignore || missing !== undefined });
 }
 
-/** What is missing for running modules, and what to do; undefined where nothing is. */
+/** Why modules cannot run, and the remedy; undefined if they can. */
 function whyNoLibrary(): string | undefined {
   try {
     findLibrary();

@@ -3,7 +3,7 @@ import type { Outcome } from "./protocol/messages.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import type { FailureReason, RunFailure, RunRequest, RunResult } from "./run.ts";
 
-/** What a reader gets where a run fails. */
+/** The errno that a reader gets for a failed run. */
 const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
   "unavailable": "ENOSYS",
   "queue": "EAGAIN",

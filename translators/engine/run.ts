@@ -3,7 +3,7 @@ import type { Priority } from "../../lib/async/precedence.ts";
 import type { NineError } from "../../os/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 
-/** What to run, with what, and how much of everything it may use. */
+/** The module to run, its inputs and its limits. */
 export interface RunRequest {
   readonly module: ModuleSource;
   /** argv, the command's own name first. */

@@ -45,7 +45,7 @@ export interface Case {
   readonly fails: boolean;
   readonly message?: string;
   readonly quiet?: boolean;
-  /** What must come out, or its SHA-256 in hexadecimal; undefined where a case that fails does not say. */
+  /** The expected output, or its SHA-256 in hexadecimal; undefined where a case that fails does not say. */
   readonly output?: Uint8Array | string;
   /** Of a tree: the path whose contents are the output. Without it, the output is a text of the whole tree. */
   readonly member?: string;

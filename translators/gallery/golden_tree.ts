@@ -3,7 +3,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { type Environment, LIST, Listing, type Member, readEnvironment, ROOT } from "../listing/mod.ts";
 import type { Case, RunResult } from "./golden.ts";
 
-/** What a case expects at a path: a file's text, or a link. A directory's path ends with `/`. */
+/** The member that a case expects at a path: a file's text, or a link. A directory's path ends with `/`. */
 export type Expected = string | { readonly target: string };
 
 /** One run of the module, whose standard input is a regular file. */
@@ -12,7 +12,7 @@ type RunTree = (stdin: Uint8Array, env: Environment) => Promise<RunResult>;
 const utf8 = new TextEncoder();
 
 /**
- * The member that the case names, or else the whole tree in the form of `treeText`. The standard error is that of all
+ * The member that the case names, or else the whole tree in the form of `treeText`. The standard error comes from all
  * runs, with the listing's notes. It stops at the first run that fails, and throws if the module breaks the interface.
  */
 export async function runTreeCase(one: Case, suffixes: readonly string[], run: RunTree): Promise<RunResult> {

@@ -11,6 +11,6 @@ export interface Module {
   readonly isScript?: true;
   readonly size: number;
   readonly manifest: Manifest;
-  /** What the owner has granted to this hash, of what the manifest requests. */
+  /** The requested capabilities that the owner has granted to this hash. */
   readonly grants: readonly Capability[];
 }

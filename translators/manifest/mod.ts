@@ -1,5 +1,5 @@
 /**
- * What a module says of itself, and what it asks for: `manifest.yaml`.
+ * A module's description and requests: `manifest.yaml`.
  *
  * @module
  */

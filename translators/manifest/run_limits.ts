@@ -4,7 +4,7 @@ import type { Limits } from "./manifest.ts";
 const TABLE_ELEMENTS_MAX = 100_000;
 const STDERR_BYTES_MAX = 16 * 1024;
 
-/** What a run of a module may use, in the engine's words. */
+/** The limits of a run, in the engine's units. */
 export interface RunLimits {
   readonly fuel?: bigint;
   readonly memoryBytes: number;
@@ -14,7 +14,7 @@ export interface RunLimits {
   readonly stderrBytes: number;
 }
 
-/** What a manifest's limits mean for a run. */
+/** Converts a manifest's limits for a run. */
 export function runLimits({ fuel, memory, time, output }: Limits): RunLimits {
   return {
     ...(fuel === undefined ? {} : { fuel: BigInt(fuel) }),

@@ -1,5 +1,5 @@
 /**
- * What writing a translator needs: a template for each language, its build, and what has to be installed for it.
+ * The kit for authors of translators: a template for each language, its build, and its required tools.
  *
  * @module
  */

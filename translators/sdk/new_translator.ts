@@ -13,7 +13,7 @@ const RENAMED = new Map([["gitignore", ".gitignore"], ["main.ts.txt", "main.ts"]
   "deno.json",
 ]]);
 
-/** A template other than the plain one. Its folders KIND and LANGUAGE-KIND are laid over that of the language. */
+/** A template other than the plain one. Its folders KIND and LANGUAGE-KIND are laid over the language's folder. */
 export type TemplateKind = "tree" | "inverse";
 
 /** The name of a translator, as manifests have it; EINVAL says what is allowed. */

@@ -1,4 +1,4 @@
-/** What time it is to a guest. */
+/** A guest's clock. */
 export interface Clock {
   /** Since 1970, nanoseconds. */
   realtimeNs(): bigint;

@@ -1,4 +1,4 @@
-/** What a descriptor number stands for: a stream, a file or a directory. */
+/** The object behind a descriptor number: a stream, a file or a directory. */
 import { type Attr, type Call, type Change, type FileServer, O, Qt, S } from "../../9p/mod.ts";
 import { Fdflag, Filetype } from "./abi.ts";
 import { type ErrnoName, WasiError } from "./errno.ts";
@@ -33,7 +33,7 @@ export const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
 /** How much one call moves at most: a short count is legal, and a call must not take long. */
 export const IO_BYTES_MAX = 16 * 1024 * 1024;
 
-/** What bytes can be moved from and to. */
+/** A source and target of bytes. */
 export interface Moving {
   readAt(into: Uint8Array, offset: number): number;
   writeAt(bytes: Uint8Array, offset: number): number;
@@ -75,7 +75,7 @@ export class OutputStream implements Moving {
   close(): void {}
 }
 
-/** What a file and a directory have in common: a node of a tree, held as long as it is open. */
+/** The base of a file and a directory: a node of a tree, held as long as it is open. */
 abstract class Opened {
   constructor(
     readonly mount: Mount,

@@ -20,7 +20,7 @@ export function preopen(server: FileServer, options: Partial<Preopen> = {}): Pre
   return { guestPath: "/", server, root, writable: true, call, ...options };
 }
 
-/** What a run wrote and slept. */
+/** Records a run's output and sleeps. */
 export class Console {
   readonly #chunks: Uint8Array[] = [];
 
@@ -183,7 +183,7 @@ export class Guest implements Disposable {
     });
   }
 
-  /** What fd_read gives, or the name of the errno. */
+  /** The text from fd_read, or the name of the errno. */
   read(fd: number, length = 100): string {
     const [buffer, result] = [this.room(length), this.room(4)];
     const errno = this.call("fd_read", fd, ...this.iovecs([buffer, length]), result);
@@ -266,7 +266,7 @@ export class Guest implements Disposable {
 
 export interface Run {
   readonly code: number;
-  /** What the engine threw, where the program trapped. */
+  /** The engine's exception, if the program trapped. */
   readonly trap: WebAssembly.RuntimeError | undefined;
   readonly stdout: Console;
   readonly stderr: Console;

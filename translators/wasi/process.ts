@@ -15,7 +15,7 @@ import { WasiStop } from "./stop.ts";
 
 /** A directory that the guest has from the start. */
 export interface Preopen {
-  /** What the guest calls it, `/data` or `.`; its library looks paths up by it. */
+  /** Its name for the guest, `/data` or `.`; its library looks paths up by it. */
   readonly guestPath: string;
   /** Answers everything at once: a Promise is an EIO. */
   readonly server: FileServer;

@@ -48,6 +48,6 @@ export function checkProgram(module: WebAssembly.Module, newServer: () => FileSe
   assert.ok(slept.length >= 1);
   using reader = new Guest({ preopens: [preopen(given)] });
   assert.equal(reader.read(reader.mustOpen("file")), "from the host");
-  // What cannot be told from another run by its output cannot be told by anything else.
+  // A second run must give the same output.
   assert.deepEqual(run(module, newServer).stdout.bytes, stdout.bytes);
 }

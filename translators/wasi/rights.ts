@@ -32,13 +32,13 @@ export const Right = {
   SOCK_ACCEPT: 1 << 29,
 } as const;
 
-/** What can be done with a regular file. */
+/** The rights of a regular file. */
 export const FILE_RIGHTS = Right.FD_DATASYNC | Right.FD_READ | Right.FD_SEEK | Right.FD_FDSTAT_SET_FLAGS |
   Right.FD_SYNC | Right.FD_TELL | Right.FD_WRITE | Right.FD_ADVISE | Right.FD_ALLOCATE |
   Right.FD_FILESTAT_GET |
   Right.FD_FILESTAT_SET_SIZE | Right.FD_FILESTAT_SET_TIMES | Right.POLL_FD_READWRITE;
 
-/** What can be done with a directory. */
+/** The rights of a directory. */
 export const DIRECTORY_RIGHTS = Right.FD_FDSTAT_SET_FLAGS | Right.FD_SYNC | Right.FD_DATASYNC |
   Right.PATH_CREATE_DIRECTORY | Right.PATH_CREATE_FILE | Right.PATH_LINK_SOURCE | Right.PATH_LINK_TARGET |
   Right.PATH_OPEN | Right.FD_READDIR | Right.PATH_READLINK | Right.PATH_RENAME_SOURCE |
@@ -46,7 +46,7 @@ export const DIRECTORY_RIGHTS = Right.FD_FDSTAT_SET_FLAGS | Right.FD_SYNC | Righ
   Right.PATH_FILESTAT_SET_TIMES | Right.FD_FILESTAT_GET | Right.FD_FILESTAT_SET_TIMES | Right.PATH_SYMLINK |
   Right.PATH_REMOVE_DIRECTORY | Right.PATH_UNLINK_FILE;
 
-/** What can be done below a preopened directory. */
+/** The rights below a preopened directory. */
 export const TREE_RIGHTS = FILE_RIGHTS | DIRECTORY_RIGHTS;
 
 const STREAM_RIGHTS = Right.FD_FDSTAT_SET_FLAGS | Right.FD_FILESTAT_GET | Right.POLL_FD_READWRITE;

@@ -1,4 +1,4 @@
-/** What preview 1 costs without an engine: `deno bench translators/wasi/wasi_bench.ts`. */
+/** The cost of preview 1 without an engine: `deno bench translators/wasi/wasi_bench.ts`. */
 import { Guest, surroundings } from "./fixture.ts";
 import { WASI_FUNCTIONS } from "./functions.ts";
 import { WasiProcess } from "./process.ts";

@@ -22,7 +22,7 @@ const LEAVE = new TextEncoder().encode("the host ended the run");
  */
 export class Host {
   readonly memory: GuestMemory;
-  /** What ended the run from within a host call. */
+  /** The exception that ended the run from within a host call. */
   stopped: unknown;
   readonly #native: Native;
   readonly #callbacks: Callback[] = [];

@@ -4,7 +4,7 @@ import { S, type U64 } from "../../qid.ts";
 import type { Attr, Change, Principal, Timestamp } from "../../server/file_server.ts";
 import type { Source } from "../writing.ts";
 
-/** What a copy may keep of a file. */
+/** The attributes that a copy may keep. */
 export interface CopyAttr {
   /** `S` type bits and permission bits. */
   readonly mode: number;
@@ -72,7 +72,7 @@ export interface WriteOptions {
   readonly signal?: AbortSignal;
 }
 
-/** What is made without contents: a directory, symbolic link, device, fifo or socket. */
+/** A file without contents: a directory, symbolic link, device, fifo or socket. */
 export interface NewNode {
   /** With `S` type bits. */
   readonly mode: number;
@@ -93,7 +93,7 @@ export interface CopySide {
   identity(path: string, follow?: boolean, signal?: AbortSignal): Promise<Identity | undefined>;
   /** The identities of a directory and those above it, up to the root. Links in the path are followed. */
   identitiesAbove(path: string, signal?: AbortSignal): AsyncIterable<Identity | undefined>;
-  /** What is in a directory. No name has a slash or is `.` or `..`. */
+  /** The entries of a directory. No name has a slash or is `.` or `..`. */
   entries(path: string, signal?: AbortSignal): AsyncIterable<CopyEntry>;
   /** A file's contents. Its bytes are read to the end, whatever `size` says. */
   source(path: string, size: number, signal?: AbortSignal): Promise<Source & AsyncDisposable>;

@@ -2,7 +2,7 @@ import type { Qid, U64 } from "../../qid.ts";
 import type { Change, Creation, LockRequest, StatFs } from "../../server/file_server.ts";
 import type { RemoteAttr } from "../attr.ts";
 
-/** What a new file gets; its owner is the session's user. */
+/** The attributes of a new file; its owner is the session's user. */
 export type NewFile = Pick<Creation, "mode" | "gid" | "flags" | "rdev" | "target">;
 
 /** The reply to an open. */
@@ -31,7 +31,7 @@ export interface Page {
   readonly isEnd: boolean;
 }
 
-/** What a dialect does with a fid. A dialect that has no such thing throws EOPNOTSUPP. */
+/** A dialect's operations on a fid. One that the dialect lacks throws EOPNOTSUPP. */
 export interface Verbs {
   getattr(fid: number, signal?: AbortSignal): Promise<RemoteAttr>;
   /** `type` is the file's qid.type: stat(5) sets its bits along with the permissions. */

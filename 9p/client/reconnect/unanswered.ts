@@ -2,7 +2,7 @@ import { NineError } from "../../../os/mod.ts";
 import type { U64 } from "../../qid.ts";
 
 /**
- * What a request does, as far as it matters when the connection is lost before its answer:
+ * A request's effect, as far as it matters when the connection is lost before its answer:
  * - `same`: doing it twice is doing it once, as a read, or a write to a place in a file
  * - `once`: nobody can find out whether it was done, as an append, or a line for a control file
  * - the others change names, which tell by the file that they lead to: `file` is the qid.path of the one that is removed,

@@ -178,7 +178,7 @@ function creation(
   return what;
 }
 
-/** What a wstat asks for beyond "don't touch"; EPERM or EINVAL for what nobody may change (rule R34). */
+/** The change that a wstat asks for. EPERM or EINVAL for a field that cannot change (rule R34). */
 function changeOf(session: Session, stat: Stat, attr: Attr): Change {
   const { dialect, engine } = session;
   const change: Change = {};

@@ -9,7 +9,7 @@ import type { Entry, FileServer } from "../file_server.ts";
 const AFTER_DOT = 0x1e_2e00_7c3a_9d41;
 const AFTER_DOT_DOT = AFTER_DOT + 1;
 
-/** What of `.` and `..` comes after `cookie`, and where the server's own listing goes on behind them. */
+/** The entries `.` and `..` that come after `cookie`, and where the server's own listing goes on behind them. */
 export function dotsAfter(cookie: U64, fid: Fid, server: FileServer): { dots: Entry[]; next: U64 } {
   if (cookie !== 0 && cookie !== AFTER_DOT && cookie !== AFTER_DOT_DOT) return { dots: [], next: cookie };
   const above = fid.node === fid.root ? fid.node : server.parent(fid.node);

@@ -36,7 +36,7 @@ const XATTR_BYTES_MAX = 65536;
 const AT_REMOVEDIR = 0x200;
 /** P9_SETATTR_* */
 const Set = { MODE: 1, UID: 2, GID: 4, SIZE: 8, ATIME: 0x10, MTIME: 0x20, ATIME_SET: 0x80, MTIME_SET: 0x100 };
-/** What mknod(2) makes. */
+/** The file types that mknod(2) makes. */
 const NODE_TYPES: readonly number[] = [S.IFREG, S.IFCHR, S.IFBLK, S.IFIFO, S.IFSOCK];
 /** About what an entry of Rreaddir takes; a list asks for as many as may fit, and the rest is asked for again. */
 const ENTRY_BYTES = 32;

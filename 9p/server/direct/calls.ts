@@ -5,7 +5,7 @@ import { type Call, type Later, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";
 
-/** What a call is about, for the log. `request` is the 9P message that would do the same. */
+/** A call's subject, for the log. `request` is the 9P message that would do the same. */
 export interface Subject {
   readonly request: string;
   readonly node?: unknown;
@@ -145,7 +145,7 @@ export class Calls {
     const interrupt = () => {
       isInterrupted = true;
       call.abort();
-      // What leaves nothing behind is not waited for (rule R30).
+      // A request without effects is not waited for (rule R30).
       if (isHarmless(subject.request)) reject();
     };
     const pending = { subject, tag: call.tag, signal, interrupt, ended: promise.catch(() => {}) };

@@ -13,11 +13,11 @@ export interface OpenFile {
   readonly handle: unknown;
   /** Its qid.path at open, by which it is locked. */
   readonly file: U64;
-  /** What was claimed of a file for exclusive use. */
+  /** The file's claim for exclusive use. */
   readonly exclusive: U64 | undefined;
 }
 
-/** What a direct session has open. Exclusive use and locks hold between it and all other sessions of the engine. */
+/** The open files of a direct session. Exclusive use and locks hold between it and all other sessions of the engine. */
 export class OpenFiles {
   readonly #all = new Set<OpenFile>();
   /** Goes into the client id of locks, as another server sees all our clients as one. 9P sessions use their number. */

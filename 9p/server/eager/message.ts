@@ -1,6 +1,6 @@
 import type { Gathered } from "../lent.ts";
 
-/** What sendmsg(2) takes at most: UIO_MAXIOV. */
+/** The limit of sendmsg(2): UIO_MAXIOV. */
 const PIECES_MAX = 1024;
 
 /**
@@ -14,7 +14,7 @@ const IOVLEN_WORD = 24 / 4;
 /** `struct iovec`: `void *iov_base; u64 iov_len`. */
 const iovecs = new Uint32Array(new ArrayBuffer(PIECES_MAX * 16));
 
-/** What was made last; valid until the next one is. */
+/** The last message; valid until the next one is made. */
 export const message = new Uint8Array(header.buffer);
 
 /** Writes the message for as much as fits into one. The places are not looked at here. */

@@ -13,7 +13,7 @@ const PATIENCE_MAX = 256;
  * contended, which no single read can detect.
  */
 export class Trial {
-  /** What the next turn does. */
+  /** Whether the next turn polls. */
   polls = false;
   #isTrying = false;
   /** Bytes of requests per ms in the epoch before the trial. */

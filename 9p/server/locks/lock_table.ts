@@ -108,7 +108,7 @@ function overlaps(a: { start: number; end: number }, b: { start: number; end: nu
   return a.start < b.end && b.start < a.end;
 }
 
-/** What is left of `held` outside `range`: none, one or two pieces. */
+/** The rest of `held` outside `range`: none, one or two pieces. */
 function cut(held: Lock, range: { start: number; end: number }): Lock[] {
   if (!overlaps(held, range)) return [held];
   const pieces: Lock[] = [];

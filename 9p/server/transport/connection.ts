@@ -12,7 +12,7 @@ import type { Listener } from "../listener.ts";
 import { Replies } from "../replies.ts";
 import { type Outlet, Session } from "../session.ts";
 
-/** What carries a session: a TCP or unix socket, or any other stream of bytes. */
+/** A session's transport: a TCP or unix socket, or any other stream of bytes. */
 export interface Duplex {
   /** Resolves with the number of bytes, or null at the end. */
   read(into: Uint8Array): Promise<number | null>;
@@ -30,7 +30,7 @@ export interface Duplex {
   close(): void;
 }
 
-/** What a connection may hold without asking the budget, bytes each way; less where there are many. */
+/** The bytes each way that a connection may hold without asking the budget; fewer if there are many connections. */
 const FREE_BYTES = 256 * 1024;
 const IN_BYTES_FIRST = 16 * 1024;
 /**

@@ -14,7 +14,7 @@ const schema = z.object({
   inputs: z.array(z.object({ path: text, computed: z.boolean(), id: text })),
   missing: z.array(text),
 });
-/** What a computed file is made from directly. */
+/** The direct sources of a computed file. */
 export type Sources = z.infer<typeof schema>;
 
 /** Computed files by their paths. */

@@ -108,7 +108,7 @@ function terms(situation: Situation): Filling {
   };
 }
 
-/** The volume of the file that is named, or the one that is named, or that of the named snapshot, or `data`. */
+/** The named file's volume, or the named volume, or the named snapshot's volume, or `data`. */
 function volume(situation: Situation): Filling | undefined {
   const { around } = situation;
   const [object] = objects(situation);
@@ -190,7 +190,7 @@ function lastSnapshot(situation: Situation): Filling | undefined {
 function moment(situation: Situation, otherwise?: string): Filling | undefined {
   const { isGone } = objects(situation)[0]?.entries?.[0] ?? {};
   const [said] = moments(situation);
-  // In "I deleted it yesterday", the time is that of the removal.
+  // In "I deleted it yesterday", the time dates the removal.
   const isOfRemoval = isGone && said?.uses?.[0].time && situation.features.has("lost");
   const found = (isOfRemoval ? undefined : said ?? lastSnapshot(situation)) ??
     (otherwise ? { words: [otherwise] } : undefined);

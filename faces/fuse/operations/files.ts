@@ -281,7 +281,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         const errno = errnoOf(thrown);
         if (done === 0 || isMapped || errno === Errno.EIO || errno === Errno.EINTR) throw thrown;
       } finally {
-        // What was read ahead meanwhile may be older.
+        // Bytes that were read ahead meanwhile may be older.
         inode.writes++;
         if (file.stream) file.stream.written += done;
       }

@@ -47,7 +47,7 @@ export async function forgetSession(): Promise<void> {
 export async function signIn(token: string): Promise<void> {
   await request(apiUrl("session"), { method: "POST", headers: { Authorization: `Bearer ${token}` } });
   localStorage.removeItem(SIGNING_OUT);
-  // What is kept may be another user's.
+  // The stored data may be another user's.
   await forgetAll();
   startKeeping();
   tabs.postMessage("signed in");

@@ -55,7 +55,7 @@ export async function copyOrMove(request: DavRequest): Promise<Response> {
   const { info, created } = await done.catch((thrown) => {
     throw errnoOf(thrown) === Errno.EEXIST && !overwrite ? exists(412, target) : thrown;
   });
-  // Locks do not move. That of the target stays: editors save by moving a new file onto the locked one.
+  // Locks do not move. The target's lock stays: editors save by moving a new file onto the locked one.
   await endLocks(
     request,
     (path) => isMove && isWithin(path, source.path) || path.startsWith(`${target.path}/`),

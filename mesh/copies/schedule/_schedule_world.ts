@@ -15,7 +15,7 @@ export interface WorldOptions {
   readonly degree?: number;
 }
 
-/** What the whole mesh has done. */
+/** The work of the whole mesh. */
 export interface Costs {
   dials: number;
   hints: number;

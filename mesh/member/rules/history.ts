@@ -5,7 +5,7 @@ export interface Entry {
   readonly operation: Operation;
   /** Its place in the order of arrival, which differs between nodes. */
   readonly index: number;
-  /** The length of the longest path from the first operation: greater than that of every ancestor. */
+  /** The length of the longest path from the first operation: greater than every ancestor's. */
   readonly generation: number;
   /** The operations that it names. Its author had seen these and their ancestors. */
   readonly parents: readonly Entry[];

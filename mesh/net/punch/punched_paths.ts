@@ -52,7 +52,7 @@ export class PunchedPaths {
   /** A contact knows the routes over TCP alone. This adds the punched one. */
   peerOf({ peer, key }: Contact): Peer {
     const path = peer.way === "relayed" && this.to(key);
-    // The latency is that of the relayed link.
+    // The latency was measured on the relayed link.
     return path
       ? { ...peer, way: "direct", address: path.address, isUnchecked: undefined, latencyMs: undefined }
       : peer;

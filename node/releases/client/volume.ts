@@ -9,7 +9,7 @@ import { Releases } from "./releases.ts";
 export const RELEASES_VOLUME = "releases";
 
 export interface VolumeOptions {
-  /** The root is known, so the volume is mere transport, whoever shares it. */
+  /** The root is known, so the volume is mere transport, and any member may share it. */
   readonly isPinned: boolean;
   readonly subscribe: boolean;
 }

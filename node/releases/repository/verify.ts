@@ -1,5 +1,5 @@
 /**
- * The client workflow of TUF. Every check is that of tuf-js's store. Its `Updater` is not used, as it takes the time from the
+ * The client workflow of TUF. The store of tuf-js makes every check. Its `Updater` is not used, as it takes the time from the
  * clock, writes trusted metadata without rename or fsync, and cannot list targets.
  */
 import { Buffer } from "node:buffer";

@@ -47,7 +47,7 @@ export class RtuLine implements Line {
 
   async exchange(id: number, request: Uint8Array): Promise<Uint8Array> {
     const read = readOfMirrored(request);
-    // The echo of such a write would pass for its answer. That of a read does not, whatever the device makes of it.
+    // The echo of such a write would pass for its answer. The echo of a read never does.
     if (read && this.#echoes === undefined) await this.#exchange(id, read, false).catch(() => {});
     return await this.#exchange(id, request, read !== undefined);
   }
@@ -114,7 +114,7 @@ function withCrc(bytes: Uint8Array): Uint8Array {
   return Uint8Array.of(...bytes, crc, crc >> 8);
 }
 
-/** CRC-16/MODBUS. That of a whole frame is 0. */
+/** CRC-16/MODBUS. It is 0 for a whole frame. */
 function crcOf(bytes: Uint8Array): number {
   let crc = 0xffff;
   for (const byte of bytes) {

@@ -1,7 +1,7 @@
 import { NineError } from "lux9";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 
-/** What one reader may leave unread: over 20 s at 115,200 baud. */
+/** The bytes that one reader may leave unread: over 20 s at 115,200 baud. */
 export const UNREAD_BYTES_MAX = 256 * 1024;
 
 /** The bytes that have arrived for one open file. A reader that falls behind holds up nobody else. */

@@ -26,7 +26,7 @@ export class Inode {
 
   /** Built from the last stat. `versionMin` is the lowest version allowed. */
   constructor(
-    /** qid.path: the same for as long as the file lives, unlike that of any other file that is known. */
+    /** qid.path: the same for as long as the file lives, and unique among the known files. */
     readonly path: number,
     readonly device: Device,
     /** Qt.APPEND, Qt.EXCL, Qt.TMP. */

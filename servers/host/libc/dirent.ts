@@ -14,7 +14,7 @@ export interface Dirent {
   nameAt: number;
 }
 
-/** What getdents64 fills: 16 KiB, some 500 names a call: looking at each takes 2 ms. */
+/** The buffer of getdents64: 16 KiB, some 500 names a call: looking at each takes 2 ms. */
 export const DIRENTS = new Uint8Array(new ArrayBuffer(16384));
 const words = new Uint32Array(DIRENTS.buffer);
 const wides = new BigUint64Array(DIRENTS.buffer);

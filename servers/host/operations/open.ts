@@ -25,7 +25,7 @@ export function open(tree: Tree, place: Place, flags: number, call: Call): Later
   }, call);
 }
 
-/** What a client's flags mean to openat(2). NONBLOCK: even a file that a fifo has just replaced must not block. */
+/** Translates a client's flags for openat(2). NONBLOCK: even a file that a fifo has just replaced must not block. */
 export function systemFlags(flags: number, qtFlags: number): number {
   const append = (qtFlags & Qt.APPEND) !== 0 ? OPEN.APPEND : 0;
   const wanted = flags & (O.ACCMODE | O.APPEND | O.SYNC | O.DSYNC);

@@ -22,7 +22,7 @@ export class Job {
   readonly stderr: Output;
   /** A detached job outlives its clients. It stays so when one comes back. */
   isDetached = false;
-  /** For the start. Default: that of the node. */
+  /** For the start. Default: the node's umask. */
   umask: number | undefined;
   ending: Ending | undefined;
   readonly #ended = Promise.withResolvers<Ending>();

@@ -24,7 +24,7 @@ export async function answerAttestLine(
       (await attested.attest(member, false)).evidence;
     if (quote === undefined) throw new NineError("ENODEV", `${name} gave no quote: ${tpmTrouble}`);
     const servers = log?.programs.filter(({ kind }) => kind === "server").map(({ digest }) => digest).sort();
-    // The last PCR of an image is that of its programs, which grows with each update.
+    // The last PCR of an image measures its programs, and changes with each update.
     const tpm = {
       key: quote.key,
       pcrs: log ? quote.pcrs.slice(0, -1) : quote.pcrs,

@@ -44,7 +44,7 @@ export const REPORT = z.object({
 });
 
 const HOLDER = z.object({
-  /** The id of the trial: that of the order, a slash, and a random part. */
+  /** The id of the trial: the order's id, a slash, and a random part. */
   id: NAME,
   node: NAME,
   version: VERSION_TEXT,

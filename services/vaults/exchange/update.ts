@@ -194,7 +194,7 @@ class Update implements AsyncDisposable {
       });
       return await this.#remember({ snapshots: volume.snapshots, hasUnreadable, thinned: volume.thinned });
     }
-    // The date is that of the state, so it stays while the vault lacks changes.
+    // The date belongs to the state, so it stays while the vault lacks changes.
     const date = isEven ? {} : { time: vault.head.time };
     if (this.#mayWrite && this.#isHeadDue && !this.#isRebuilt) await vault.commit(date);
     if (!isNeeded) return;

@@ -12,7 +12,7 @@ export interface VaultStore {
   list(group: string): Promise<string[]>;
   /** Undefined if it is missing. */
   get(name: string): Promise<Uint8Array | undefined>;
-  /** Atomic. When that of a head resolves, it and all earlier ones are durable. It may take over an object's buffer. */
+  /** Atomic. Once a head is stored, it and all earlier objects are durable. It may take over an object's buffer. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   remove(name: string): Promise<void>;
   /** Takes all objects that the head does not use, in a store that deletes them late. */

@@ -63,7 +63,7 @@ export interface SyncStore {
    */
   authors(): Authors;
 
-  /** A record's hash, if it is still known. That of an author's last record always is. */
+  /** A record's hash, if it is still known. The hash of an author's last record always is. */
   hashOf(author: Author, number: number): Uint8Array | undefined;
 
   /**

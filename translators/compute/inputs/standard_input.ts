@@ -3,7 +3,7 @@ import { type Manifest, readsText } from "../../manifest/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { type Concatenated, concatenated, type Input, textInput } from "./input.ts";
 
-/** What a module reads, and the environment that tells it where each file is. */
+/** A module's input, and the environment that tells it where each file is. */
 export interface StandardInput extends Concatenated {
   readonly env?: readonly (readonly [string, string])[];
 }

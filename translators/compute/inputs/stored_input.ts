@@ -193,7 +193,7 @@ class StoredInput implements Input {
     return then(this.#readWhole(), (bytes) => {
       const { pins } = this.#options;
       const hash = createHash("sha256").update(bytes).digest("hex");
-      // What does not fit is read again by the run.
+      // An input that does not fit is read again by the run.
       if (bytes.byteLength > pins.bytesLeft) return this.#learn(hash);
       pins.bytesLeft -= bytes.byteLength;
       this.#bytes = bytes;

@@ -92,7 +92,7 @@ export class SharedRun {
     return this.#aborter.signal.aborted;
   }
 
-  /** What is there from `offset` on: the count, 0 at the end, undefined while it is not written yet. */
+  /** Reads from `offset` on. Returns the count, 0 at the end, undefined while it is not written yet. */
   read(offset: number, into: Uint8Array): number | undefined {
     const { result } = this;
     if (result) return result.read(offset, into);

@@ -21,7 +21,7 @@ interface Parsed {
   isUsed: boolean;
 }
 
-/** What all trees share: the parsed listings, by the hash of their text. */
+/** The state that all trees share: the parsed listings, by the hash of their text. */
 export class Trees {
   /** In the order of use. */
   readonly #parsed = new Map<string, Parsed>();

@@ -4,7 +4,7 @@ import type { Input } from "../inputs/input.ts";
 import type { Look } from "../output.ts";
 import type { Draft } from "./draft.ts";
 
-/** What an open view needs of the node. */
+/** The node's operations for an open view. */
 export interface Saving {
   readonly path: string;
   /** Writes the source, or throws why not. With `isAppend`, the draft has only grown at its end since the open. */

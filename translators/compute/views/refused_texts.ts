@@ -8,7 +8,7 @@ import { piecesOf, type Readable } from "../inputs/input.ts";
 import { type Look, type Members, type Opened, Output } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 
-/** What is kept for one user. Older texts make room, and the newest stays in any case. */
+/** The limit for one user. Older texts make room, and the newest stays in any case. */
 const TEXTS_MAX = 100;
 const BYTES_MAX = 1024 ** 3;
 const NAME_CHARS_MAX = 48;

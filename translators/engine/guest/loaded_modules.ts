@@ -11,7 +11,7 @@ export class StaleModule extends Error {}
 /** The module has an import that is not provided. */
 export class LinkError extends Error {}
 
-/** What a Worker needs of a module to start it: linked to the Worker's own functions, once. */
+/** A Worker's modules, each linked once to the Worker's own functions. */
 export class LoadedModules {
   readonly #native: Native;
   readonly #linked = new Map<string, Owned>();

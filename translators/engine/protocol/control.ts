@@ -15,14 +15,14 @@ const ERRNO = 3;
 const TEXT_BYTES = 4;
 const RAW_BYTES = 5;
 const HEAD_BYTES = 64;
-/** What one call brings at most: a chunk of a file, or a listing. */
+/** The largest answer of one call: a chunk of a file, or a listing. */
 export const ANSWER_BYTES_MAX = 256 * 1024;
 
 export function newControl(): SharedArrayBuffer {
   return new SharedArrayBuffer(HEAD_BYTES + ANSWER_BYTES_MAX);
 }
 
-/** What an operation answers: something that JSON can say, bytes, or both. */
+/** An operation's answer: a JSON value, bytes, or both. */
 export interface Answer {
   readonly value?: unknown;
   /** A view that is gone with the next call. */

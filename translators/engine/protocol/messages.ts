@@ -1,4 +1,4 @@
-/** What the main isolate and its Workers say to each other. */
+/** The messages between the main isolate and its Workers. */
 import type { FailureReason, Limits } from "../run.ts";
 import type { FileOp, NodeCard } from "./remote_files.ts";
 

@@ -22,7 +22,7 @@ export type Ask = (op: FileOp) => Answer;
 /** Tells the main isolate something that needs no answer. */
 export type Tell = (op: FileOp) => void;
 
-/** What a Worker asks for. Numbers stand for nodes and open files; `server` is one of the request's servers. */
+/** A Worker's request. Numbers stand for nodes and open files; `server` is one of the request's servers. */
 export type FileOp =
   | { op: "getattr" | "readlink" | "statfs" | "remove"; node: number; handle?: number }
   | { op: "hold" | "drop"; node: number }

@@ -23,7 +23,7 @@ import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, rightsOf, TREE_RIGHTS } from "../
 /** How often a file that comes and goes is looked for. */
 const TRIES_MAX = 3;
 
-/** What the guest wants the new descriptor to be. */
+/** The guest's request for the new descriptor. */
 interface Wanted {
   readonly oflags: number;
   readonly base: number;

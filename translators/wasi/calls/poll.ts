@@ -14,7 +14,7 @@ export const SUBSCRIPTIONS_MAX = 1024;
 
 const ABSTIME = 1;
 
-/** What a stream has ready, as far as can be told: a read waits for what is not there yet. */
+/** The bytes that a stream reports as ready. A read waits if they have not come yet. */
 const STREAM_READ_BYTES = 1n;
 const WRITE_BYTES = 65536n;
 

@@ -24,7 +24,7 @@ const ENTRY_BYTES = Size.DIRENT + 8;
 
 const ENCODER = new TextEncoder();
 
-/** What a guest sees of an entry. */
+/** An entry as a guest sees it. */
 interface Seen {
   readonly next: bigint;
   readonly inode: U64;

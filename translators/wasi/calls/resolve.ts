@@ -7,7 +7,7 @@ import { now } from "../now.ts";
 
 /** As on Linux. */
 const SYMLINKS_MAX = 40;
-/** What a path and the symlinks in it may have together: each costs a look at the server, and the guest waits. */
+/** The components that a path and the symlinks in it may have together: each costs a look at the server, and the guest waits. */
 const COMPONENTS_MAX = 4096;
 
 /** Where a path leads. */
@@ -17,14 +17,14 @@ export interface Place {
   readonly dir: unknown;
   /** The last component, `.` and `..` included. */
   readonly name: string;
-  /** What is there; undefined where nothing is. */
+  /** The file at the path, if there is one. */
   readonly node: unknown;
   /** The path ends with a slash. */
   readonly slash: boolean;
 }
 
 /**
- * What happens to a symlink in the last component: `follow` and `nofollow` are lookupflags, and as in POSIX a slash
+ * The treatment of a symlink in the last component: `follow` and `nofollow` are lookupflags, and as in POSIX a slash
  * behind it follows it in any case; `entry` means the name itself, for a call that makes, moves or removes it.
  */
 export type Last = "follow" | "nofollow" | "entry";
@@ -90,7 +90,7 @@ export function resolve({ mount, node: start }: OpenDirectory, path: string, las
   }
 }
 
-/** What is at the path, or NOENT. */
+/** The file at the path, or NOENT. */
 export function existing(directory: OpenDirectory, path: string, last: Last): Place {
   const place = resolve(directory, path, last);
   if (place.node === undefined) throw new WasiError("NOENT", `Nothing is at ${JSON.stringify(path)}`);

@@ -11,7 +11,7 @@ const PICTURES = /^(png|jpe?g|gif|webp|avif|bmp|ico|svg)$/;
 const RECORDINGS = /^(mp4|webm|mov|mp3|m4a|ogg|flac|wav)$/;
 const MEDIA_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Shows a file. `as` gives the type where the path has none, as that of an old version. */
+/** Shows a file. `as` gives the type where the path has none, as for an old version. */
 export async function preview(path: string, signal: AbortSignal, as = path): Promise<Child> {
   const extension = extensionOf(as);
   const name = nameOf(as);
