@@ -67,6 +67,15 @@ interopTest(
       assert.equal(await sh(g, "git fsck; git branch | xargs"), "* build main");
     });
 
+    await t.step("rules for names leave out no directory of objects, refs or stashes", async () => {
+      const [f, g] = await pair({ ".lux9ignore": "logs\nobjects/\nrefs/\n/bare.git/logs\n" });
+      await sh(f, "for n in 1 2; do echo $n >first; git stash -q; done");
+      await sh(f, "git clone -q --bare --no-local --template= . ../bare.git; mkdir logs ../bare.git/logs");
+      await settle(f, g);
+      assert.equal(await sh(g, "git -C ../bare.git fsck; git stash list | wc -l"), "2");
+      assert.ok(!exists(g.at("repo/logs")) && !exists(g.at("bare.git/logs")));
+    });
+
     await t.step("locks stay on their node", async () => {
       const [f, g] = await pair();
       await sh(

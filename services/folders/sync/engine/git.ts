@@ -1,41 +1,23 @@
-/** The parts of a git repository that need care, as gitrepository-layout(5) describes them. */
+/** The parts of a git repository that need care. */
+import {
+  ESSENTIAL,
+  type GitPath,
+  PACKABLE,
+  SCRATCH,
+  splitGitPath,
+  STATE,
+} from "../../../../lib/git_layout.ts";
 import { childOf, parseTime, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { findInTree } from "./follow_rename.ts";
 import type { IgnoreRules } from "./ignore_rules.ts";
 import type { Pass } from "./pass.ts";
 
-/** A path in a repository's own directory. */
-export interface GitPath {
-  /** That directory, such as `src/.git`. */
-  readonly dir: string;
-  readonly rest: string;
-}
-
-/** In a bare repository or a submodule, only names that git uses count. */
-const OWN = String
-  .raw`(?:objects|refs|logs|reftable|worktrees)/.*|(?:HEAD|packed-refs|config|shallow|index)(?:\.[^/]*)?|gc\.pid`;
-const LAYOUTS = [
-  String.raw`/\.git/modules/.+?/(${OWN})$`,
-  String.raw`/\.git/(.+)$`,
-  String.raw`\.git/(${OWN})$`,
-]
-  .map((pattern) => new RegExp(pattern, "s"));
-const SCRATCH = /\.lock$|^gc\.pid$|^packed-refs\.new$|^objects\/(.*\/)?(tmp_|\.tmp-)/s;
-/** Refs, their logs, and the state of a command such as a merge or a rebase. */
-const STATE =
-  /^(refs\/[^/]+\/|(logs|reftable|rr-cache|objects\/info)\/|(rebase-merge|rebase-apply|sequencer|worktrees)(\/|$)|[A-Z_]+$|shallow$|sharedindex\.|gc\.log$|refs\/(stash|bisect|rewritten)$|objects\/pack\/multi-pack-index)/;
-const PACKABLE = /^objects\/([0-9a-f]{2}(\/|$)|pack\/)/;
+/** Objects, refs and their logs. The log of `refs/stash` is the only list of the stashes. */
+const HISTORY = /^(worktrees\/[^/]+\/)?(objects|refs|reftable|logs)(\/|$)/;
 
 export function gitPathOf({ options: { disk } }: Pass, path: string): GitPath | undefined {
-  const whole = `${disk.root.endsWith(".git") ? disk.root : ""}/${path}`;
-  if (!whole.includes(".git/")) return undefined;
-  for (const layout of LAYOUTS) {
-    const rest = layout.exec(whole)?.[1];
-    if (rest !== undefined && rest.length <= path.length) {
-      return { dir: path.slice(0, -rest.length - 1), rest };
-    }
-  }
+  return splitGitPath(path, disk.root);
 }
 
 /** A lock or temporary file of a running git. On another node, a lock would stop git for as long as this node is away. */
@@ -66,7 +48,7 @@ export async function isGitCleanup(pass: Pass, path: string, side: Side): Promis
   });
 }
 
-/** Whether an object or ref of a synced repository is ignored for its name alone, as a pack's index is by LaTeX's `*.idx`. */
+/** Whether the history of a synced repository is ignored for its name alone, as a pack's index is by LaTeX's `*.idx`. */
 export function isIgnoredByChance(
   pass: Pass,
   rules: IgnoreRules,
@@ -74,9 +56,9 @@ export function isIgnoredByChance(
   isDirectory: boolean,
 ): boolean {
   const git = gitPathOf(pass, path);
-  return git !== undefined && /^(objects|refs)\//.test(git.rest) &&
+  return git !== undefined && HISTORY.test(git.rest) &&
     !rules.ignores(childOf(git.dir, "HEAD"), false) &&
-    rules.ignores(childOf(git.dir, split(path)[1]), isDirectory);
+    rules.ignores(childOf(git.dir, split(path)[1]), isDirectory) && !rules.ignoresByPath(path, isDirectory);
 }
 
 export function noteSentObject({ options: { index } }: Pass, { dir, rest }: GitPath): void {
@@ -102,7 +84,7 @@ export async function isNeededByCommits(pass: Pass, path: string): Promise<boole
 /** The time of the newest pack. Undefined if git would not take the directory for a repository. */
 async function lastPackSec(pass: Pass, dir: string, side: Side): Promise<number | undefined> {
   const top = await list(pass, dir, side);
-  if (!["HEAD", "objects", "refs"].every((name) => top.has(name))) return undefined;
+  if (!ESSENTIAL.every((name) => top.has(name))) return undefined;
   const hasPacks = (await list(pass, childOf(dir, "objects"), side)).has("pack");
   const packs = hasPacks ? [...await list(pass, childOf(dir, "objects/pack"), side)] : [];
   return packs.reduce(

@@ -42,12 +42,20 @@ export class IgnoreRules {
     return this.#matches(names.map(originalName), isDirectory);
   }
 
-  #matches(path: readonly string[], isDirectory: boolean): boolean {
+  /** Whether the path is ignored even without the rules that match a name at any depth. */
+  ignoresByPath(path: string, isDirectory: boolean): boolean {
+    return this.#matches(path.split("/"), isDirectory, true);
+  }
+
+  #matches(path: readonly string[], isDirectory: boolean, isByPath = false): boolean {
     const names = path.slice(this.#depth);
     const rule = this.#rules.find(({ tokens, isForDirectories }) =>
-      (isDirectory || !isForDirectories) && matchesGlob(tokens, names)
+      (isDirectory || !isForDirectories) && !(isByPath && tokens.at(-2) === STAR) &&
+      matchesGlob(tokens, names)
     );
-    return rule ? !rule.isNegated : this.#above !== undefined && this.#above.#matches(path, isDirectory);
+    return rule
+      ? !rule.isNegated
+      : this.#above !== undefined && this.#above.#matches(path, isDirectory, isByPath);
   }
 }
 
