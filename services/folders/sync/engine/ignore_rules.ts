@@ -73,10 +73,10 @@ function parseRule(line: string): Rule[] {
   const isNegated = line.startsWith("!");
   const isForDirectories = line[end - 1] === "/";
   const pattern = line.slice(Number(isNegated), end - Number(isForDirectories));
-  const parts = pattern.replace(/^\//, "").split("/");
+  const parts = splitPattern(pattern.replace(/^\//, ""));
   const tokens = parts.flatMap((part, i): GlobToken[] => {
     // At the end, `**` needs at least one name.
-    if (part === "**") return i === parts.length - 1 ? [() => true, STAR] : [STAR];
+    if (/^\*{2,}$/.test(part)) return i === parts.length - 1 ? [() => true, STAR] : [STAR];
     const glob = parseGlob(part, { escape: { atEnd: "\0" }, sets: "git" });
     return [
       glob.every((token) => typeof token === "string")
@@ -85,4 +85,14 @@ function parseRule(line: string): Rule[] {
     ];
   });
   return [{ tokens: pattern.includes("/") ? tokens : [STAR, ...tokens], isNegated, isForDirectories }];
+}
+
+/** A slash in a set, as in `[^/]`, separates no names. An escaped one does. */
+function splitPattern(pattern: string): string[] {
+  const parts = [""];
+  for (const [piece] of pattern.matchAll(/\[[!^]?\]?(?:\[:[a-z]+:\]|\\.|[^\]])*\]?|\\?./gs)) {
+    if (piece === "/" || piece === "\\/") parts.push("");
+    else parts[parts.length - 1] += piece;
+  }
+  return parts;
 }

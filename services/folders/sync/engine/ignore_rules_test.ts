@@ -5,13 +5,16 @@ import { IgnoreRules } from "./ignore_rules.ts";
 
 const TOP = "# note\n*.o\n!keep.o\n/top\nbuild/\ndoc/*.html\n**/cache\nlogs/**\na/**/z\n\\#hash\n\\!bang\n" +
   "space\\ \ntrail  \nv[0-9]\nw[!a]\nx[[:digit:]]\nq?\ndos\r\n" +
-  "p[[:punct:]]\ne[\\]a]\nr[a\\-c]\ng[![:graph:]]\nn[[:nothing:]]\nu[a\nk[:digit:]\nm[[:digit:]-z]\ns[]-a]\nt[z-a]\n";
+  "p[[:punct:]]\ne[\\]a]\nr[a\\-c]\ng[![:graph:]]\nn[[:nothing:]]\nu[a\nk[:digit:]\nm[[:digit:]-z]\ns[]-a]\nt[z-a]\n" +
+  "[^/]*.key\n***/deep\nb\\/c\ny[[:digit:]/]z\no\\[/]\n";
 const BELOW = "!*.o\n/here\n";
 const PATHS =
   ("x.o keep.o d/x.o d/keep.o sub/x.o sub/here sub/d/here here top d/top build/f d/build doc/i.html doc/d/i.html " +
     "d/doc/i.html cache d/e/cache logs/f logs/d/f d/logs/f a/z a/b/c/z d/a/z #hash !bang trail v1 vx wa wb x1 xa q qq qqq dos")
     .split(" ").concat("space ", "space", "# note", "g ")
-    .concat("p_ pa p] e] ea e\\ r- rb rc ga nn] u[a kd k1 m- m1 ma s] s_ sb tz ta".split(" "));
+    .concat("p_ pa p] e] ea e\\ r- rb rc ga nn] u[a kd k1 m- m1 ma s] s_ sb tz ta".split(" ")).concat(
+      "a.key d/a.key deep d/e/deep b/c d/b/c y1z y/z o[/]".split(" "),
+    );
 
 Deno.test("IgnoreRules ignores what git ignores", { ignore: which("git") === undefined }, () => {
   const root = Deno.makeTempDirSync();
