@@ -2,11 +2,12 @@ import { volumeOf } from "../../faces/client/control/mod.ts";
 import { historyOf, versionPath } from "../../faces/client/history/mod.ts";
 import type { FileInfo, Files } from "../../faces/files/mod.ts";
 import { compareEntries, isEqual, isSameVersion } from "../../faces/restore/mod.ts";
-import { Errno, errnoOf, unless } from "../../os/mod.ts";
+import { ESSENTIAL, splitGitPath, STATE } from "../../lib/git_layout.ts";
+import { Errno, errnoOf, isWithin, unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { findMoment } from "../history/moment.ts";
 import { onPath } from "../on_path.ts";
-import { shellWord, visible, warn } from "../output.ts";
+import { note, shellWord, visible, warn } from "../output.ts";
 import { type Past, pathAt, renameTargets, stepsOf } from "./past.ts";
 import {
   COMPANIONS,
@@ -210,7 +211,44 @@ export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
   if (past.more) {
     warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
   }
-  return [...changes.keys()].sort().flatMap((below) => changes.get(below) ?? []);
+  return await withoutOldGitState(
+    files,
+    past,
+    [...changes.keys()].sort().flatMap((below) => changes.get(below) ?? []),
+  );
+}
+
+/** git removes these files by itself. An old ref would hide its packed successor, and `MERGE_HEAD` would begin a merge. */
+async function withoutOldGitState(files: Files, past: Past, changes: readonly Change[]): Promise<Change[]> {
+  const wanted: Change[] = [];
+  const moments = new Map<string, Promise<string | undefined>>();
+  const skipped = new Set<string>();
+  for (const change of changes) {
+    const git = splitGitPath(past.path + change.below);
+    if (git && isWithin(git.dir, past.path) && STATE.test(git.rest)) {
+      const repository = { ...past, path: git.dir, inside: past.inside + git.dir.slice(past.path.length) };
+      const moment = await moments.getOrInsertComputed(git.dir, () => lastWholeMoment(files, repository));
+      if (moment && !await unless(["ENOTDIR"], lstat(files, pathAt(past, moment) + change.below))) {
+        skipped.add(git.dir);
+        continue;
+      }
+    }
+    wanted.push(change);
+  }
+  for (const dir of skipped) {
+    note(visible(`Old refs and merges in ${dir} stay removed: to get one back, name its path or a time`));
+  }
+  return wanted;
+}
+
+/** The present if the repository is still there, or else the moment before its removal began. */
+async function lastWholeMoment(files: Files, repository: Past): Promise<string | undefined> {
+  for (const [i, { name }] of repository.moments.entries()) {
+    const found = await Promise.all(
+      ESSENTIAL.map((part) => unless(["ENOTDIR"], lstat(files, `${pathAt(repository, name)}/${part}`))),
+    );
+    if (found.every(Boolean)) return i === 0 ? name : await beforeRemoval(files, repository, name);
+  }
 }
 
 async function warnIfNameIsTaken(files: Files, path: string, earlier: string): Promise<void> {

@@ -1,6 +1,7 @@
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
+import { PACKABLE, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { joinPath, unless } from "../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
@@ -46,7 +47,7 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
       const path = joinPath(root, one.path);
       const isRemoved = one.kind === "removed" && !targets.has(one.path);
       const isLoss = one.kind === "removed" || one.kind === "changed" && one.what.includes("contents");
-      if (seen.has(path) || !isLoss) continue;
+      if (seen.has(path) || !isLoss || isGitsOwn(path)) continue;
       seen.add(path);
       // A removed folder stands for its files.
       if (gone.has(joinPath(path, ".."))) {
@@ -62,6 +63,12 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
     }
   }
   return losses;
+}
+
+/** One commit or gc would push the user's files off the list. */
+function isGitsOwn(path: string): boolean {
+  const rest = splitGitPath(path)?.rest;
+  return rest !== undefined && (rest === "index" || STATE.test(rest) || PACKABLE.test(rest));
 }
 
 /** A new file changes too: it is empty at first, and a large one is written in parts. */
