@@ -177,12 +177,17 @@ export class Link {
     this.#folder = undefined;
   }
 
-  /** The losing side of a conflict lies beside the link and so in no volume, where `lux9 conflicts` would list it. */
+  /** The losing side of a conflict lies beside the link, on the machine or in the volume, so it is not synced. */
   async #conflict(): Promise<string | undefined> {
-    const { file } = this.paths;
+    const { file, stored } = this.paths;
     const entries = await Array.fromAsync(Deno.readDir(dirname(file))).catch(() => []);
     const aside = entries.find(({ name }) => name.startsWith(`${basename(file)}.conflict-`));
-    return aside && `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
+    if (aside) return `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
+    const names = await this.#host.tree().then((tree) => treeSide(tree).list(dirname(stored))).catch(
+      () => [],
+    );
+    const lost = names.find((name) => name.startsWith(`${basename(stored)}.conflict-`));
+    return lost && `an edit was set aside as ${join(dirname(stored), lost)}: see lux9 conflicts`;
   }
 
   get #marker(): string {

@@ -180,5 +180,5 @@ function noVolume(link: LinkConfig): string {
   const volume = /^\/vol\/([^/]+)\//.exec(source)?.[1];
   return volume === undefined
     ? `${source} is not below a volume's root: name another path with from`
-    : `the volume ${volume} is not here yet: see lux9 mesh status, or make it with lux9 volume create ${volume}`;
+    : `the volume ${volume} is not here yet: see lux9 mesh status. If no node has it, make it with lux9 volume create ${volume}`;
 }

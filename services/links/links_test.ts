@@ -105,6 +105,13 @@ Deno.test("links", async (t) => {
     assert.equal((await add("profile")).reason, undefined);
   });
 
+  await t.step("a link names a conflict between copies of its volume", async () => {
+    const lost = "/vol/dotfiles/profile.conflict-01234567-89abcdef";
+    await node.write(lost, "mine\n");
+    assert.ok((await add("profile")).reason?.includes(lost));
+    await node.client.remove(lost);
+  });
+
   await t.step("files in the way are in the plan and in history, and others join the folder", async () => {
     await node.client.mkdir("/vol/dotfiles/conf");
     for (const name of ["same", "other", "stowed"]) await node.write(`/vol/dotfiles/conf/${name}`, "theirs");
