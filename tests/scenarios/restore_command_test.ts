@@ -175,7 +175,10 @@ Deno.test("commands in a synced folder", async (t) => {
 
   await t.step("the remains of a failed copy are not offered", async () => {
     const part = `/data/r/.lux9-part-${"0".repeat(24)}`;
-    await sh(`lux9 mkdir ${part}; lux9 put a ${part}/half; lux9 rm -r ${part}`);
+    await sh(
+      `lux9 mkdir ${part}; lux9 put a ${part}/half; lux9 snapshot create data half; lux9 rm -r ${part}`,
+    );
+    assert.doesNotMatch(await sh("lux9 ls -a /snap/data/half/r"), /lux9-part/);
     assert.doesNotMatch(await sh("lux9 restore; lux9 restore /data/r --dry-run"), /lux9-part/);
   });
 

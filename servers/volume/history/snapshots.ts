@@ -13,7 +13,7 @@ import {
   S,
   type User,
 } from "../../../9p/mod.ts";
-import { type EdgeRow, type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
+import { type EdgeRow, isPartName, type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
 import { checkRootAname } from "../../../lib/aname.ts";
 import { readAfterFetch } from "../absent_contents.ts";
 import { attrOf } from "../tree/inode.ts";
@@ -179,6 +179,8 @@ export function snapshots(
         );
       }
       const ofDirectory = ({ name, eid, ino }: EdgeRow): Entry[] => {
+        // An unfinished copy would never be finished here.
+        if (isPartName(name)) return [];
         const found = find(dir, name, dir.seq, () => past.node(ino, dir.seq));
         return found === undefined ? [] : [entry(found, eid)];
       };
