@@ -1,6 +1,6 @@
 import { O, type RemoteFile } from "../../9p/client_only.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending } from "../../services/cpu/server/mod.ts";
 import { SIGPIPE_EXIT, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
@@ -101,7 +101,9 @@ async function copy(
     } catch (thrown) {
       const isGone = thrown instanceof Deno.errors.BrokenPipe;
       return leave(
-        isGone ? { code: SIGPIPE_EXIT } : { code: FAILED, message: `Cannot write the output: ${thrown}` },
+        isGone
+          ? { code: SIGPIPE_EXIT }
+          : { code: FAILED, message: `Cannot write the output: ${reasonOf(thrown)}` },
       );
     }
   }
