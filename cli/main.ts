@@ -9,6 +9,8 @@ import { withErrnoName } from "./on_path.ts";
 
 const loadDispatch = (): Promise<typeof import("./dispatch.ts")> =>
   import(import.meta.resolve("./dispatch.ts"));
+const loadSystemTools = (): Promise<typeof import("./system_tools.ts")> =>
+  import(import.meta.resolve("./system_tools.ts"));
 
 /** Runs one command and returns the exit code. Only the modules of that command are loaded. */
 async function main(typed: readonly string[]): Promise<number> {
@@ -25,6 +27,10 @@ async function main(typed: readonly string[]): Promise<number> {
     }
     warn(withErrnoName(thrown));
     adviseIfFull(thrown);
+    // A child that started elsewhere would misread relative paths.
+    if (thrown instanceof Deno.errors.PermissionDenied && (await loadSystemTools()).childFolder()) {
+      warn("You may not enter the working directory, so no program starts in it: change to another with cd");
+    }
     return EXITS.failed.code;
   } finally {
     progress.end();

@@ -4,7 +4,7 @@ import { temporaryFolder } from "../machine_paths.ts";
 import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, visible } from "../output.ts";
-import { findTool } from "../system_tools.ts";
+import { childFolder, findTool } from "../system_tools.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
@@ -57,7 +57,8 @@ async function compare(texts: readonly string[], names: readonly string[]): Prom
       return file;
     });
     const labels = names.flatMap((name) => ["--label", name]);
-    const { stdout } = await new Deno.Command(diff, { args: ["-u", ...labels, ...files] }).output();
+    const { stdout } = await new Deno.Command(diff, { args: ["-u", ...labels, ...files], cwd: childFolder() })
+      .output();
     for (const line of new TextDecoder().decode(stdout).split("\n").slice(0, -1)) print(visible(line));
   } finally {
     await Deno.remove(folder, { recursive: true });
