@@ -78,7 +78,10 @@ async function takeSteps(
     if (!dryRun) await orderMesh(tree, ["role", name, role]);
     steps.push(`Change the role to ${role}`);
   }
-  if (dryRun) return void steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
+  if (dryRun) {
+    notes.push(...report.notes);
+    return void steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
+  }
   if (!member || report.pending.length > 0) {
     // With `replace`, the name of a removed node is free again.
     const terms = {

@@ -7,7 +7,7 @@ import { secondsOf } from "../command_line/option_values.ts";
 import { standingIn } from "../mesh/joining.ts";
 import { declarationOf, declaredWishes, type Flags } from "./declaration.ts";
 import { shortPath } from "./short_path.ts";
-import { type Report, type Step, stepsFor } from "./steps.ts";
+import { plannedChanges, type Report, type Step, stepsFor } from "./steps.ts";
 import { type Survey, survey } from "./survey.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
 import { print, printJson, printLines, printTable, shellWord, visible } from "../output.ts";
@@ -62,6 +62,7 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
     ? declaredWishes(found, declaration, report)
     : wishesOf(found, isAsking ? askAtTerminal : () => "");
   const steps = stepsFor(found, wishes, report, json);
+  if (!yes && wishes.config !== undefined) report.notes.push(...await plannedChanges(home, wishes.config));
   if (json) return await applyForJson(found, steps, report, yes);
   const printNotes = () => printLines(report.notes.splice(0).map((line) => visible(line)));
   printNotes();

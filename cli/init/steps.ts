@@ -8,6 +8,7 @@ import { freePath, meshSyncWords } from "../folders/default_place.ts";
 import { parseInvitation } from "../../mesh/member/mod.ts";
 import { joinMesh, otherNameText } from "../mesh/joining.ts";
 import { note, print } from "../output.ts";
+import { changeLines } from "../../services/configuration/descriptions.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { startUnit } from "./start_unit.ts";
 import { reach } from "../reach.ts";
@@ -57,7 +58,7 @@ export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson =
       const { changes, warnings }: Answer = JSON.parse(
         await lux9(home, ["apply", "-", "--json"], { input: wishes.config }),
       );
-      report.notes.push(...warnings);
+      report.notes.push(...changeLines(changes), ...warnings);
       if (!changes.some(({ needsRestart }) => needsRestart)) return;
       report.notes.push("A change needs a restart of the node: see lux9 plan");
     });
@@ -144,6 +145,18 @@ export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson =
     add("Show the QR code for the phone", () => printPhoneLink(home, `https://${address}:${phonePort}`));
   }
   return steps;
+}
+
+/** The changes that `config` would make. It replaces `lux9.yaml`, so it can give withdrawn rights back. */
+export async function plannedChanges(home: string, config: string): Promise<string[]> {
+  try {
+    const { changes, warnings }: Answer = JSON.parse(
+      await lux9(home, ["plan", "-", "--json"], { input: config }),
+    );
+    return [...changeLines(changes), ...warnings];
+  } catch {
+    return ["The configuration would be refused: lux9 plan FILE on this node says why"];
+  }
 }
 
 function freePort(hostname: string, first: number): number {
