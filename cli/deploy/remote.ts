@@ -68,6 +68,12 @@ export async function init(
       applies ? "" : " || [ $? = 2 ]"
     }`,
   ], new Blob([`${invitation}\n${yaml ?? ""}`]).stream());
+  // An unknown flag has the same exit code as a plan.
+  if (output.trim() === "") {
+    throw new Error(
+      "The Lux9 in ~/.local/lib/lux9 is too old for deploy: run lux9 down there, and move that folder away",
+    );
+  }
   return REPORT.parse(JSON.parse(output));
 }
 
