@@ -1,5 +1,6 @@
 /** The steps on a host, each by one call of the system's ssh. They need sh, tar and gzip there. */
 import { z } from "zod";
+import { pause } from "../../lib/async/pause.ts";
 import { shellWord } from "../output.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import type { Host } from "./fleet.ts";
@@ -24,6 +25,12 @@ const REPORT = z.object({
 
 const WAITING = z.array(z.object({ volume: z.string(), reason: z.string() })).default([]);
 const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING });
+const STATUS = z.record(z.string(), z.unknown());
+const SERVERS = z.array(
+  z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
+);
+const SERVER_START_MS = 30_000;
+const LOOK_MS = 1000;
 
 export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
   const [system, installed] = (await ssh(host, ["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
@@ -85,6 +92,29 @@ export async function waitingLines(host: string): Promise<string[]> {
     ...waiting.map(({ volume, reason }) => `Waiting to subscribe to ${volume}: ${reason}`),
     ...waitingShares.map(({ volume, reason }) => `Waiting to share ${volume}: ${reason}`),
   ];
+}
+
+/** A line for each server, folder or other part of the host's node that does not work. */
+export async function troubleLines(host: string): Promise<string[]> {
+  const servers = await startedServers(host);
+  const status = STATUS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 cat /status.json`])));
+  return [
+    // The status names a server only from its third crash on.
+    ...servers.filter(({ state, trouble }) => !trouble && state !== "running" && state !== "resting")
+      .map(({ name }) => `The server ${name} does not run: see lux9 server logs ${name} there`),
+    ...Object.entries(status).filter(([key]) => key.endsWith("Trouble")).map(([key, text]) =>
+      `${key}: ${text}`
+    ),
+  ];
+}
+
+/** Waits for the first start of each server, which `lux9 apply` does not. */
+async function startedServers(host: string): Promise<z.output<typeof SERVERS>> {
+  for (const untilMs = performance.now() + SERVER_START_MS;; await pause(LOOK_MS)) {
+    const servers = SERVERS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 server ls --json`])));
+    const isStarting = servers.some(({ state, restarts }) => state === "starting" && restarts === 0);
+    if (!isStarting || performance.now() >= untilMs) return servers;
+  }
 }
 
 async function ssh(

@@ -40,6 +40,12 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy bob@nas --config typos.yaml`,
         "…Waiting to subscribe to nots: …Waiting to share ntoes: …no volume…",
       ));
+    await t.step("the changes and a crashing server are named", () =>
+      shows(
+        `echo 'servers: {broken: {exec: [/bin/false]}}' > broken.yaml
+        lux9 deploy bob@nas --config broken.yaml`,
+        "…servers: …broken…lux9 server logs broken…",
+      ));
     await t.step("a dry run on an empty host sees that its name is taken", () =>
       shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
     await t.step("a removed vault does not come back as a member", () =>
