@@ -122,6 +122,15 @@ Deno.test("Configuration: an invalid, refused, unwritable or failing configurati
   assert.deepEqual([node.days, node.written], [1, text(FAILING)]);
 });
 
+Deno.test("Configuration: comments and layout are no unapplied edits", async () => {
+  await using node = await Node.with(1);
+  const edited = ["# other\ncopies:\n  days: 1\n", text(2), "copies: {"].map((written) => {
+    node.written = written;
+    return node.owner.status().isEdited;
+  });
+  assert.deepEqual(edited, [false, true, true]);
+});
+
 Deno.test("Configuration: rollback walks back, also over a restart, and the oldest generations go", async () => {
   await using node = await Node.with(1);
   await Promise.all([2, 3].map((days) => node.owner.apply(file(days))));

@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
+import { z } from "zod";
 import { errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
-import { yamlText } from "../../lib/yaml/mod.ts";
+import { checkedYaml, yamlText } from "../../lib/yaml/mod.ts";
 import { type Config, textOf } from "./schema/config.ts";
-import { configFileOf, readConfigFile, readConfigText } from "./schema/config_file.ts";
+import { CONFIG_BYTES_MAX, configFileOf, readConfigFile, readConfigText } from "./schema/config_file.ts";
 import { Generations } from "./generations.ts";
 import type { ConfigurationStatus, Step } from "./types.ts";
 import { Withdrawals } from "./withdrawals.ts";
@@ -41,7 +43,7 @@ export class StoredTexts {
   status(): ConfigurationStatus {
     const { current, trial } = this.generations.index;
     const unrestored = this.unrestored?.reason;
-    const isEdited = this.written() !== this.text;
+    const isEdited = !hasSameSettings(this.written(), this.text);
     const unsaved = this.withdrawals.trouble?.message;
     return {
       generation: current,
@@ -138,5 +140,16 @@ export class StoredTexts {
 
   requireRestored(): void {
     if (this.unrestored) throw new NineError(this.unrestored.errno ?? "EBUSY", this.unrestored.reason);
+  }
+}
+
+/** Comments and layout leave nothing to apply. An invalid text counts as different. */
+function hasSameSettings(written: string, running: string): boolean {
+  const settings = (text: string): unknown =>
+    checkedYaml(z.unknown(), text, "lux9.yaml", CONFIG_BYTES_MAX).value;
+  try {
+    return written === running || isDeepStrictEqual(settings(written), settings(running));
+  } catch {
+    return false;
   }
 }
