@@ -11,6 +11,8 @@ export type Command =
 /** The facts that the admin's node knows. */
 export interface OrderView extends Shared, Voters {
   readonly releases: readonly Release[];
+  /** The admins and members that `/agreed` knows. */
+  readonly members?: ReadonlySet<string>;
   /** The members that are there now. */
   readonly present: ReadonlySet<string>;
   readonly newId: string;
@@ -75,6 +77,14 @@ function canaryFor(version: string, named: string | undefined, view: OrderView):
   const arches = builds.filter(({ withdrawn }) => withdrawn === undefined).map(({ arch }): string => arch);
   if (arches.length === 0) {
     throw new NineError("EPERM", `Release ${version} was withdrawn: ${builds[0].withdrawn}`);
+  }
+  if (named !== undefined && reports.size > 0 && !reports.has(named) && !view.members?.has(named)) {
+    throw new NineError(
+      "ENOENT",
+      `No member called ${named} takes updates: the canary must be one of ${
+        [...reports.keys()].sort().join(", ")
+      }`,
+    );
   }
   if (reports.size === 0 || named !== undefined && !reports.has(named)) {
     throw new NineError(

@@ -16,6 +16,7 @@ const report: Report = {
 const VIEW: OrderView = {
   ...{ order: NO_ORDER, turn: NO_TURN, newId: "id", voters: [{ name: "alpha", isReached: true }], quorum: 1 },
   reports: new Map(["alpha", "away", "beta"].map((name) => [name, report])),
+  members: new Set(["alpha", "away", "beta", "gamma"]),
   present: new Set(["alpha", "beta"]),
   releases: [
     release("1.0.0"),
@@ -38,6 +39,7 @@ Deno.test("an order that cannot be followed is refused with the reason", () => {
     "roll 6.0.0": /no signed release/,
     "roll ../x": /is no version/,
     "roll 3.0.0 gamma": /gamma takes no updates/,
+    "roll 3.0.0 btea": /No member called btea.*one of alpha, away, beta$/,
     "rollback": /alpha: migrated/,
     "abort": /No roll is under way/,
     "pause now": /Write update roll/,
