@@ -68,6 +68,7 @@ async function allow(node: string, path: string | undefined, options: Options): 
   ];
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
   let reading: Explanation | undefined;
+  let isMissing = false;
   const unattested = await withMesh(options, async (tree) => {
     if (path === undefined) await requireGrants(tree);
     await orderMesh(tree, [...words, ...rights]);
@@ -75,6 +76,7 @@ async function allow(node: string, path: string | undefined, options: Options): 
       // The entry is saved, so a node that cannot answer must not fail the command.
       const explain = { who: `node:${node}`, may: "read", path };
       reading = await askIn<Explanation>(tree, { explain }).catch(() => undefined);
+      isMissing = await tree.stat(path).then(() => false, (thrown) => errnoOf(thrown) === Errno.ENOENT);
     }
     return require &&
       (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
@@ -84,6 +86,7 @@ async function allow(node: string, path: string | undefined, options: Options): 
     ? []
     : [{ path, write: write === true, compute: compute === true, require }];
   printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
+  if (isMissing) note(visible(`The tree of this node has no ${path} yet: see lux9 ls /`));
   if (unattested) note(unattestedText(unattested));
   else if (!require && reading?.effect === "deny") {
     note(visible(`The entry has no effect on reading ${path} yet: ${reading.rule}`));
