@@ -186,8 +186,9 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
   const { landlockAbi, grants, hasBroker } = plan;
   const hasFolders = Boolean(grants.read?.length || grants.write?.length);
   // For measuring its memory, and for noticing mounts in its folders.
-  // Without a writable cache, Deno transpiles on its main thread, and panics unless glibc finds that thread's stack in `maps`.
-  const files = ["statm", ...hasFolders ? ["mountinfo"] : [], ...plan.hasState ? [] : ["maps"]];
+  // If its cache is read-only or the disk is full, Deno transpiles on its main thread, and panics unless glibc finds
+  // that thread's stack in `maps`.
+  const files = ["statm", ...hasFolders ? ["mountinfo"] : [], "maps"];
   const ofItself = files.map((file): PathRule => {
     const path = launch.pin(file);
     return { named: path, path, isFolder: false, use: "read" };

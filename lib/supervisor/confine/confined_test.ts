@@ -103,3 +103,11 @@ Deno.test("a confined process dies with the process that started it", async () =
   // A zombie has no program.
   await until("it has ended", () => !exists(`/proc/${pid}/exe`));
 });
+
+Deno.test("a server can read its own maps, which Deno needs on a full disk, but not the node's", async () => {
+  using here = place();
+  const read = async (path: string) =>
+    (await startConfined({ ...here.options, command: ["cat", path] })).exited;
+  assert.equal(await read("/proc/self/maps"), "exited with code 0");
+  assert.equal(await read(`/proc/${Deno.pid}/maps`), "exited with code 1");
+});
