@@ -6,6 +6,7 @@
  */
 export { ABANDONED, surviveAbandonedPromises } from "./abandoned_promises.ts";
 export { type BackOff, backOffMs } from "./back_off.ts";
+export { denoPath } from "./deno_path.ts";
 export { Errno, type ErrnoName, errnoName } from "./errno.ts";
 export { errnoOf, NineError, reasonOf, unless, withoutStack } from "./error.ts";
 export { exists, statIfThere } from "./exists.ts";

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { denoPath } from "../../os/mod.ts";
 import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
 /** Deno's permissions for the server's code. The kernel's fences are the first line; these are the second. */
@@ -30,7 +31,7 @@ const RUNTIME = ["9p", "lib", "os", "sdk", "servers"].map(installed);
 export function denoCommand(cacheFolder: string, permissions: Permissions): DenoCommand {
   return {
     words: [
-      Deno.execPath(),
+      denoPath(),
       "run",
       ...PLAIN_FLAGS,
       "--no-prompt",

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { exists } from "../../os/mod.ts";
+import { denoPath, exists } from "../../os/mod.ts";
 import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
 /**
@@ -12,7 +12,7 @@ export async function makeCache(folder: string): Promise<void> {
   const fresh = await Deno.makeTempDir({ dir: dirname(folder), prefix: "cache-" });
   try {
     // If this fails, the server's process compiles.
-    await new Deno.Command(Deno.execPath(), {
+    await new Deno.Command(denoPath(), {
       args: ["cache", ...PLAIN_FLAGS, installed("sdk/process/main.ts")],
       env: { ...PLAIN_ENV, DENO_DIR: fresh },
       cwd: fresh,

@@ -1,5 +1,5 @@
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { NineError } from "../../os/mod.ts";
+import { denoPath, NineError } from "../../os/mod.ts";
 import { fetchingEnv, LUX9_IMPORTS, PLAIN_FLAGS } from "./installation.ts";
 
 /** The parts of `deno info --json` that are used here. */
@@ -74,7 +74,7 @@ async function graphOf(modulePath: string, packagesFolder: string): Promise<Grap
   );
   const importMap = `data:application/json,${encodeURIComponent(JSON.stringify({ imports }))}`;
   const signal = AbortSignal.timeout(RESOLVE_MS_MAX);
-  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+  const { success, stdout, stderr } = await new Deno.Command(denoPath(), {
     args: ["info", "--json", ...PLAIN_FLAGS, `--import-map=${importMap}`, pathToFileURL(modulePath).href],
     env: { ...fetchingEnv(packagesFolder), NO_COLOR: "1" },
     cwd: packagesFolder,

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { Duplex } from "../../../9p/mod.ts";
 import { DescriptorStream } from "../../../lib/io/descriptor_stream.ts";
 import { c } from "../../../os/libc/mod.ts";
-import { leaveRemovedDirectory, NO_INSPECTOR, PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
+import { denoPath, leaveRemovedDirectory, NO_INSPECTOR, PROGRAM_ROOT, statIfThere } from "../../../os/mod.ts";
 import {
   type Fences,
   socketPair,
@@ -52,6 +52,7 @@ const LAST_WORDS_CHARS = 400;
 export async function startProcess(options: ProcessOptions): Promise<EngineProcess> {
   const { folder, landlockAbiMax } = options;
   const program = fileURLToPath(options.program);
+  const deno = denoPath();
   const nodesCache = Deno.env.get("DENO_DIR");
   const cache = join(nodesCache || folder, "confined");
   const env = { DENO_DIR: cache, DENO_NO_PACKAGE_JSON: "1", DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" };
@@ -65,7 +66,7 @@ export async function startProcess(options: ProcessOptions): Promise<EngineProce
   const words = lastWords(errors);
   const starting = startConfined({
     name: "translators",
-    command: [Deno.execPath(), ...args],
+    command: [deno, ...args],
     env,
     descriptors: { 0: theirs, 1: theirs, 2: theirErrors },
     code: [...CODE, cache, ...options.read],
@@ -90,10 +91,10 @@ const warming = new Map<string, Promise<void>>();
 function warmUp(program: string, env: { DENO_DIR: string }): Promise<void> {
   const stamp = join(env.DENO_DIR, `${program.split("/").at(-1)}.warm`);
   const changedMs = (path: string) => statIfThere(path)?.ctime?.getTime() ?? 0;
-  if (changedMs(stamp) > Math.max(changedMs(program), changedMs(Deno.execPath()))) return Promise.resolve();
+  if (changedMs(stamp) > Math.max(changedMs(program), changedMs(denoPath()))) return Promise.resolve();
   return warming.getOrInsertComputed(stamp, async () => {
     leaveRemovedDirectory();
-    await new Deno.Command(Deno.execPath(), { args: [...FLAGS, program], env, clearEnv: true }).output();
+    await new Deno.Command(denoPath(), { args: [...FLAGS, program], env, clearEnv: true }).output();
     // Where the cache cannot be written, starts are slower.
     await Deno.writeTextFile(stamp, "warm\n").then(() => warming.delete(stamp), () => {});
   });
@@ -102,7 +103,7 @@ function warmUp(program: string, env: { DENO_DIR: string }): Promise<void> {
 function startUnconfined(args: string[], env: Record<string, string>, reason: string): EngineProcess {
   leaveRemovedDirectory();
   const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
-  const child = new Deno.Command(Deno.execPath(), { args, env, clearEnv: true, ...piped }).spawn();
+  const child = new Deno.Command(denoPath(), { args, env, clearEnv: true, ...piped }).spawn();
   const writer = child.stdin.getWriter();
   const output = readerOf(child.stdout);
   const exited = child.status.then(({ signal, code }) =>
