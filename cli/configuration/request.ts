@@ -17,6 +17,16 @@ const CTL = "/configuration/ctl";
 export async function request(where: Where, line: readonly string[], file?: string): Promise<Answer> {
   const contents = file === undefined ? undefined : await contentsOf(file);
   const name = file === "-" ? "stdin" : file?.replaceAll("\n", " ");
+  return await requestWith(where, line, name, contents);
+}
+
+/** Like `request`, with contents that are already read. Errors call them `name`. */
+export async function requestWith(
+  where: Where,
+  line: readonly string[],
+  name?: string,
+  contents?: Uint8Array,
+): Promise<Answer> {
   const words = contents ? [...line, `name=${name}`, `bytes=${contents.length}`] : line;
   if (words.some((word) => word.includes("\n"))) {
     throw new Exit("usage", "A path must not contain a line break");

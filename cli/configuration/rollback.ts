@@ -1,12 +1,14 @@
 import type { Command } from "../command_line/command.ts";
+import type { Tree } from "../../9p/mod.ts";
 import { Generations } from "../../node/config/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
-import { request } from "./request.ts";
+import { request, requestWith } from "./request.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { printJson, printLines } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import {
+  changeLines,
   generationLines,
   type ListedGeneration,
   listGenerations,
@@ -51,16 +53,33 @@ async function rollback(number: string | undefined, { list, json, ...where }: Op
     }
     const target = all.find((one) => one.number === Number(number ?? current?.parent)) ??
       refuse("There is no such earlier generation: see lux9 rollback --list");
-    return would([`replace lux9.yaml by generation ${target.number} (${target.reason})`], json);
+    const name = `generation ${target.number}`;
+    const { changes } = await requestWith(where, ["plan"], name, await contentsOf(where, target.number));
+    return would([
+      `replace lux9.yaml by ${name} (${target.reason})`,
+      ...changes.map((change) => `change ${changeLines([change]).map((line) => line.trim()).join("; ")}`),
+    ], json);
   }
   const answer = await request(where, ["rollback", ...number === undefined ? [] : [number]]);
   printAnswer(answer, json, summaryOf(answer));
 }
 
 async function generationsOf(where: Where): Promise<ListedGeneration[]> {
-  await using tree = await reach(where).catch((thrown) => {
-    if (where.addr !== undefined) throw thrown;
-  }) ?? undefined;
+  await using tree = await reachIfRunning(where);
   if (tree === undefined) return listGenerations(new Generations(homeOf(where.home)));
   return JSON.parse(await tree.readText("/configuration/generations.json"));
+}
+
+async function contentsOf(where: Where, generation: number): Promise<Uint8Array> {
+  await using tree = await reachIfRunning(where);
+  const contents = tree === undefined
+    ? new Generations(homeOf(where.home)).required(generation)
+    : await tree.readText(`/configuration/texts/${generation}.yaml`);
+  return typeof contents === "string" ? new TextEncoder().encode(contents) : contents;
+}
+
+async function reachIfRunning(where: Where): Promise<Tree | undefined> {
+  return await reach(where).catch((thrown) => {
+    if (where.addr !== undefined) throw thrown;
+  }) ?? undefined;
 }

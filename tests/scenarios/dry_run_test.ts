@@ -59,7 +59,7 @@ const DRY_RUNS: readonly [string, RegExp][] = [
   ["ask --forget", /choices/],
   ["undo --forget", /nothing/],
   ["apply [~/empty.yaml]", /kv/],
-  ["rollback", /replace lux9\.yaml/],
+  ["rollback", /replace lux9\.yaml[^]*change \w+: /],
   ["token revoke [TOKEN]", /revoke/],
   ["share-link revoke [LINK]", /revoke/],
   ["release withdraw [9.0.0]", /withdraw the release 9\.0\.0/],
