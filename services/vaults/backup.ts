@@ -134,6 +134,22 @@ export class Backup {
     await this.#run(request);
   }
 
+  /** Reports damage that a check or a restore found. The next update reads these objects, and repairs them. */
+  async suspect(objects: readonly string[], reason: string): Promise<void> {
+    const known = new Set(this.file.memory.head?.damaged);
+    if (objects.every((name) => known.has(name))) return;
+    await this.#turn.run(async () => {
+      const { memory, isRemoved } = this.file;
+      if (isRemoved || this.#stop.signal.aborted) return;
+      this.#settled = undefined;
+      await this.save({
+        memory: { ...memory, damaged: [...new Set([...memory.damaged ?? [], ...objects])] },
+      });
+      await this.#notice(reason);
+    }).catch(this.host.onTrouble);
+    this.stir();
+  }
+
   /** Records the replica's claim, and then calls `act`. The vault is read whole before it gets the only copy of anything. */
   async claiming(isRestored: boolean, act: () => Promise<void>): Promise<void> {
     if (this.isClaimed && this.#takesEvicted) return await act();

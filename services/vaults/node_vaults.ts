@@ -49,7 +49,7 @@ export class NodeVaults {
     this.#server = new VaultServer(`${host.folder}/stored`);
     this.restores = new Restores(
       host,
-      (place, folder) => this.#backups.get(backupName({ place, folder }))?.file.memory.head,
+      (place, folder) => this.#backups.get(backupName({ place, folder })),
     );
   }
 

@@ -4,7 +4,8 @@ import { Serial } from "../../lib/async/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
-import type { Memory } from "./head/mod.ts";
+import type { Backup } from "./backup.ts";
+import { refsOf } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
 import { FOLDER, folderName, type VaultStore } from "./store/mod.ts";
 import { connect, lockWhenFree, nameOf, type Place, vaultsThere } from "./places.ts";
@@ -51,7 +52,10 @@ export class Restores {
   /** Read by the restore that runs. */
   bytes: number | undefined;
 
-  constructor(readonly host: VaultsHost, readonly seen: (place: Place, folder: string) => Memory["head"]) {
+  constructor(
+    readonly host: VaultsHost,
+    readonly backupOf: (place: Place, folder: string) => Backup | undefined,
+  ) {
     this.#scratch = `${host.folder}/restoring`;
     // Removes the remains of a restore that was killed.
     this.#inTurn(() => Promise.resolve()).catch(host.onTrouble);
@@ -219,7 +223,7 @@ export class Restores {
     }
   }
 
-  #build(
+  async #build(
     place: Place,
     folder: string,
     opener: Opener,
@@ -228,12 +232,13 @@ export class Restores {
     boundedWork?: string,
   ): Promise<Restored> {
     this.bytes = 0;
-    return this.#with(place, folder, signal, (store) => {
+    const backup = this.backupOf(place, folder);
+    const restored = await this.#with(place, folder, signal, (store) => {
       // Only now, with the lock: an update that ran meanwhile has seen a newer head.
       const job = {
         opener,
         into: `${this.#scratch}/volume`,
-        seen: this.seen(place, folder),
+        seen: backup?.file.memory.head,
         readsAll,
         work: boundedWork ?? `${this.#scratch}/work`,
         ...boundedWork && { isOnDemand: true },
@@ -244,7 +249,16 @@ export class Restores {
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
       });
+    }).catch(async (thrown) => {
+      const head = backup?.file.memory.head;
+      // A damaged pack does not end a restore, so the damage is in another object.
+      if (head && errnoOf(thrown) === Errno.EIO) {
+        await backup?.suspect(refsOf(head).map(({ name }) => name), reasonOf(thrown));
+      }
+      throw thrown;
     });
+    await backup?.suspect(restored.damaged, restored.problems[0]);
+    return restored;
   }
 
   /** Moves the built replica among the home's volumes. Returns the mount points of an empty volume that it replaces. */

@@ -94,3 +94,18 @@ Deno.test("vault sync fails while a write stays in the log", async () => {
   await node.client.writeFile("/data/photo", randomBytes(300_000));
   await node.on("vault", "sync");
 });
+
+Deno.test("damage that a restore finds is reported, and repaired by the next update", async () => {
+  await using node = await startNode();
+  const { on, fails, usb, key } = node;
+  // More packs than the sample of an audit, so that `sync` cannot find all damage by itself.
+  await node.client.writeFile("/data/film", randomBytes(45_000_000));
+  await on("vault", "add", "data", usb, ...key);
+  for (const name of readdirSync(usb, { recursive: true })) {
+    if (Deno.statSync(`${usb}/${name}`).size > 1e6) Deno.truncateSync(`${usb}/${name}`);
+  }
+  await fails(/lacks the contents/, "vault", "restore", usb, "--as", "again", ...key);
+  assert.match(await node.read("/status"), /objects are changed/);
+  assert.equal((await lux9("vault", "sync", "--home", node.home)).code, 0);
+  assert.match((await lux9("vault", "check", ...key, "--home", node.home)).out, /can be restored/);
+});

@@ -1,6 +1,6 @@
 import { NineError } from "../../../os/mod.ts";
 import { checksumOf, type Opened, openHead, sealHead } from "../format/mod.ts";
-import { FORMAT, type Head, type Ref } from "../head/mod.ts";
+import { FORMAT, type Head, type Ref, refsOf } from "../head/mod.ts";
 import { GROUPS, HEAD, HEADS } from "../store/mod.ts";
 import type { LockedStore, Objects } from "./objects.ts";
 import { StoredChunks } from "./stored_chunks.ts";
@@ -155,8 +155,4 @@ export class OpenVault implements AsyncDisposable {
     await mapConcurrently(chosen, READS_MAX, ({ ref }) => objects.check(ref));
     return unused;
   }
-}
-
-function refsOf({ checkpoint, log, catalog }: Head): Ref[] {
-  return [...checkpoint?.rows ?? [], ...log.map(({ ref }) => ref), ...catalog];
 }

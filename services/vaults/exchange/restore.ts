@@ -44,6 +44,8 @@ export interface Restored extends Described {
   readonly bytes: number;
   /** Current files whose contents the vault lacks. */
   readonly lacking: LackingFiles;
+  /** The objects that were found missing or changed. */
+  readonly damaged: readonly string[];
   /** Empty if the vault is intact and the replica complete. */
   readonly problems: readonly string[];
 }
@@ -88,6 +90,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     await forgetReplacedPacks(vault);
     return {
       ...{ ...describedBy(opened), files, bytes, lacking },
+      damaged: [...vault.objects.damage.keys()],
       ...problem !== undefined && { time: opened.head.checkpoint!.time },
       problems: [
         regression(opened.head, job.seen),

@@ -87,3 +87,8 @@ export const LACKING_MAX = 512;
 export function claimOf(head: Head | undefined, by: string): Claim | undefined {
   return head?.claims?.find((claim) => claim.by === by);
 }
+
+/** The objects of a head other than packs. */
+export function refsOf({ checkpoint, log, catalog }: Head): Ref[] {
+  return [...checkpoint?.rows ?? [], ...log.map(({ ref }) => ref), ...catalog];
+}

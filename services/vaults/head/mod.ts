@@ -14,6 +14,7 @@ export {
   paperName,
   RECIPIENTS_MAX,
   type Ref,
+  refsOf,
   RELEASED_MAX,
   type Vector,
 } from "./head.ts";
