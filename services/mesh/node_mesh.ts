@@ -49,6 +49,8 @@ export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "folde
   readonly servers: MeasuredParts["servers"];
   /** Called when the node has entered a mesh, so that other services can attach their parts. */
   onEntered(mesh: RunningMesh): void;
+  /** Takes the changes that a member has left in vaults. */
+  catchUpFromVaults(member: string): Promise<void>;
   readonly agreed: {
     readonly loaded: NodeAgreed | undefined;
     load(): Promise<NodeAgreed>;
@@ -125,6 +127,18 @@ export class NodeMesh {
       case "withdraw":
         if (line.verb === "grant") mesh.kept.named(line.at(0));
         return await runGrantLine(line, this.#node.configuration);
+      case "revoke":
+      case "role":
+      case "invite": {
+        const name = line.verb === "invite" ? line.option("replaces") : line.at(0);
+        const member = mesh.kept.members.find((one) => one.name === name);
+        // Once a member may not write, only those of its changes count that have arrived. A connected one has sent them.
+        if (member && member.key !== mesh.kept.key && (mesh.peer(member.key)?.way ?? "away") === "away") {
+          await this.#parts.catchUpFromVaults(member.key);
+          by.signal.throwIfAborted();
+        }
+        return await runCommand(line, mesh, volumes, by);
+      }
       case "share":
       case "unshare":
         await runCommand(line, mesh, volumes, by);

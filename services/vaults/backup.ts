@@ -129,8 +129,8 @@ export class Backup {
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
   }
 
-  /** Updates the vault now, without an audit. */
-  async send(request: Request): Promise<void> {
+  /** Updates the vault now, without an audit. Without a request, only if either side has changed. */
+  async send(request?: Request): Promise<void> {
     await this.#run(request);
   }
 

@@ -24,6 +24,8 @@ const DISCOVER_MS = 60_000;
 const WEEK_MS = 7 * 86_400_000;
 /** How long a report waits for a vault's disk. */
 const LOOK_MS = 1000;
+/** A thief may hold a vault's lock, and must not delay a revocation for longer. */
+const CATCH_UP_MS = 30_000;
 
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {
@@ -70,6 +72,19 @@ export class NodeVaults {
   meshChanged(): void {
     for (const backup of this.#active) backup.stir();
     if (this.host.isLasting) this.#discoverSoon();
+  }
+
+  /** Takes the news from the vaults of the volumes that a member holds. Reports those that cannot be read in time. */
+  async catchUpWith(member: Key): Promise<void> {
+    const mesh = this.host.mesh();
+    const backups = this.#active.filter(({ file }) => shareOf(mesh, file.volume)?.holders.has(member));
+    await Promise.all(backups.map(async (backup) => {
+      if (await within(CATCH_UP_MS, backup.send().then(() => true, () => false))) return;
+      const text = `The vault could not be read in time, so changes that ${
+        mesh!.nameOf(member)
+      } left only there may not count`;
+      this.host.onTrouble(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
+    }));
   }
 
   serve(key: Key, duplex: Duplex): void {

@@ -70,6 +70,7 @@ export const vaults = declareService({
     );
     needs.mesh.vaults.firstCopy = async (...args) =>
       hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
+    needs.mesh.vaults.catchUpWith = async (member) => await (await loaded.settled())?.catchUpWith(member);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
 
     volumes.vaults = {

@@ -146,3 +146,26 @@ interopTest(
     assert.doesNotMatch(await files(), /lux9-[0-9a-f]{32}/);
   },
 );
+
+interopTest("a lost node's changes in a vault outlast its removal", await networkMissing(), async () => {
+  await using lab = await Lab.start(["alpha", "beta"]);
+  const [alpha, beta] = lab.nodes;
+  const [disk, carried, photo] = ["disk", "carried", "photo"].map((name) => `${lab.network.folder}/${name}`);
+  await alpha.run("mesh", "init", "lab", "--name", "alpha");
+  await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
+  await alpha.run("share", "data");
+  await lab.subscribe(beta);
+  await alpha.run("vault", "add", "data", disk, "--json");
+  await alpha.stop();
+  await Deno.rename(disk, carried);
+  await Deno.writeTextFile(photo, "the last one");
+  await beta.run("put", photo, "/data/photo");
+  await beta.try("vault", "add", "data", carried);
+  await beta.stop();
+  await alpha.start();
+  await until("alpha misses the disk", async () => /"away"/.test(await read(alpha, "vaults.json") ?? ""));
+  await Deno.rename(carried, disk);
+  await alpha.run("mesh", "revoke", "beta");
+  await alpha.try("vault", "sync");
+  assert.equal(await read(alpha, "data", "photo"), "the last one");
+});

@@ -21,6 +21,10 @@ All nodes drop its connections at once. Copies of volumes on it cannot be
 deleted from here. Admins may do this. With the recovery key, every node can:
 what it signs, no stolen machine can undo.
 
+Its changes that no other node has are lost. So if it is away, this node first
+reads its own vaults, for up to 30 s. After a large upload, or for a vault that
+only another node uses, run lux9 vault sync on such a node beforehand.
+
 Examples:
   lux9 mesh revoke beta
   lux9 mesh revoke alpha --recovery
