@@ -351,15 +351,23 @@ export class MeshVolumes implements MeshPart {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return await this.subscribe(subscription);
     this.#setMode(id, { paused, receiveOnly });
+    await this.checkDeclaration(subscription);
+    if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
+  }
+
+  /** Throws if the declaration contradicts the copy's bound. */
+  async checkDeclaration({ volume, contents }: Subscription): Promise<void> {
+    const shared = [...this.#mesh.kept.membership.volumes.values()].find(({ name }) => name === volume);
+    const own = shared && this.#mesh.settings.copies[shared.id];
     if (
-      contents === "whole" && this.#host.has(own.name) && (await this.#host.store(own.name)).cache.isBounded
+      own && contents === "whole" && this.#host.has(own.name) &&
+      (await this.#host.store(own.name)).cache.isBounded
     ) {
       throw new NineError(
         "EINVAL",
         `lux9.yaml says "contents: whole", and this copy has a bound: remove that key, or run lux9 volume cache ${own.name} none`,
       );
     }
-    if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
   }
 
   /** Ends the subscription. The replica stays as an ordinary volume. */

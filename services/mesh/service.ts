@@ -64,11 +64,17 @@ export const mesh = declareService({
         mesh: async (line, by) => await (await nodeMesh.get()).command(line.replace(/^\s*mesh\s*/, ""), by),
       },
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
-      verify: (next) => [
-        ...meshChanges(node.config, next, isInMesh(node.home)),
-        ...shareChanges(node.config, next),
-        ...subscriptionChanges(node.config, next, isInMesh(node.home)),
-      ],
+      async verify(next, isEdit) {
+        for (const one of isEdit ? [] : next.subscriptions ?? []) {
+          const before = node.config.subscriptions?.find(({ volume }) => volume === one.volume);
+          if (before?.contents !== one.contents) await nodeMesh.value?.volumes?.checkDeclaration(one);
+        }
+        return [
+          ...meshChanges(node.config, next, isInMesh(node.home)),
+          ...shareChanges(node.config, next),
+          ...subscriptionChanges(node.config, next, isInMesh(node.home)),
+        ];
+      },
       async apply(config) {
         await (await nodeMesh.settled())?.configure(config);
       },

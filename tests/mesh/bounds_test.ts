@@ -109,13 +109,13 @@ interopTest("bounded copies beside a whole one", await networkMissing(), async (
   await t.step(
     "a declaration of whole contents, and the end of the subscription, name the bound",
     async () => {
-      await Deno.writeTextFile(
+      const [file, entry] = [
         `${alpha.home}/lux9.yaml`,
         "\nsubscriptions: [{volume: data, contents: whole}]\n",
-        { append: true },
-      );
-      await alpha.run("apply");
-      await shows(alpha, "/overview.json", /this copy has a bound: remove that key/);
+      ];
+      await Deno.writeTextFile(file, entry, { append: true });
+      await refuses(alpha, /this copy has a bound: remove that key/, "apply");
+      await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(entry, ""));
       assert.match((await alpha.try("unsubscribe", "data")).err, /vault may now have the only copy/);
       await reads(alpha, "first");
     },
