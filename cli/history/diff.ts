@@ -1,14 +1,12 @@
 import type { Command } from "../command_line/command.ts";
-import type { Tree } from "../../9p/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
+import { differencesOf } from "../../faces/client/history/mod.ts";
 import { Exit } from "../exit.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
-
-const TEXT_BYTES_MAX = 1024 ** 3;
 
 export function defineDiff(command: Command): void {
   withWhere(command)
@@ -46,17 +44,6 @@ async function diff(volume: string, a: string, b: string | undefined, options: W
     return print(`No changes between ${visible(a)} and ${b === undefined ? "now" : visible(b)}`);
   }
   for (const one of found) print(lineOf(one));
-}
-
-export async function differencesOf(
-  tree: Tree,
-  volume: string,
-  from: string,
-  to: string,
-): Promise<Difference[]> {
-  const text = await tree.readFile(`/snap/${volume}/@diff/${from}/${to}`, TEXT_BYTES_MAX);
-  const lines = new TextDecoder().decode(text).split("\n").filter((line) => line !== "");
-  return lines.map((line) => JSON.parse(line));
 }
 
 export function lineOf(one: Difference): string {

@@ -11,8 +11,8 @@ import { treePath } from "../paths/locate.ts";
 import { inVolume } from "../volumes/volume_path.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { confirmed } from "../terminal/confirmed.ts";
-import { differencesOf, lineOf } from "./diff.ts";
-import { checkSnapshotContents } from "./readable.ts";
+import { lineOf } from "./diff.ts";
+import { checkSnapshotContents, differencesOf } from "../../faces/client/history/mod.ts";
 import { onPath } from "../on_path.ts";
 import { isWithin } from "../../os/mod.ts";
 
@@ -66,10 +66,7 @@ async function restore(
     return printLines(later.map(lineOf));
   }
   if (!where.force) {
-    await checkSnapshotContents(tree, volume, moment, `/${insideOf(path ?? "", at)}`).catch((thrown) => {
-      // The restore has its own reasons for a wrong path or user, and takes more changes than a diff can list.
-      if (thrown instanceof Exit) throw thrown;
-    });
+    await checkSnapshotContents(tree, volume, moment, `/${insideOf(path ?? "", at)}`);
   }
   const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
   const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);

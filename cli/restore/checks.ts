@@ -4,7 +4,7 @@ import { checkNoJournal, compareEntries } from "../../faces/restore/mod.ts";
 import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { Exit } from "../exit.ts";
-import { checkReadable } from "../history/readable.ts";
+import { checkReadable } from "../../faces/client/history/mod.ts";
 import { note, printedWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { type Past, pathAt } from "./past.ts";

@@ -1,9 +1,8 @@
 import { namesOf, pathOf, type Tree } from "../../9p/mod.ts";
-import { historyOf } from "../../faces/client/history/mod.ts";
+import { differencesOf, historyOf } from "../../faces/client/history/mod.ts";
 import { type Files, isPartName } from "../../faces/files/mod.ts";
 import { isWithin, NineError } from "../../os/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
-import { differencesOf } from "../history/diff.ts";
 
 /** The kept states of a path, which need not exist any more. */
 export interface Past {

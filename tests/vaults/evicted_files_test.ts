@@ -53,14 +53,14 @@ Deno.test("evicted files", async (t) => {
     assert.equal(fetches.take(), 0);
   });
 
+  const port = freePort();
+  const headers = {
+    authorization: `Bearer ${(await new Tokens(httpFolder(home)).create({ kind: "token" })).text}`,
+  };
   await t.step("are not fetched for a listing or a thumbnail", async () => {
     await node.write("/data/work/sum.fn", "from: unseen.txt\npipe: [sha256]\n");
     await on("ls", "-l", "/data/work", "/x/sha256/data/work");
-    const port = freePort();
     await node.apply(`http: ["127.0.0.1:${port}"]`);
-    const headers = {
-      authorization: `Bearer ${(await new Tokens(httpFolder(home)).create({ kind: "token" })).text}`,
-    };
     for (
       const [route, status] of [
         ["run/sha256?path=/data/work/seen.txt&", 200],
@@ -97,6 +97,12 @@ Deno.test("evicted files", async (t) => {
     assert.match(await on("why", "/data/photo"), /mount its disk/);
     const { qid } = await client.stat("/data/photo");
     await fails(/mount its disk/, "snapshot", "restore", "data", "monday", "/data/photo");
+    const response = await fetch(`http://127.0.0.1:${port}/api/v1/volumes/data/snapshots/monday/restore`, {
+      method: "POST",
+      headers: { ...headers, "content-type": "application/json" },
+      body: "{}",
+    });
+    assert.match(await response.text(), /Nothing was restored/);
     assert.deepEqual((await client.stat("/data/photo")).qid, qid);
     assert.match(await on("status", "--short"), /away, so evicted contents cannot be read/);
   });

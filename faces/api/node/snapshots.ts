@@ -1,6 +1,7 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { order, restoreSnapshot, volumeOf } from "../../client/control/mod.ts";
+import { insideOf, order, restoreSnapshot, volumeOf } from "../../client/control/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
+import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
 
 const tags = ["snapshots"];
@@ -73,7 +74,10 @@ export function snapshotRoutes(api: Api): void {
   });
   api.openapi(RESTORE, async (c) => {
     const { volume, name } = c.req.valid("param");
-    const { before } = await restoreSnapshot(c.env.caller.files.tree, volume, name, c.req.valid("json").path);
+    const [{ tree }, { path = "" }] = [c.env.caller.files, c.req.valid("json")];
+    const { checkSnapshotContents } = await load("client/history");
+    await checkSnapshotContents(tree, volume, name, `/${insideOf(path, (await volumeOf(tree, volume)).at)}`);
+    const { before } = await restoreSnapshot(tree, volume, name, path);
     return c.json({ undo: before }, 200);
   });
 }

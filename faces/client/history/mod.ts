@@ -3,5 +3,7 @@
  *
  * @module
  */
+export { differencesOf } from "./differences.ts";
 export { type History, historyOf } from "./history.ts";
+export { checkReadable, checkSnapshotContents } from "./readable.ts";
 export { versionPath, versionsOf } from "./versions.ts";

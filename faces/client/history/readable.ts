@@ -1,10 +1,8 @@
 /** History may list a version whose contents never arrived, and the node restores without reading. */
-import { S } from "../../9p/client_only.ts";
-import type { Tree } from "../../9p/mod.ts";
-import { Errno, errnoOf, isWithin, joinPath, reasonOf, unless } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { visible } from "../output.ts";
-import { differencesOf } from "./diff.ts";
+import { S } from "../../../9p/client_only.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { Errno, errnoOf, isWithin, joinPath, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { differencesOf } from "./differences.ts";
 
 const PIECE_BYTES = 1 << 20;
 
@@ -21,11 +19,9 @@ export async function checkReadable(tree: Tree, version: string, path: string, a
     }
   } catch (thrown) {
     if (errnoOf(thrown) !== Errno.EIO) throw thrown;
-    throw new Exit(
-      "failed",
-      `Nothing was restored, as that version of ${visible(path)} cannot be read: ${
-        reasonOf(thrown)
-      }${advice}`,
+    throw new NineError(
+      "EIO",
+      `Nothing was restored, as that version of ${path} cannot be read: ${reasonOf(thrown)}${advice}`,
     );
   }
 }
@@ -37,7 +33,8 @@ export async function checkSnapshotContents(
   moment: string,
   inside: string,
 ): Promise<void> {
-  const differences = await differencesOf(tree, volume, moment, "@now");
+  // The restore takes more changes than a diff can list.
+  const differences = await differencesOf(tree, volume, moment, "@now").catch(() => []);
   const origins = new Map<string, string>();
   for (const one of differences) if (one.kind === "moved") origins.set(one.path, one.from);
   const paths = new Set([inside, ...origins.keys()]);
@@ -48,8 +45,11 @@ export async function checkSnapshotContents(
   }
   for (const path of paths) {
     if (!isWithin(path, inside)) continue;
-    const advice = ". --force restores it without its contents";
-    await unless(["EACCES"], checkReadable(tree, `/snap/${volume}/${moment}${path}`, path, advice));
+    const advice = ". lux9 snapshot restore --force restores it without its contents";
+    await checkReadable(tree, `/snap/${volume}/${moment}${path}`, path, advice).catch((thrown) => {
+      // The restore has its own reasons for a wrong path or user.
+      if (errnoOf(thrown) === Errno.EIO) throw thrown;
+    });
   }
 }
 
