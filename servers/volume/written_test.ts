@@ -186,6 +186,7 @@ Deno.test("volume: writes over a damaged content stay visible, also across a res
       assert.match(troubles.join(), /The data written to file \d+ stays in the log/);
       append(server, node, "two ");
       await store.caughtUp();
+      assert.equal(troubles.filter((text) => text.includes("stays in the log")).length, 1);
       assert.equal(tail(server, node), "one two ");
       isDamaged(server, node);
     });

@@ -41,6 +41,8 @@ export interface VolumeHealth {
   readonly contentBytes: number;
   /** Only with a bound or a pin. `vault` takes the contents that leave. */
   readonly cache?: CacheStatus & { readonly vault?: string };
+  /** Writes stay in the log without a version, so no copy or vault gets them. */
+  readonly hasStuckWrites?: boolean;
   /** Its folder is a link or a mount that leads off the disk of the home. */
   readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */

@@ -109,6 +109,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
           ...facts,
           ...place,
           ...cache,
+          ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           gaps,
           otherCopies: facts.otherCopies + good.length,
         }];

@@ -40,6 +40,13 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("folder", "scan", gap.name!),
       }
     )),
+    ...(health?.volumes ?? []).filter(({ hasStuckWrites }) => hasStuckWrites).map(({ name }): Line => ({
+      kind: "volume",
+      name,
+      level: "attention",
+      text: "cannot record writes to damaged or missing contents, so no copy or vault gets them",
+      command: commandOf("volume", "verify", name),
+    })),
     ...cacheLines(facts),
     ...mesh ? meshLines(mesh, backedUp, now, vaults.map(({ volume }) => volume)) : [],
     ...vaultLines,

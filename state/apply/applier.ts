@@ -126,7 +126,9 @@ export class Applier {
       const isBase = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
       if (!isBase && !this.options.mayStayInLog(thrown)) throw thrown;
       unsettled.leave(ino, change);
-      return this.options.onDamage(`The data written to file ${ino} stays in the log: ${reasonOf(thrown)}`);
+      if (change.failure === reasonOf(thrown)) return;
+      change.failure = reasonOf(thrown);
+      return this.options.onDamage(`The data written to file ${ino} stays in the log: ${change.failure}`);
     }
     const row = index.changeVersion(ino)!;
     row.content = made.content;

@@ -12,6 +12,8 @@ export interface FileWrites {
   by: Principal;
   /** The time of the last write. Undefined if the file's times were set after it. */
   time: Timestamp | undefined;
+  /** Why settling failed last. Retries report only a new reason. */
+  failure?: string;
 }
 
 /**

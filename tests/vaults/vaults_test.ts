@@ -91,6 +91,7 @@ Deno.test("vault sync fails while a write stays in the log", async () => {
     await file.write(200_000, randomBytes(10));
   }
   await node.fails(/cannot record/, "vault", "sync");
+  assert.match(await node.on("status", "--short"), /attention.*cannot record writes/s);
   await node.client.writeFile("/data/photo", randomBytes(300_000));
   await node.on("vault", "sync");
 });
