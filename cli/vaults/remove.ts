@@ -61,7 +61,9 @@ async function remove(
     );
     if (row === undefined) return refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
     if (row.takesEvicted || drop && row.claims?.some(({ isThis }) => !isThis)) {
-      refuse(`${name} may have the only copy of contents of ${volume}: see lux9 vault ls`);
+      refuse(
+        `${name} may have the only copy of contents of ${volume} that have left a bounded copy: lux9 vault ls lists the claims`,
+      );
     }
     return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
   }
