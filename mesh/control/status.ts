@@ -50,6 +50,12 @@ export interface MeshStatus {
   readonly members: readonly MemberStatus[];
   /** Former members, with their last roles (`relay` for a vault); absent if there are none. */
   readonly removed?: readonly Pick<MemberStatus, "name" | "role">[];
+  /** The invitations by which a node can still join; absent if there are none. `expires` is in seconds since 1970. */
+  readonly invitations?: readonly {
+    readonly role: Member["role"];
+    readonly usesLeft: number;
+    readonly expires: number;
+  }[];
   readonly volumes: readonly VolumeStatus[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
@@ -78,6 +84,11 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   const yggdrasil = mesh.addresses.find(isInYggdrasil);
   const removed = [...kept.membership.members.values()].filter((member) => member.removed)
     .map((member) => ({ name: member.name, role: shownRole(member) }));
+  const invitations = [...kept.membership.invitations.values()]
+    .filter(({ isVoid, expires, joined, uses }) =>
+      !isVoid && expires >= Date.now() / 1000 && joined.length < uses
+    )
+    .map(({ role, expires, joined, uses }) => ({ role, usesLeft: uses - joined.length, expires }));
   return {
     mesh: name,
     id,
@@ -92,6 +103,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     ...forwardOf(mesh),
     members: memberStatus(mesh),
     ...removed.length > 0 && { removed },
+    ...invitations.length > 0 && { invitations },
     volumes,
   };
 }

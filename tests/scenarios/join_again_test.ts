@@ -36,7 +36,8 @@ Deno.test("init and up --join do not bring a removed node back by its old invita
   await ok("mesh", "init", "lab", "--name", "alpha", "--home", alpha.home);
   const line = await invite();
   await joinAtStart(tree, beta.home, line, "beta");
-  await ok("mesh", "revoke", "beta", "--home", alpha.home);
+  const revoked = await lux9("mesh", "revoke", "beta", "--home", alpha.home);
+  assert.match(revoked.err, /An invitation as member has 4 uses left until/);
   await until("beta knows of its removal", isRemoved, 30_000);
 
   await joinAtStart(tree, beta.home, line, "beta");

@@ -1,8 +1,9 @@
 import type { Command } from "../../command_line/command.ts";
-import { orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
-import { print, visible } from "../../output.ts";
+import { plural, print, visible, warn } from "../../output.ts";
+import { momentText } from "../../text/field_text.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
@@ -38,6 +39,17 @@ async function revoke(node: string, { recovery, ...where }: Options): Promise<vo
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);
-  await withMesh(where, (tree) => orderMesh(tree, ["revoke", node, ...words]));
+  const status = await withMesh(where, async (tree) => {
+    await orderMesh(tree, ["revoke", node, ...words]);
+    // The removal holds, so a node that cannot answer must not fail the command.
+    return await meshStatusOf(tree).catch(() => undefined);
+  });
   print(`${visible(node)} is removed from the mesh`);
+  for (const { role, usesLeft, expires } of status?.invitations ?? []) {
+    const until = momentText(new Date(expires * 1000).toISOString());
+    const uses = plural(usesLeft, "use");
+    warn(
+      `An invitation as ${role} has ${uses} left until ${until}. If ${node} has it, it can join again: watch lux9 mesh peers`,
+    );
+  }
 }
