@@ -2,6 +2,7 @@ import {
   type Call,
   canWrite,
   type Created,
+  type Creation,
   type Entry,
   type FileServer,
   IDENTITY_XATTR,
@@ -219,11 +220,45 @@ export function serve(
     });
   }
 
-  /** A mounted name is there, whatever the member below it says. */
-  function checkFree(dir: Node, name: string): void {
+  /** A rename must replace the file that a union shows, or the new one would lie hidden behind it. */
+  function memberForRename(node: Node, dir: Node, name: string, call: Call): Later<Node | undefined> {
+    const member = tree.memberFor(node, dir);
+    return then(memberHiding(dir, member, name, call), (hiding) => {
+      if (!hiding || hiding.mount!.source === node.mount!.source) return hiding ?? member;
+      throw new NineError(
+        "EXDEV",
+        `${tree.path(dir, name)} is on another server of the union: write to it, or remove it first`,
+      );
+    });
+  }
+
+  function memberHiding(
+    dir: Node,
+    member: Node | undefined,
+    name: string,
+    call: Call,
+  ): Later<Node | undefined> {
+    return dir.point && member && tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call));
+  }
+
+  /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */
+  function checkNew(dir: Node, member: Node, name: string, wanted: Creation, call: Call): Later<Creation> {
+    return then(
+      guard.create(member, name, wanted, call),
+      (allowed) => then(checkFree(dir, member, name, call), () => allowed),
+    );
+  }
+
+  /** A name that is mounted or in an earlier member is there, whatever `member` says. */
+  function checkFree(dir: Node, member: Node | undefined, name: string, call: Call): Later<void> {
     if (dir.point?.children.has(name)) {
       throw new NineError("EEXIST", `Something is mounted at ${name} in ${tree.path(dir)}`);
     }
+    return then(memberHiding(dir, member, name, call), (hiding) => {
+      if (hiding) {
+        throw new NineError("EEXIST", `An earlier member of the union ${tree.path(dir)} has ${name}`);
+      }
+    });
   }
 
   /** The node whose permissions apply to operations on this handle. */
@@ -282,8 +317,7 @@ export function serve(
 
     create: (dir, name, wanted, flags, call) => {
       const member = tree.memberForNew(dir);
-      return then(guard.create(member, name, wanted, call), (what): Later<Created<Node, Handle>> => {
-        checkFree(dir, name);
+      return then(checkNew(dir, member, name, wanted, call), (what): Later<Created<Node, Handle>> => {
         const { mount, inner } = creatable(member);
         if (!mount.server.create) throw new NineError("EROFS", "The file server cannot make files");
         const creating = addName(
@@ -307,8 +341,7 @@ export function serve(
 
     make: (dir, name, wanted, call) => {
       const member = tree.memberForNew(dir);
-      return then(guard.create(member, name, wanted, call), (what): Later<Node> => {
-        checkFree(dir, name);
+      return then(checkNew(dir, member, name, wanted, call), (what): Later<Node> => {
         const { mount, inner } = creatable(member);
         if (!mount.server.make) {
           throw new NineError("EROFS", "The file server cannot make files of this type");
@@ -398,24 +431,24 @@ export function serve(
         });
       }),
 
-    rename: (node, dir, name, noReplace, call) => {
-      const target = tree.memberFor(node, dir);
-      if (call.user.standing === "owner") return renamed(node, dir, target, name, noReplace, call);
-      return then(
-        target && tree.ifThere(() => tree.walk(target, name, call)),
-        (replaced) =>
-          then(
-            guard.rename(node, target ?? dir, name, replaced, call),
-            () => renamed(node, dir, target, name, noReplace, call),
-          ),
-      );
-    },
+    rename: (node, dir, name, noReplace, call) =>
+      then(memberForRename(node, dir, name, call), (target) => {
+        if (call.user.standing === "owner") return renamed(node, dir, target, name, noReplace, call);
+        return then(
+          target && tree.ifThere(() => tree.walk(target, name, call)),
+          (replaced) =>
+            then(
+              guard.rename(node, target ?? dir, name, replaced, call),
+              () => renamed(node, dir, target, name, noReplace, call),
+            ),
+        );
+      }),
 
     link: (node, dir, name, call) => {
       const target = tree.memberFor(node, dir);
-      return then(guard.link(node, target ?? dir, name, call), () => {
+      const allowed = guard.link(node, target ?? dir, name, call);
+      return then(then(allowed, () => checkFree(dir, target, name, call)), () => {
         const { mount, inner } = notPoint(node, "link");
-        checkFree(dir, name);
         if (!target) {
           throw new NineError("EXDEV", `${tree.path(node)} and ${tree.path(dir)} are on different servers`);
         }

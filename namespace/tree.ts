@@ -115,6 +115,24 @@ export class Tree {
       members.find((member) => member.mount?.source === mount.source);
   }
 
+  /** The first member before `member` in which a walk finds the name, and which so hides that name in `member`. */
+  memberHiding(dir: Node, member: Node, name: string, call: Call, ask: Ask): Later<Node | undefined> {
+    const members = this.members(dir);
+    const index = members.findIndex(({ mount }) => mount === member.mount);
+    if (index <= 0) return undefined;
+    return recover<Node | undefined>(
+      () =>
+        then(
+          this.#walkMembers(dir, name, members.slice(0, index), call, ask, 0),
+          (found) => members.find(({ mount }) => mount === found.mount),
+        ),
+      (thrown) => {
+        if (errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.EACCES) throw thrown;
+        return undefined;
+      },
+    );
+  }
+
   /** The member directory that holds the node's name. Its permissions govern removal and renaming. */
   holder(node: Node): Node {
     const { mount, inner } = node;
