@@ -8,7 +8,7 @@ import { dropInherited, keepAll } from "./keep.ts";
 import { besidePath, join, type Listed, listTree } from "./listed.ts";
 import { FIRST_BYTES, overwrite } from "./overwrite.ts";
 import { replaceLarge } from "./replace_large.ts";
-import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
+import { type CopyAttr, type CopyFile, type CopySink, takesHoles } from "./side.ts";
 import { isLinkTo, isSamePlace, type Place } from "./same.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import { type FolderPair, SmallFiles } from "./small_files.ts";
@@ -325,7 +325,7 @@ class Copy {
       const made = await on(path, side.create(path, first, signal));
       try {
         await using _closed = made;
-        await this.#write(made, source, below, attr);
+        await this.#write(made, source, below, attr.size, attr.isSparse);
         await this.#keep(made, below, attr);
         if (this.options.durable) await made.sync(signal);
       } catch (thrown) {
@@ -370,7 +370,10 @@ class Copy {
   }
 
   async #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
-    const fill = (made: CopySink, begun: Source) => this.#write(made, begun, below, attr);
+    const fill = async (made: CopySink, begun: Source) => {
+      const leavesHoles = attr.isSparse && takesHoles(await made.attr(signal));
+      await this.#write(made, begun, below, attr.size, leavesHoles);
+    };
     const keep = async (made: CopySink) => {
       if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
     };
@@ -390,7 +393,13 @@ class Copy {
     throw thrown;
   }
 
-  async #write(made: CopySink, source: Source, below: string, { size, isSparse }: CopyAttr): Promise<void> {
+  async #write(
+    made: CopySink,
+    source: Source,
+    below: string,
+    size: number,
+    isSparse: boolean,
+  ): Promise<void> {
     const onWritten = (bytes: number) => {
       this.#result.bytes += bytes;
       this.#progress(below);

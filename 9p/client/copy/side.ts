@@ -40,6 +40,11 @@ export function copyAttr(attr: Attr): CopyAttr {
   };
 }
 
+/** Whether unwritten parts of an emptied file read as zeros. A disk keeps its old bytes there, and a stream lacks them. */
+export function takesHoles({ size, version }: CopyAttr): boolean {
+  return size === 0 && version !== 0;
+}
+
 export interface CopyEntry {
   readonly name: string;
   readonly isDirectory: boolean;

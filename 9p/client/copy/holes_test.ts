@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { Disk } from "../../../servers/dev/block/disk.ts";
+import { withData } from "../../../servers/dev/with_data.ts";
+import { served } from "../_served.ts";
+import { Tree } from "../tree.ts";
+import { folders } from "./_folders.ts";
+import { copyTree } from "./copy.ts";
+import { remoteSide } from "./remote_side.ts";
+
+const IMAGE_BYTES = 2 * 1024 * 1024;
+
+function writeImage(path: string): void {
+  Deno.writeTextFileSync(path, "boot sector");
+  Deno.truncateSync(path, IMAGE_BYTES);
+}
+
+Deno.test("a copy onto a device writes the zeros of holes", async () => {
+  await using made = await folders();
+  writeImage(`${made.folder}/image`);
+  Deno.writeTextFileSync(`${made.folder}/card`, "x".repeat(IMAGE_BYTES));
+  await using node = await served(withData({}, new Disk(`${made.folder}/card`, true, () => {})));
+  await using tree = await Tree.dial(node.address);
+  // As through a node, the target is known to be another file, and is written in place.
+  const side = { ...remoteSide(tree), identity: () => made.side.identity("/top/card") };
+  await copyTree(made.at("/top/image"), { side, path: "/data" });
+  assert.ok(made.text("card") === made.text("image"));
+});
