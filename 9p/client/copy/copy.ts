@@ -325,7 +325,7 @@ class Copy {
       const made = await on(path, side.create(path, first, signal));
       try {
         await using _closed = made;
-        await this.#write(made, source, below, attr.size, attr.isSparse);
+        await this.#write(made, source, below, attr.size, await this.#hasHoles(below, attr));
         await this.#keep(made, below, attr);
         if (this.options.durable) await made.sync(signal);
       } catch (thrown) {
@@ -371,7 +371,7 @@ class Copy {
 
   async #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
     const fill = async (made: CopySink, begun: Source) => {
-      const leavesHoles = attr.isSparse && takesHoles(await made.attr(signal));
+      const leavesHoles = await this.#hasHoles(below, attr) && takesHoles(await made.attr(signal));
       await this.#write(made, begun, below, attr.size, leavesHoles);
     };
     const keep = async (made: CopySink) => {
@@ -385,6 +385,12 @@ class Copy {
     const overwriting = { source, size, isSparse, isRemote, fill, keep, signal };
     const target = { side: { ...side, empty }, path: to };
     if (!await replaceLarge(target, old, overwriting)) await overwrite(target, old, overwriting);
+  }
+
+  /** Only a large file is worth further requests. */
+  async #hasHoles(below: string, { isSparse, size, version }: CopyAttr): Promise<boolean> {
+    if (isSparse || size <= FIRST_BYTES || version === 0) return isSparse;
+    return (await this.source.side.firstHole?.(this.#from(below), this.options.signal) ?? size) < size;
   }
 
   /** Removes a new file that is not whole, and throws the reason. */

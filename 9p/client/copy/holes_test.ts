@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Disk } from "../../../servers/dev/block/disk.ts";
 import { withData } from "../../../servers/dev/with_data.ts";
+import { withVolume } from "../../../servers/volume/_fixture.ts";
 import { served } from "../_served.ts";
 import { Tree } from "../tree.ts";
 import { folders } from "./_folders.ts";
@@ -22,6 +23,22 @@ Deno.test("a copy onto a device writes the zeros of holes", async () => {
   await using tree = await Tree.dial(node.address);
   // As through a node, the target is known to be another file, and is written in place.
   const side = { ...remoteSide(tree), identity: () => made.side.identity("/top/card") };
-  await copyTree(made.at("/top/image"), { side, path: "/data" });
+  await copyTree(made.at("/top/image"), { side, path: "/data" }, { preserve: false });
   assert.ok(made.text("card") === made.text("image"));
+});
+
+Deno.test("a copy out of a volume keeps holes, also over an older copy", async () => {
+  await using made = await folders();
+  writeImage(`${made.folder}/image`);
+  await withVolume(async (server) => {
+    await using node = await served(server);
+    await using tree = await Tree.dial(node.address);
+    const stored = { side: remoteSide(tree), path: "/image" };
+    await copyTree(made.at("/top/image"), stored);
+    for (const target of ["new", "existing"]) {
+      await copyTree(stored, made.at("/top/copy"));
+      assert.ok(made.text("copy") === made.text("image"), target);
+      assert.ok(Deno.statSync(`${made.folder}/copy`).blocks! * 512 < IMAGE_BYTES / 2, target);
+    }
+  });
 });

@@ -2,7 +2,7 @@ import { copiedMode } from "../../looks_computed.ts";
 import type { Attr } from "../../server/file_server.ts";
 import { O, Qt, S } from "../../qid.ts";
 import { Errno, errnoOf, unless } from "../../../os/mod.ts";
-import { DISK_FREE_XATTR } from "../../xattrs.ts";
+import { DISK_FREE_XATTR, seekXattr } from "../../xattrs.ts";
 import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
@@ -66,6 +66,12 @@ export function remoteSide(tree: Tree): CopySide {
       await using file = await tree.walk(path, {}, signal);
       const value = await file.getxattr(DISK_FREE_XATTR, signal).catch(() => undefined);
       return value?.length ? Number(new TextDecoder().decode(value)) : undefined;
+    },
+    async firstHole(path, signal) {
+      await using file = await tree.walk(path, { follow: true }, signal).catch(() => undefined);
+      const value = await file?.getxattr(seekXattr("hole", 0), signal).catch(() => undefined);
+      const offset = parseInt(new TextDecoder().decode(value));
+      return Number.isNaN(offset) ? undefined : offset;
     },
     async isComputed(path, signal) {
       await using file = await tree.walk(path, {}, signal);

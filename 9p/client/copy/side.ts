@@ -110,6 +110,8 @@ export interface CopySide {
   diskFreeBytes?(path: string): Promise<number | undefined>;
   /** How many bytes of new contents the file's disk can take, where history keeps the old ones; else undefined. */
   freeBesideHistory?(path: string, signal?: AbortSignal): Promise<number | undefined>;
+  /** As SEEK_HOLE, since the attributes of a volume's file do not show holes; undefined where the server does not say. */
+  firstHole?(path: string, signal?: AbortSignal): Promise<number | undefined>;
   /** Whether a recipe makes the file. */
   isComputed?(path: string, signal?: AbortSignal): Promise<boolean>;
 
