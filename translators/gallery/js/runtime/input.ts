@@ -7,14 +7,14 @@ const NEWLINE = 10;
 /** The bytes of a descriptor, in the forms that programs want. translators/sdk/script/lux9.d.txt describes it to users. */
 export class Input {
   readonly #fd: number;
-  /** Where each of several files begins. */
-  readonly #starts: readonly number[];
+  /** Where each of several files begins and ends. A line end may have been put between them. */
+  readonly #ranges: readonly number[][];
   #bytes: Uint8Array | undefined;
   #isStreamed = false;
 
-  constructor(fd: number, starts: readonly number[] = [0]) {
+  constructor(fd: number, ranges: readonly number[][] = []) {
     this.#fd = fd;
-    this.#starts = starts;
+    this.#ranges = ranges;
   }
 
   static of(bytes: Uint8Array): Input {
@@ -34,12 +34,17 @@ export class Input {
   }
 
   text(): string {
-    return this.files().map((file) => fileText(file.bytes())).join("");
+    const texts = this.files().map((file) => fileText(file.bytes())).filter((text) => text !== "");
+    // A file's last line must not run into the next file's first.
+    return texts.map((text, i) => i === texts.length - 1 || text.endsWith("\n") ? text : `${text}\n`).join(
+      "",
+    );
   }
 
   files(): Input[] {
     const bytes = this.bytes();
-    return this.#starts.map((start, i) => Input.of(bytes.subarray(start, this.#starts[i + 1])));
+    if (this.#ranges.length < 2) return [Input.of(bytes)];
+    return this.#ranges.map(([start, end]) => Input.of(bytes.subarray(start, end)));
   }
 
   json(): unknown {
@@ -73,7 +78,7 @@ export class Input {
   }
 
   *lines(): Generator<string> {
-    for (const text of this.#starts.length > 1 ? [this.text()] : this.#blocks()) {
+    for (const text of this.#ranges.length > 1 ? [this.text()] : this.#blocks()) {
       const lines = text.split("\n");
       if (lines.at(-1) === "") lines.pop();
       for (const line of lines) yield line.endsWith("\r") ? line.slice(0, -1) : line;

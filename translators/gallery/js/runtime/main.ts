@@ -22,7 +22,10 @@ host.listen(start, (promise, reason, isHandled) => {
 
 function start(): void {
   const args = host.args().slice(1);
-  const input = new Input(STDIN, variable("LUX9_INPUTS")?.split(",").map((range) => parseInt(range)));
+  const input = new Input(
+    STDIN,
+    variable("LUX9_INPUTS")?.split(",").map((range) => range.split("-").map(Number)),
+  );
   const text = variable("LUX9_SCRIPT");
   if (text === undefined) {
     const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";

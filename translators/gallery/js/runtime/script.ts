@@ -36,7 +36,14 @@ export class Script {
     const member = { path: variable("LUX9_MEMBER") ?? "", key: variable("LUX9_KEY") ?? "" };
     if (variable("LUX9_INVERSE") !== undefined) {
       const files = input.files();
-      return await printResult(exported("inverse")(files.at(-1), files[0], values, member));
+      const source = await exported("inverse")(files.at(-1), files[0], values, member);
+      // A forgotten `return` would empty the file.
+      if (source === undefined) {
+        throw new TypeError(
+          'The function inverse returned nothing: return the new source, or "" to empty it',
+        );
+      }
+      return await printResult(source);
     }
     switch (variable("LUX9_TREE")) {
       case "list":
