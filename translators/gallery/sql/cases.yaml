@@ -156,3 +156,26 @@
   input: "n,zip\n1,01067\n"
   output: "n,zip\n1,01067\n"
   quiet: true
+- name: a point for thousands in the result is noted
+  with: { query: "select v from input limit 1" }
+  input: "k;v\na;1.234\nb;2,5\n"
+  output: "v\n1.234\n"
+  message: "The result has 1.234 for 1234"
+- name: tabs do not settle the decimal mark
+  with: { query: "select sum(v) s from input" }
+  input: "k\tv\na\t1.250\nb\t12\n"
+  output: "s\n13.25\n"
+  message: "1.250 as 1.250"
+- name: the note shows the cell that has two readings
+  with: { query: "select sum(v) s from input" }
+  input: "k,v\na,1.234\nb,\"2,5\"\n"
+  output: "s\n1236.5\n"
+  message: "1.234 as 1234"
+- name: one column with decimal commas gets advice
+  input: "v\n1,5\n2,5\n"
+  fails: true
+  message: delimiter=semicolon
+- name: the advice for one column works
+  with: { query: "select sum(v) s from input", delimiter: semicolon }
+  input: "v\n1,5\n2,5\n"
+  output: "s\n4.0\n"

@@ -141,9 +141,9 @@ pub fn types_of(
         let mark = given.or(column.mark()).or(usual);
         let found = Type::Number(mark.unwrap_or('.'), currency);
         let is_unsure = mark == Some(',')
-            || (delimiter == b';' && mark.is_none())
+            || (matches!(delimiter, b';' | b'\t') && mark.is_none())
             || (column.mark().is_none() && has(&','));
-        let example = column.written.as_ref().or(column.ambiguous.as_ref().filter(|_| is_unsure));
+        let example = column.ambiguous.as_ref().filter(|_| is_unsure).or(column.written.as_ref());
         if let Some(cell) = example.filter(|_| given.is_none())
             && let Some(number) = found.literal(cell)
         {

@@ -1,6 +1,7 @@
 //! Writes the rows of a statement. A column that comes straight from the input has the text of its cells.
 
 use std::io::Write;
+use std::sync::Once;
 
 use data::json::is_number;
 use data::{Cell, CsvWriter, Form, Value};
@@ -44,12 +45,31 @@ pub fn write_csv(
     guards: bool,
     explain: impl Fn(Error) -> Failure,
 ) -> Result<(), Failure> {
+    let noted = Once::new();
     database::write_csv(statement, output, guards, explain, |csv: &mut CsvWriter<_>, column, value| {
         match origins.cell(column, value) {
-            Some(cell) => csv.value(cell.text.as_bytes()),
+            Some(cell) => {
+                note_thousands_point(cell, &noted);
+                csv.value(cell.text.as_bytes())
+            }
             None => write_cell(csv, value),
         }
     })
+}
+
+/// The result may lack the decimal commas that showed 1.234 to be 1234, and then its reader has no cause for doubt.
+fn note_thousands_point(cell: Cell, noted: &Once) {
+    if cell.text.contains('.')
+        && is_number(cell.text.as_bytes())
+        && let Some(number) = cell.literal().filter(|number| !number.contains('.'))
+    {
+        noted.call_once(|| {
+            eprintln!(
+                "The result has {:.40} for {number:.40}, which the next program may read as a fraction; to=json or COLUMN + 0 writes plain numbers",
+                cell.text
+            )
+        });
+    }
 }
 
 /// An array with one row a line, as csv2json writes it.

@@ -81,6 +81,8 @@ impl Header {
             let is_padded = width > wanted && row.fields().skip(wanted).all(<[u8]>::is_empty);
             let advice = if is_padded {
                 "tidy=true drops empty fields at the end"
+            } else if wanted == 1 {
+                "delimiter=semicolon reads one column with decimal commas, and header=false gives arrays of any length"
             } else {
                 "header=false gives arrays of any length"
             };
