@@ -53,7 +53,7 @@ export function statusLines(status: UpdateStatus): string[] {
     `${last.version} ${verdict} here at ${last.time}: ${last.reason}`,
     trouble && `Its updates are delayed: ${trouble}`,
     waiting && `It waits: ${waiting}`,
-    roll && rollLine(roll),
+    roll && rollLine(roll, nodes),
     status.isPaused && roll?.state !== "paused" && "Updates are paused: lux9 update resume goes on",
     skipped.length > 0 && `Channels skip ${skipped.join(", ")}`,
     ...table.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("  ").trimEnd()),
@@ -61,11 +61,14 @@ export function statusLines(status: UpdateStatus): string[] {
   ].flatMap((line) => line ? [escapeText(line)] : []);
 }
 
-function rollLine(roll: Progress): string {
+function rollLine(roll: Progress, nodes: readonly NodeStatus[]): string {
   const name = roll.kind === "roll" ? `The roll of ${roll.version}` : `The rollback from ${roll.version}`;
   switch (roll.state) {
-    case "done":
-      return `${name} is done`;
+    case "done": {
+      const running = nodes.filter((one) => one.version === roll.version).map((one) => one.name);
+      if (roll.kind === "roll" || running.length === 0) return `${name} is done`;
+      return `${name} has ended, but ${running.join(", ")} cannot go back: roll a newer release`;
+    }
     case "stopped":
       return `${name} has stopped. ${roll.reason}`;
     case "paused":
