@@ -5,7 +5,7 @@ import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../mesh/order_mesh.ts";
 import type { Host } from "./fleet.ts";
-import { init, install, probe, troubleLines, waitingLines } from "./remote.ts";
+import { init, install, probe, troubleLines, versionLines, waitingLines } from "./remote.ts";
 
 export interface Deployment {
   /** Of the inviting node. */
@@ -99,6 +99,7 @@ async function takeSteps(
     notes.push("The user has no systemd, so nothing starts the node at boot");
   }
   if (member?.way !== "self") await awaitAnswer(tree, name);
+  notes.push(...await versionLines(host.host));
   if (host.yaml) notes.push(...await waitingLines(host.host), ...await troubleLines(host.host));
 }
 

@@ -1,8 +1,10 @@
 /** The steps on a host, each by one call of the system's ssh. They need sh, tar and gzip there. */
 import { z } from "zod";
 import { pause } from "../../lib/async/pause.ts";
+import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import { shellWord } from "../output.ts";
 import type { Architecture } from "../machine/architectures.ts";
+import { VERSION } from "../version.ts";
 import type { Host } from "./fleet.ts";
 
 /** Room for the status of a large mesh. */
@@ -25,7 +27,7 @@ const REPORT = z.object({
 
 const WAITING = z.array(z.object({ volume: z.string(), reason: z.string() })).default([]);
 const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING });
-const STATUS = z.record(z.string(), z.unknown());
+const STATUS = z.looseObject({ version: z.string() });
 const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
 );
@@ -97,7 +99,7 @@ export async function waitingLines(host: string): Promise<string[]> {
 /** A line for each server, folder or other part of the host's node that does not work. */
 export async function troubleLines(host: string): Promise<string[]> {
   const servers = await startedServers(host);
-  const status = STATUS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 cat /status.json`])));
+  const status = await statusOf(host);
   return [
     // The status names a server only from its third crash on.
     ...servers.filter(({ state, trouble }) => !trouble && state !== "running" && state !== "resting")
@@ -106,6 +108,17 @@ export async function troubleLines(host: string): Promise<string[]> {
       `${key}: ${text}`
     ),
   ];
+}
+
+/** A line if the host's node is older than this program. A node that already ran keeps its version, even after `install`. */
+export async function versionLines(host: string): Promise<string[]> {
+  const { version } = await statusOf(host);
+  if (compareVersions(version, VERSION) >= 0) return [];
+  return [`The node still runs ${version}, not ${VERSION}: to upgrade it, see lux9 help update`];
+}
+
+async function statusOf(host: string): Promise<z.output<typeof STATUS>> {
+  return STATUS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 cat /status.json`])));
 }
 
 /** Waits for the first start of each server, which `lux9 apply` does not. */
