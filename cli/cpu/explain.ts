@@ -22,12 +22,15 @@ export async function explainRefusal(
   const { node: self, members } = mesh;
   const member = members.find(({ name }) => name === node);
   const errno = errnoOf(thrown);
+  const policyHint = errno === Errno.EACCES ? ". If that is allowed already, check its policies" : "";
   const reason = member === undefined
     ? `The mesh has no node ${node}: lux9 mesh peers lists them`
     : member.way === "away"
     ? `${node} is away: lux9 mesh peers says why`
     : errno === Errno.ENOENT || errno === Errno.EACCES
-    ? `${node} does not run programs for ${visible(self)}. On ${node}: lux9 mesh allow ${visible(self)} --cpu`
+    ? `${node} does not run programs for ${visible(self)}. On ${node}: lux9 mesh allow ${
+      visible(self)
+    } --cpu` + policyHint
     : errno === Errno.EAGAIN
     ? `You have too many jobs on ${node}: see lux9 cpu ${node} --jobs`
     : `${node} cannot run programs now (${reasonOf(thrown)}). On ${node}, lux9 status says why`;
