@@ -64,6 +64,12 @@ export const mesh = declareService({
         mesh: async (line, by) => await (await nodeMesh.get()).command(line.replace(/^\s*mesh\s*/, ""), by),
       },
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
+      status() {
+        if (!nodeMesh.value?.running?.kept.self?.removed) return {};
+        return {
+          meshTrouble: "this node is removed from the mesh: lux9 join with a new invitation brings it back",
+        };
+      },
       async verify(next, isEdit) {
         for (const one of isEdit ? [] : next.subscriptions ?? []) {
           const before = node.config.subscriptions?.find(({ volume }) => volume === one.volume);
