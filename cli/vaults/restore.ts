@@ -156,14 +156,14 @@ function report(
 ): void {
   if (json) printJson(rows);
   for (const row of json ? [] : rows) {
-    const { volume, vault, time, files = 0, bytes = 0, problems } = row;
+    const { volume, vault, time, files = 0, bytes = 0, problems, incidents = [] } = row;
     const about = `${volume} in ${vault}`;
     const text = time &&
       `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(bytes)}, ${
         verdict(row)
       }`;
     for (const line of text?.split("\n") ?? []) print(visible(line));
-    for (const problem of problems) warn(visible(`${about}: ${problem}`));
+    for (const line of [...incidents, ...problems]) warn(visible(`${about}: ${line}`));
   }
   if (rows.some(({ problems }) => problems.length > 0)) throw new Exit("failed", "");
 }

@@ -281,7 +281,7 @@ export class NodeVaults {
   }
 
   /** Restores the names, and goes on using the vault for the contents. */
-  #restoreBounded(command: Command<"restore-bounded">, signal: AbortSignal): Promise<RestoreRow[]> {
+  async #restoreBounded(command: Command<"restore-bounded">, signal: AbortSignal): Promise<RestoreRow[]> {
     const place = this.#placeOf(command.vault);
     if ("node" in place) {
       throw new NineError(
@@ -289,7 +289,8 @@ export class NodeVaults {
         "A vault node serves only shared volumes: run lux9 subscribe VOLUME --contents on-demand, and then lux9 volume cache",
       );
     }
-    return this.restores.run({
+    const incidents = new Map<string, string[]>();
+    const rows = await this.restores.run({
       ...command,
       place,
       isCheck: false,
@@ -302,11 +303,12 @@ export class NodeVaults {
           return `${this.host.folder}/links/${name}`;
         },
         finish: async (volume, folder) => {
-          await this.#add({ ...command, do: "add", volume }, folder);
+          incidents.set(volume, (await this.#add({ ...command, do: "add", volume }, folder)).incidents);
           await this.caches.bound({ volume, bytes: command.bytes, place, isRestored: true });
         },
       },
     });
+    return rows.map((row) => ({ ...row, incidents: incidents.get(row.volume) }));
   }
 
   #named({ volume, vault }: Command<"rm" | "forget">, withRemoved: boolean): Backup[] {

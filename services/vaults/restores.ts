@@ -23,6 +23,8 @@ export interface RestoreRow {
   /** The mount points of a restored volume. */
   readonly at?: readonly string[];
   readonly problems: readonly string[];
+  /** Warnings from adding the vault, which a restore with a bound does too. */
+  readonly incidents?: readonly string[];
 }
 
 export interface RestoreRequest {

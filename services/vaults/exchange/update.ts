@@ -125,7 +125,8 @@ class Update implements AsyncDisposable {
     const isRekeyed = paper !== head.paper ||
       digest !== readersDigest(head.readers) && digest !== this.#memory.readers;
     this.#isHeadDue ||= isRekeyed;
-    const vault = this.#vault = new OpenVault(this.#objects, { ...head, paper, readers }, {
+    const isShared = job.members && true;
+    const vault = this.#vault = new OpenVault(this.#objects, { ...head, paper, readers, isShared }, {
       ...{ secret: job.secrets[0], key: this.#keys[0] },
       onCommit: (head, headName) => {
         this.#isHeadDue = false;
@@ -265,8 +266,8 @@ class Update implements AsyncDisposable {
         job.paperKey
           ? "This paper key does not open the vault"
           : job.members
-          ? "The vault is not sealed for this node yet: a node that can open it must come online, or add it with --key"
-          : "The vault is not sealed for this node: add it with --key, which asks for the paper key",
+          ? "The vault is not sealed for this node yet: run lux9 vault sync on a node that uses it, or add it with --key"
+          : "The vault is not sealed for this node: add it with --key, which asks for the paper key. If a mesh still uses it, join that and subscribe instead",
       );
     }
     if (opened === undefined) {
@@ -289,6 +290,13 @@ class Update implements AsyncDisposable {
     if (old !== undefined) await host.notice(old);
     this.#isHeadDue = isDamaged || old !== undefined;
     if (name !== this.#memory.headName && !this.#trusts(head, by)) return await this.#withoutTrust(head, by);
+    // No refusal, since the mesh may be lost, and this node cannot know that.
+    if (head.isShared && !job.members && job.paperKey && !this.#keys.includes(by)) {
+      await host.notice(
+        "A mesh stored this volume. If its nodes still use the vault, they will drop this node's changes from it: " +
+          "then use lux9 join and lux9 subscribe instead",
+      );
+    }
     // An old head may be sealed for a paper key, or a reader, that has been replaced since.
     if (old !== undefined) {
       // The log brings the later changes again, but only a checkpoint brings the snapshots.

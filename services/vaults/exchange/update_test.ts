@@ -287,3 +287,20 @@ Deno.test("a rebuild that is interrupted after one of its heads is taken up by t
   await alpha.update();
   assert.deepEqual((await world.restore()).problems, []);
 });
+
+Deno.test("a home outside the mesh is warned that members will drop its changes", async () => {
+  await using world = new World();
+  const alpha = await world.copy();
+  const members = { readers: [alpha.key], writers: [alpha.key] };
+  await alpha.write("kept", "kept");
+  await alpha.update({ members });
+  const outsider = await second(world);
+  assert.match(outsider.notices.join(), /drop this node's changes.*lux9 subscribe/);
+  await alpha.update({ members });
+  await assert.rejects(outsider.update(), /not sealed for this node.*mesh/);
+
+  // The mesh is lost now, and the vault becomes an ordinary one.
+  await outsider.update({ paperKey: world.paperKey });
+  assert.equal(outsider.notices.length, 2);
+  assert.deepEqual((await second(world)).notices, []);
+});

@@ -67,6 +67,8 @@ export const HEAD_SCHEMA = z.object({
   damaged: z.array(hex(16)).optional(),
   /** The keys of `lineage` whose nodes read format 2. An earlier release drops this field. */
   upgraded: z.array(KEY).optional(),
+  /** Its writer shares the volume in a mesh, and so trusts only heads of members. An earlier release drops this field. */
+  isShared: z.boolean().optional(),
 });
 
 /** The root of a volume in a vault. It has the keys of all objects, and each change replaces it. */
