@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { dirname } from "node:path";
 import type { Duplex } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
@@ -16,6 +17,7 @@ import { VaultServer } from "./serve_vault.ts";
 import { type VaultRow, withGaps } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { Caches } from "./cache/caches.ts";
+import { checkNotSynced } from "./check_not_synced.ts";
 import { COMMAND, type Command, type VaultArgument } from "./commands.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
@@ -400,6 +402,10 @@ export class NodeVaults {
     const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
     const file = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
     await this.#checkNoTwin(file, vault.name);
+    if ("path" in place) {
+      const folders = await this.host.foldersOf(volume);
+      await checkNotSynced(`${place.path}/${file.folder}`, folders, dirname(this.host.folder));
+    }
     return file;
   }
 

@@ -110,3 +110,20 @@ Deno.test("damage that a restore finds is reported, and repaired by the next upd
   assert.equal((await lux9("vault", "sync", "--home", node.home)).code, 0);
   assert.match((await lux9("vault", "check", ...key, "--home", node.home)).out, /can be restored/);
 });
+
+Deno.test("a vault inside a synced folder of its volume is refused, unless it is ignored", async () => {
+  await using node = await startNode();
+  const photos = Deno.makeTempDirSync({ prefix: "lux9-photos-" });
+  try {
+    Deno.writeTextFileSync(`${photos}/.lux9ignore`, "/ignored\n");
+    Deno.symlinkSync(photos, node.usb);
+    await node.on("folder", "add", photos, "/data/photos");
+    for (const vault of [photos, `${node.usb}/new`]) {
+      await node.fails(/would store itself/, "vault", "add", "data", vault, ...node.key);
+    }
+    await node.on("vault", "add", "data", `${photos}/ignored`, ...node.key);
+    await node.on("vault", "rm", "data", `${photos}/ignored`);
+  } finally {
+    rmSync(photos, { recursive: true });
+  }
+});

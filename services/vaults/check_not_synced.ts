@@ -1,0 +1,43 @@
+import { basename, dirname, join, relative } from "node:path";
+import type { FolderFacts } from "../../lib/stages/mod.ts";
+import { isWithin, NineError } from "../../os/mod.ts";
+import { IGNORE_FILE, IgnoreRules } from "../folders/sync/mod.ts";
+
+/** Refuses a vault's folder that a synced folder would send to the volume. Each update would cause a larger one. */
+export async function checkNotSynced(
+  path: string,
+  folders: readonly FolderFacts[],
+  home: string,
+): Promise<void> {
+  const real = await realPath(path);
+  if (isWithin(real, await realPath(home))) return;
+  for (const { folder, direction } of folders) {
+    if (direction === "receive-only") continue;
+    const top = await realPath(folder);
+    if (!isWithin(real, top) || await isLeftOut(top, relative(top, real))) continue;
+    throw new NineError(
+      "EINVAL",
+      `The volume is synced with ${folder}, so a vault in there would store itself until the disk is full: ` +
+        "choose a folder outside it",
+    );
+  }
+}
+
+/** The last names need not exist yet. */
+function realPath(path: string): Promise<string> {
+  return Deno.realPath(path).catch(async () => join(await realPath(dirname(path)), basename(path)));
+}
+
+/** A synced folder sends neither ignored names nor other file systems. */
+async function isLeftOut(top: string, path: string): Promise<boolean> {
+  const deviceOf = (dir: string) => Deno.stat(join(top, dir)).then(({ dev }) => dev, () => undefined);
+  const device = await deviceOf("");
+  let rules: IgnoreRules | undefined;
+  let dir = "";
+  for (const name of path.split("/")) {
+    rules = new IgnoreRules(await Deno.readTextFile(join(top, dir, IGNORE_FILE)).catch(() => ""), dir, rules);
+    dir = join(dir, name);
+    if (rules.ignores(dir, true) || (await deviceOf(dir) ?? device) !== device) return true;
+  }
+  return false;
+}
