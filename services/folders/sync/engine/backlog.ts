@@ -207,7 +207,7 @@ export class Backlog {
       if (item.kind === "deletion" || item.reason === undefined) continue;
       const isHarmless = item.kind === "retry" ? item.isHarmless : item.kind === "unsynced";
       if (list !== (isHarmless ? "unsynced" : "problems")) continue;
-      if (count++ < SHOWN_MAX) first.push({ path, reason: item.reason });
+      if (count++ < SHOWN_MAX) first.push({ path: path || ".", reason: item.reason });
     }
     return { count, first };
   }

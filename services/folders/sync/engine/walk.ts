@@ -35,6 +35,16 @@ interface Directory extends Partial<Descent> {
   readonly rules: IgnoreRules | undefined;
 }
 
+/** The rules behind a symlink are not read, and without them private files would be sent. */
+class LinkedRules extends NineError {
+  constructor() {
+    super(
+      "EINVAL",
+      `${IGNORE_FILE} is a symlink, so its directory is not synced: replace it with a copy of the rules`,
+    );
+  }
+}
+
 /** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
 export async function walk(pass: Pass, marks: Marks): Promise<void> {
   const { disk } = pass.options;
@@ -49,7 +59,8 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
       if (dir.madeIn) made.push(dir);
       await new Visit(pass, dir, waiting, objectsFirst).run();
     } catch (thrown) {
-      if (dir.path === "") throw thrown;
+      // A failed pass would never receive the file that replaces the symlink.
+      if (dir.path === "" && !(thrown instanceof LinkedRules)) throw thrown;
       pass.failed(dir.path, thrown);
     }
   }
@@ -164,7 +175,9 @@ class Visit {
     let isAtRest = false;
     for (const name of names.toSorted()) {
       const path = childOf(this.#dir.path, name);
-      if (disk.stat(path)?.kind !== "file") continue;
+      const kind = disk.stat(path)?.kind;
+      if (kind === "symlink" && name === IGNORE_FILE) throw new LinkedRules();
+      if (kind !== "file") continue;
       using file = disk.open(path);
       if (file.entry.size > BLOCK_BYTES) {
         throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
@@ -189,7 +202,9 @@ class Visit {
     if (!index.stamps(childOf(this.#dir.path, IGNORE_FILE))) return undefined;
     await this.#pass.drainSends();
     const [loaded] = await tree.load(this.#dir.path, [IGNORE_FILE]);
-    return "entry" in loaded && loaded.entry.kind === "file" ? loaded.bytes : undefined;
+    if (!("entry" in loaded)) return undefined;
+    if (loaded.entry.kind === "symlink") throw new LinkedRules();
+    return loaded.entry.kind === "file" ? loaded.bytes : undefined;
   }
 
   async #batch(names: readonly string[]): Promise<void> {
