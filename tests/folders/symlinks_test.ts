@@ -1,7 +1,7 @@
 /** Symlinks at names that a synced folder needs for something else. */
 import assert from "node:assert/strict";
 import { until } from "../slowness.ts";
-import { FolderNode } from "./synced_folder.ts";
+import { FolderNode, numbered } from "./synced_folder.ts";
 
 Deno.test("symlinks in a synced folder", async (t) => {
   await using node = await FolderNode.start();
@@ -24,4 +24,19 @@ Deno.test("symlinks in a synced folder", async (t) => {
       assert.deepEqual(await f.inTree(), { ...shared, [rules]: ".env" });
     });
   }
+
+  await t.step("a directory that is renamed to a symlink's name is no large deletion", async () => {
+    const f = node.folder(numbered(12, "lib/"));
+    Deno.symlinkSync("lib", f.at("current"));
+    await f.add();
+    const g = await node.folder({}, f.path).add();
+    await g.whilePaused(async () => {
+      await f.whilePaused(() => {
+        Deno.removeSync(f.at("current"));
+        Deno.renameSync(f.at("lib"), f.at("current"));
+      });
+      await f.has(numbered(12, "current/"));
+    });
+    await g.has(numbered(12, "current/"));
+  });
 });

@@ -46,17 +46,23 @@ export async function deleted(pass: Pass, name: Name, side: Side): Promise<void>
 }
 
 /** A deletion waits at first, for it may be half of a rename, or part of a large deletion. */
-export async function mayDelete(pass: Pass, { path, base }: Name, side: Side): Promise<boolean> {
+export async function mayDelete(pass: Pass, name: Name, side: Side): Promise<boolean> {
+  const { path, base } = name;
   const { backlog, index, deleting } = pass.options;
   if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return false;
   const due = deleting.get(path);
   if (due && !due.isRoutine) return true;
   const isDirectory = base!.kind === "directory";
   const files = isDirectory ? index.filesBelow(path) : 1;
+  const other = side === "tree" ? "folder" : "tree";
+  const successor = name[other];
+  // Until its new name is free, a renamed directory looks deleted, and the two deletions would be held together.
+  const isInTheWay = !isDirectory && successor?.kind === "directory" &&
+    index.pathsOf(other, successor.id).some((from) => index.get(from)?.kind === "directory");
   // Some programs lock by making an empty directory.
-  const isRoutine =
+  const isRoutine = isInTheWay ||
     (!isDirectory || files === 0) && isLockFile(split(path)[1], isDirectory ? 0 : base!.size) ||
-    await isGitCleanup(pass, path, side === "tree" ? "folder" : "tree");
+    await isGitCleanup(pass, path, other);
   if (due && isRoutine) return true;
   backlog.deleted(path, side, files, isRoutine);
   return false;
