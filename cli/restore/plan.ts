@@ -2,7 +2,7 @@ import { volumeOf } from "../../faces/client/control/mod.ts";
 import { historyOf, versionPath } from "../../faces/client/history/mod.ts";
 import type { FileInfo, Files } from "../../faces/files/mod.ts";
 import { compareEntries, isEqual, isSameVersion } from "../../faces/restore/mod.ts";
-import { ESSENTIAL, splitGitPath, STATE } from "../../lib/git_layout.ts";
+import { ESSENTIAL, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { findMoment } from "../history/moment.ts";
@@ -225,6 +225,8 @@ async function withoutOldGitState(files: Files, past: Past, changes: readonly Ch
   const skipped = new Set<string>();
   for (const change of changes) {
     const git = splitGitPath(past.path + change.below);
+    // git leaves its locks in history when it runs in a mount. One that came back would stop every commit.
+    if (git && SCRATCH.test(git.rest)) continue;
     if (git && isWithin(git.dir, past.path) && STATE.test(git.rest)) {
       const repository = { ...past, path: git.dir, inside: past.inside + git.dir.slice(past.path.length) };
       const moment = await moments.getOrInsertComputed(git.dir, () => lastWholeMoment(files, repository));

@@ -1,7 +1,7 @@
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
-import { PACKABLE, splitGitPath, STATE } from "../../lib/git_layout.ts";
+import { PACKABLE, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { joinPath, unless } from "../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
@@ -68,7 +68,8 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
 /** One commit or gc would push the user's files off the list. */
 function isGitsOwn(path: string): boolean {
   const rest = splitGitPath(path)?.rest;
-  return rest !== undefined && (rest === "index" || STATE.test(rest) || PACKABLE.test(rest));
+  return rest !== undefined &&
+    (rest === "index" || [STATE, PACKABLE, SCRATCH].some((names) => names.test(rest)));
 }
 
 /** A new file changes too: it is empty at first, and a large one is written in parts. */

@@ -36,6 +36,12 @@ export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=
       assert.equal(await branches(), expected);
     });
 
+    await t.step("a lock that git took through a mount stays removed", async () => {
+      const lock = "/data/repo/.git/index.lock";
+      await sh(`echo x | lux9 put - ${lock}; lux9 snapshot create data locked; lux9 rm ${lock}`);
+      assert.doesNotMatch(await sh("lux9 restore; lux9 restore .; lux9 ls /data/repo/.git"), /index\.lock/);
+    });
+
     await t.step("a removed repository gets the refs that it had last", async () => {
       await sh("rm -rf .git; lux9 restore .");
       assert.equal(await branches(), expected);
