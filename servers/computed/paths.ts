@@ -98,8 +98,10 @@ interface Node {
   /** Stable while the target exists. */
   readonly qidPath: number;
   looked: Look;
+  /** The sessions whose last stat of this view gave 0 for an unknown length. */
+  toldEmpty?: WeakSet<object>;
   /** The handles that are open for writing, each with its user's name and connection. */
-  edits?: Map<Edited, { user: string; session: object | undefined }>;
+  edits?: Map<Edited, { user: string; session: object | undefined; flags: number }>;
   /** Of a temporary file: the view that its fids lead to after the save. */
   renamedTo?: Node;
   /** The save that a close has begun. */
@@ -262,6 +264,10 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
         opened && !(opened instanceof OpenDirectory) ? opened.look() : at.computed.look(call),
         (look) => {
           at.looked = look;
+          if (call.session && at.target!.isWritable) {
+            if (!opened && look.version === 0) (at.toldEmpty ??= new WeakSet()).add(call.session);
+            else at.toldEmpty?.delete(call.session);
+          }
           return attrOf(at)(qid(at), from, look);
         },
       );
@@ -279,7 +285,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       path: pathOf(at),
     };
     const edited = await options.edit(place, flags, call);
-    (at.edits ??= new Map()).set(edited, { user: call.user.name, session: call.session });
+    (at.edits ??= new Map()).set(edited, { user: call.user.name, session: call.session, flags });
     return edited;
   }
 
@@ -402,7 +408,10 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     },
     fsync: (at, handle, _dataOnly, call) => editOf(at, handle)?.sync(call).then(() => follow(at, call)),
     read: (_at, opened, offset, into, call) => (opened as Opened).read(offset, into, call),
-    write: (_at, opened, offset, data) => (opened as Pipe | Edited).write(offset, data),
+    write(at, opened, offset, data) {
+      if (offset === 0) refuseBlindAppend(at, opened as Edited);
+      return (opened as Pipe | Edited).write(offset, data);
+    },
     list: (_at, opened, cookie, max, withAttr) =>
       opened instanceof OpenDirectory ? opened.list(cookie, max, withAttr) : [],
     readlink: (at, call) =>
@@ -422,6 +431,17 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     contentsOf: (dir) => then(hasViews(dir), (has) => has ? dir.computed ? "members" : "views" : undefined),
     newNode: (dir, name) => node(dir, name, dir.pipeline, undefined, undefined),
   }) as FileServer<object, unknown>;
+}
+
+/** 9pfuse drops O_APPEND and writes at the length that it was told. That would overwrite the start of the text. */
+function refuseBlindAppend({ name, edits, toldEmpty }: Node, edited: Edited): void {
+  const { session, flags = 0 } = edits?.get(edited) ?? {};
+  if (!session || !toldEmpty?.has(session) || flags & (O.APPEND | O.RDWR)) return;
+  if (edited.look().size === 0) return void toldEmpty.delete(session);
+  throw new NineError(
+    "EBUSY",
+    `The write would overwrite the start of ${name}, whose length was unknown: try again in a second`,
+  );
 }
 
 function attrOf({ target }: Node): typeof computedAttr {
