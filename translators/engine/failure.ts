@@ -22,6 +22,7 @@ const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
   "stack": "ENOMEM",
   "output": "EFBIG",
   "input": "EIO",
+  "disk full": "ENOSPC",
   "engine": "EIO",
 };
 /** How many characters of the guest's standard error a message quotes. */

@@ -137,6 +137,8 @@ export type FailureReason =
   | "output"
   /** A file that the guest was given, or its input, could not be read. */
   | "input"
+  /** No room for the compiled module or the output. */
+  | "disk full"
   /** The engine's own fault. */
   | "engine";
 

@@ -1,4 +1,4 @@
-import { reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import { RunClock, WasiExit, WasiProcess } from "../../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../../wasi/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
@@ -134,7 +134,7 @@ export class Runner {
       else output.discard();
     } catch (thrown) {
       outcome.failure ??= {
-        reason: "engine",
+        reason: errnoOf(thrown) === Errno.ENOSPC ? "disk full" : "engine",
         detail: `The output could not be written: ${reasonOf(thrown)}`,
       };
     }
@@ -181,8 +181,9 @@ export class Runner {
           try {
             output.write(bytes);
           } catch (thrown) {
+            const reason = errnoOf(thrown) === Errno.ENOSPC ? "disk full" : "engine";
             // A guest that ignored an errno would leave a partial result.
-            throw new RunStop("engine", `The output could not be written: ${reasonOf(thrown)}`);
+            throw new RunStop(reason, `The output could not be written: ${reasonOf(thrown)}`);
           }
           return bytes.length;
         },

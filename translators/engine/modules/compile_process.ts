@@ -6,6 +6,7 @@
  */
 import { createHash } from "node:crypto";
 import { c } from "../../../os/libc/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import { compiledHead } from "../protocol/compiled_file.ts";
 import { compileModule, findProblem, newEngine, openLibrary, serializeModule } from "../../wasmtime/mod.ts";
 
@@ -28,7 +29,10 @@ export const COMPILING = "compiling";
 
 export type CompileAnswer =
   | { kind: "compiled"; bytes: number }
-  | { kind: "oversized" | "changed" | "unreadable" | "unwritable" | "invalid" | "no entry"; message: string };
+  | {
+    kind: "oversized" | "changed" | "unreadable" | "unwritable" | "disk full" | "invalid" | "no entry";
+    message: string;
+  };
 
 const RLIMIT_CPU = 0;
 const RLIMIT_DATA = 2;
@@ -79,8 +83,8 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
     file.syncDataSync();
   } catch (error) {
     return {
-      kind: "unwritable",
-      message: `The compiled module cannot be stored: ${(error as Error).message}`,
+      kind: errnoOf(error) === Errno.ENOSPC ? "disk full" : "unwritable",
+      message: `The compiled module cannot be stored: ${reasonOf(error)}`,
     };
   }
   return { kind: "compiled", bytes: code.length };

@@ -24,6 +24,6 @@ engineTest({
       input: bytes,
       encoding: "utf8",
     });
-    assert.match(stdout, /"unwritable".*No space left/);
+    assert.match(stdout, /"disk full".*No space left/);
   },
 });

@@ -141,6 +141,7 @@ const REASONS: Readonly<Record<Exclude<CompileAnswer["kind"], "compiled">, Failu
   "changed": "input",
   "unreadable": "input",
   "unwritable": "engine",
+  "disk full": "disk full",
   "invalid": "invalid module",
   "no entry": "link",
 };

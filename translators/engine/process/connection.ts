@@ -14,7 +14,7 @@ interface Current {
   spool?: Deno.FsFile;
   spooledBytes: number;
   /** Why the spool could not be written. */
-  spoolFailure?: string;
+  spoolFailure?: NonNullable<Outcome["failure"]>;
   /** A guest makes one call at a time. */
   isCalling: boolean;
 }
@@ -124,7 +124,8 @@ export class Connection {
       const spool = current.spool ??= openSpool(output.spool);
       for (let at = 0; at < bytes.length;) at += await spool.write(bytes.subarray(at));
     } catch (thrown) {
-      current.spoolFailure = `The output could not be written: ${reasonOf(thrown)}`;
+      const reason = errnoOf(thrown) === Errno.ENOSPC ? "disk full" : "engine";
+      current.spoolFailure = { reason, detail: `The output could not be written: ${reasonOf(thrown)}` };
       this.stop(run);
     }
   }
@@ -145,9 +146,7 @@ export class Connection {
     spool?.close();
     if (hasOutput && spoolFailure === undefined) return spool ? { ...rest, length } : { ...rest, bytes };
     if (spool) removeQuietly(output.spool);
-    return spoolFailure === undefined
-      ? rest
-      : { ...rest, failure: { reason: "engine", detail: spoolFailure } };
+    return spoolFailure === undefined ? rest : { ...rest, failure: spoolFailure };
   }
 }
 
