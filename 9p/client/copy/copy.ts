@@ -437,7 +437,13 @@ class Copy {
     const path = besidePath(to);
     try {
       await make(path);
-      await side.rename(path, to, this.options.signal);
+      await side.rename(path, to, this.options.signal).catch((thrown: unknown) => {
+        if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
+        throw new NineError(
+          "EXDEV",
+          `${shown(to)} is on another server than its folder's new files, as in a union: remove it first`,
+        );
+      });
     } catch (thrown) {
       await this.#discard(path, thrown);
     }

@@ -1,7 +1,7 @@
 /** What is copied or moved onto itself or into itself, by whatever names. */
 import assert from "node:assert/strict";
 import { folders, withoutIdentities } from "./_folders.ts";
-import { errnoName, errnoOf } from "../../../os/mod.ts";
+import { errnoName, errnoOf, NineError } from "../../../os/mod.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";
 import { moveTree } from "./move.ts";
@@ -119,4 +119,13 @@ Deno.test("a tree that is mounted in itself is copied once", async () => {
   const failed: string[] = [];
   const result = await copyTree(f.at("/top"), f.at("/mem/copy"), { onError: (path) => failed.push(path) });
   assert.deepEqual([failed, result.files, result.directories], [["/top/sub/again"], 1, 2]);
+});
+
+Deno.test("a move onto a file that no rename can replace names that file, and keeps both", async () => {
+  await using f = await folders();
+  await Deno.writeTextFile(`${f.folder}/new`, "new");
+  await Deno.writeTextFile(`${f.folder}/sub/old`, "old");
+  const side = { ...f.side, rename: () => Promise.reject(new NineError("EXDEV", "Cross-device link")) };
+  await assert.rejects(moveTree(f.at("/top/new"), { side, path: "/sub/old" }), /sub\/old.*remove it first/);
+  assert.deepEqual([f.text("new"), f.text("sub/old")], ["new", "old"]);
 });
