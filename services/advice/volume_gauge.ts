@@ -6,7 +6,10 @@ import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";
 import type { VolumeHealth } from "./health.ts";
 
-export type GaugedStore = Pick<VolumeStore, "cache" | "index" | "lag" | "report" | "state">;
+export type GaugedStore = Pick<
+  VolumeStore,
+  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state"
+>;
 type Membership = RunningMesh["kept"];
 
 /** So many conflict files are dated, and the oldest of them are named. */
