@@ -7,4 +7,5 @@ export { type CacheOptions, ResultCache } from "./cache.ts";
 export { Result } from "./result.ts";
 export { sealOf } from "./result_file.ts";
 export type { Spool } from "./spool.ts";
-export { ABOUT, type About, notesOf } from "./trailer.ts";
+export { fitNotes, notesOf } from "./notes.ts";
+export { ABOUT, type About } from "./trailer.ts";

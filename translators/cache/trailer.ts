@@ -25,16 +25,6 @@ export const ABOUT = z.strictObject({
 /** A result's metadata, stored in its trailer. */
 export type About = z.infer<typeof ABOUT>;
 
-/** JSON may need six bytes for each, and they must fit the trailer. */
-const NOTES_BYTES_MAX = 600;
-
-/** As much of a module's standard error as is kept with its result. */
-export function notesOf(stderr: Uint8Array): string {
-  if (stderr.length === 0) return "";
-  const text = new TextDecoder().decode(stderr.subarray(0, NOTES_BYTES_MAX)).trimEnd();
-  return stderr.length > NOTES_BYTES_MAX ? `${text}…` : text;
-}
-
 export function encodeTrailer(about: About): Uint8Array<ArrayBuffer> {
   const json = new TextEncoder().encode(JSON.stringify(about));
   const bytes = new Uint8Array(json.byteLength + FOOT_BYTES);

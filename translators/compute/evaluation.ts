@@ -1,11 +1,9 @@
-import type { About, Result } from "../cache/mod.ts";
+import { type About, fitNotes, type Result } from "../cache/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { type Input, UNWANTED } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
 import type { SharedRun } from "./runs/shared_run.ts";
-
-const INPUT_NOTES_MAX = 16;
 
 /** One module's part in a result. */
 export interface StageReport {
@@ -58,7 +56,7 @@ export class Evaluation {
   ) {
     this.inputs = inputs.map(reportOf);
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
-    this.#inputNotes = inputs.values().flatMap(({ notes }) => notes ?? []).take(INPUT_NOTES_MAX).toArray();
+    this.#inputNotes = fitNotes([...new Set(inputs.flatMap(({ notes }) => notes ?? []))]);
   }
 
   /** Lines `MODULE: NOTE` from the standard error of the modules that have ended, those of computed inputs first. */
