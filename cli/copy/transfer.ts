@@ -86,7 +86,8 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       onChanged: (path) =>
         warn(`${visible(path)} changed while it was read, so the copy may mix versions: copy it again`),
       onError(path, thrown) {
-        common.onError?.(path, thrown);
+        // The standard input has no name of its own.
+        common.onError?.(path === INPUT_PATH ? target.path : path, thrown);
         options.onFailure?.(thrown, path);
       },
       // As cp(1) does, a single file keeps only its mode. A folder is copied with its times too.
@@ -162,7 +163,7 @@ export async function shown(
       onProgress: ({ files, bytes }, path) =>
         progress.tell(`${files} files, ${pace.text(bytes, bytesAll?.())}, ${visible(path)}`),
       onError(path, thrown) {
-        warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`);
+        warn(`${visible(path)}: ${reasonOf(thrown)}`);
         adviseIfFull(thrown, local);
       },
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
