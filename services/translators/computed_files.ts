@@ -116,6 +116,10 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       isBeyond,
       peers: await options.peers(() => mesh),
       outputOf,
+      targetOf(node) {
+        const inPaths = options.inPaths(node);
+        return inPaths && pathTarget(inPaths);
+      },
       holderOf: options.holderOf,
       checkInput,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),

@@ -39,6 +39,8 @@ export interface ComputingOptions {
   readonly isBeyond: (path: string) => boolean;
   readonly peers: Peers;
   readonly outputOf: (node: object) => Output | undefined;
+  /** The file or folder that a node stands for, if it is below `/x`. */
+  readonly targetOf: (node: object) => object | undefined;
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
   /** Throws EACCES where the caller may not use a computed file as an input. */
@@ -91,6 +93,7 @@ export class Computing {
       peers,
       isOverQuota: (user) => terms?.refusal(user) !== undefined,
       outputOf,
+      targetOf: options.targetOf,
       checkInput,
       outputName,
       inputPath,

@@ -207,6 +207,36 @@ Deno.test({ name: "tree translators", ignore: reason !== undefined }, async ({ s
     await owner.setattr("/data/site.zip", { mode: 0o644 });
   });
 
+  await step(
+    "a glob below /x finds the files of the mirrored folder, for a user who may list it",
+    async () => {
+      await owner.mkdir("/data/w", 0o755);
+      await owner.mkdir("/data/w/sub", 0o755);
+      for (const name of ["a", "b", "sub/c"]) {
+        await owner.writeFile(`/data/w/${name}.zip`, zip({ s: `${name}\n` }), 0o644);
+      }
+      await owner.writeFile("/data/w/plain.txt", "p\n", 0o644);
+      await owner.writeFile("/data/w/each.fn", "each: /x/zip/data/w/*.zip/s\npipe: sort\n", 0o644);
+      deepStrictEqual(await names(owner, "/data/w/each"), ["a.zip", "b.zip"]);
+      strictEqual(await read("/data/w/each/b.zip/s"), "b\n");
+      for (
+        const [from, expected] of [
+          ["/x/zip/data/w/**/*.zip/s", "a\nb\nsub/c\n"],
+          ["/x/sort/data/w/*.txt", "p\n"],
+          ["/x/sort/x/zip/data/w/*.zip/*", "a\nb\n"],
+          ["/x/zip/data/w/*.zip/s", "a\nb\n"],
+        ]
+      ) {
+        await owner.writeFile("/data/globbed.fn", `from: ${from}\npipe: sort\n`, 0o644);
+        strictEqual(await read("/data/globbed"), expected, from);
+      }
+      const ann = await node.as("ann");
+      strictEqual(await outcome(text(ann, "/data/globbed")), "ok");
+      await owner.setattr("/data/w", { mode: 0o711 });
+      strictEqual(await outcome(text(ann, "/data/globbed")), "EACCES");
+    },
+  );
+
   await step("a rule for a member holds for it, also as an input", async () => {
     const ann = await node.as("ann");
     await node.rule({ deny: "read", who: "ann", path: ["/data/site/secret", "/data/site.zip/secret"] });

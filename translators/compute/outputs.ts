@@ -44,6 +44,8 @@ export interface OutputsOptions {
   readonly isOverQuota?: (user: string) => boolean;
   /** The computed file that a node of the tree is, if it is one. */
   readonly outputOf: (node: object) => Output | undefined;
+  /** The file or folder that a node stands for, if it is below `/x`. */
+  readonly targetOf?: (node: object) => object | undefined;
   /** Throws EACCES where the caller may not use a computed file as an input. `files` never sees it opened. */
   readonly checkInput?: (node: object, call: Call) => void;
   /** The name of what a recipe of that name makes. */

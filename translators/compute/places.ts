@@ -18,6 +18,8 @@ export interface Search {
   /** Whether recipes do not reach a path. */
   readonly isBeyond: (path: string) => boolean;
   readonly isComputed: (node: object) => boolean;
+  /** The file or folder that a node below `/x` stands for. Any other node stands for itself. */
+  readonly sourceOf: (node: object) => object;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -189,14 +191,41 @@ async function namesIn(
   wantsDirectories: boolean,
 ): Promise<string[]> {
   const names: string[] = [];
-  for await (const { name, qid: { type } } of entriesIn(search, dir)) {
+  for await (const { name, qid: { type } } of entriesIn(search, dir, (name) => fits(pattern, name))) {
     const mayBe = (type & Qt.SYMLINK) !== 0 || ((type & Qt.DIR) !== 0) === wantsDirectories;
-    if (mayBe && fits(pattern, name)) names.push(name);
+    if (mayBe) names.push(name);
   }
   return await sorted(names, search.breathe);
 }
 
-export async function* entriesIn(search: Search, dir: object): AsyncGenerator<Entry> {
+/** The entries with a wanted name. A folder below `/x` lists nothing, so its names come from the folder that it mirrors. */
+export async function* entriesIn(
+  search: Search,
+  dir: object,
+  isWanted: (name: string) => boolean,
+): AsyncGenerator<Entry> {
+  const { server, call, onLook } = search;
+  const listed = listedFor(search, dir);
+  if (listed !== dir) onLook(folderOf(server, listed));
+  // A tree translator turns a file into a directory, which only a walk shows.
+  const walked = async (entry: Entry): Promise<Entry> => ({
+    ...entry,
+    qid: server.qid(await server.walk(dir, entry.name, call)),
+  });
+  for await (const entry of listing(search, listed)) {
+    if (!isWanted(entry.name)) continue;
+    const found = listed === dir ? entry : await unless(["ENOENT"], walked(entry));
+    if (found) yield found;
+  }
+}
+
+/** The node whose listing has the names in `dir`. */
+function listedFor(search: Search, dir: object): object {
+  const source = search.isComputed(dir) ? dir : search.sourceOf(dir);
+  return source === dir ? dir : listedFor(search, source);
+}
+
+async function* listing(search: Search, dir: object): AsyncGenerator<Entry> {
   const { server, call, breathe } = search;
   if (!server.list) return;
   let looked = 0;
@@ -232,8 +261,9 @@ export async function* entriesIn(search: Search, dir: object): AsyncGenerator<En
 async function addFolders(search: Search, dir: object, found: object[]): Promise<void> {
   if (!(search.server.qid(dir).type & Qt.DIR) || found.includes(dir)) return;
   found.push(dir);
-  search.onLook(folderOf(search.server, dir));
-  for (const name of await namesIn(search, dir, "*", true)) {
+  const listed = listedFor(search, dir);
+  search.onLook(folderOf(search.server, listed));
+  for (const name of await namesIn(search, listed, "*", true)) {
     if (found.length > FILES_MAX) return;
     const below = await unless(["ENOENT"], subfolder(search, dir, name));
     if (below) await addFolders(search, below, found);
@@ -244,7 +274,10 @@ async function addFolders(search: Search, dir: object, found: object[]): Promise
 export async function subfolder(search: Search, dir: object, name: string): Promise<object | undefined> {
   const { server, call, isComputed, isBeyond } = search;
   const node = await server.walk(dir, name, call);
-  if (!(server.qid(node).type & Qt.DIR) || isComputed(node) && !isComputed(dir)) return undefined;
+  if (!(server.qid(node).type & Qt.DIR)) return undefined;
+  const source = listedFor(search, search.sourceOf(node));
+  const isOutput = (server.qid(source).type & Qt.DIR) !== 0 && isComputed(source);
+  if (isOutput && !isComputed(listedFor(search, dir))) return undefined;
   const path = pathOf(server, node);
   return isBeyond(path) || path.length > PATH_CHARS_MAX ? undefined : node;
 }

@@ -69,13 +69,14 @@ export class RecipeFile {
 
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor({ path, stages }: ReadRecipe, { call, asking }: Request): { search: Search; depends: string[] } {
-    const { files, root, isBeyond, outputOf } = this.outputs.options;
+    const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
     const depends = ownDependencies(path, stages);
     const search: Search = {
       server: files,
       root: root(),
       isBeyond,
       isComputed: (node) => outputOf(node) !== undefined,
+      sourceOf: (node) => targetOf?.(node) ?? node,
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),

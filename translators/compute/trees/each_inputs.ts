@@ -57,7 +57,9 @@ export class EachInputs {
   async *list(dir: object, names: readonly string[]): AsyncGenerator<{ name: string; isDirectory: boolean }> {
     const { search, pattern } = this;
     search.onLook(folderOf(search.server, dir));
-    for await (const { name, qid: { type } } of entriesIn(search, dir)) {
+    const isWanted = (name: string): boolean =>
+      pattern.matches([...names, name], false) || pattern.matches([...names, name], true);
+    for await (const { name, qid: { type } } of entriesIn(search, dir, isWanted)) {
       const path = [...names, name];
       if (!pattern.matches(path, (type & Qt.DIR) !== 0)) continue;
       if (type & (Qt.DIR | Qt.SYMLINK)) {
