@@ -5,6 +5,7 @@ import { numberWithin, secondsOf } from "../command_line/option_values.ts";
 import { forwardAdvice } from "./forward_advice.ts";
 import { meshStatusOf } from "./order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
+import { withVaultWarnings } from "./with_vault_warnings.ts";
 import { momentText } from "../text/field_text.ts";
 import { note, plural, print, printJson } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
@@ -61,7 +62,10 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(where, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);
-    const line = await createInvitation(tree, inviter, { role, until, uses, replace });
+    const line = await withVaultWarnings(
+      tree,
+      () => createInvitation(tree, inviter, { role, until, uses, replace }),
+    );
     if (forward !== undefined) {
       note(
         `No node has a public address. To join from another network, ${forwardAdvice(forward)}${

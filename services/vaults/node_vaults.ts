@@ -8,6 +8,7 @@ import type { Key } from "../../mesh/member/mod.ts";
 import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { folderGap, type Gap } from "../../lib/stages/mod.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { folderName } from "./store/mod.ts";
 import { Backup } from "./backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
@@ -82,9 +83,11 @@ export class NodeVaults {
     const backups = this.#active.filter(({ file }) => shareOf(mesh, file.volume)?.holders.has(member));
     await Promise.all(backups.map(async (backup) => {
       if (await within(CATCH_UP_MS, backup.send().then(() => true, () => false))) return;
-      const text = `The vault could not be read in time, so changes that ${
-        mesh!.nameOf(member)
-      } left only there may not count`;
+      const words = [backup.file.volume, backup.name].map(shellWord).join(" ");
+      const text = `The vault could not be read. Once ${mesh!.nameOf(member)} may not write, ` +
+        "the next update deletes the changes that it left only there. " +
+        `To keep them, run lux9 vault rm ${words} now on each node that uses the vault, ` +
+        `and lux9 vault restore ${words} --as rescued when it can be read`;
       this.host.onTrouble(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
     }));
   }

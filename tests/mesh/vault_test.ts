@@ -149,13 +149,37 @@ interopTest(
 
 interopTest("a lost node's changes in a vault outlast its removal", await networkMissing(), async () => {
   await using lab = await Lab.start(["alpha", "beta"]);
+  const [alpha] = lab.nodes;
+  const { disk, carried } = await loseBeta(lab);
+  await Deno.rename(carried, disk);
+  await alpha.run("mesh", "revoke", "beta");
+  await alpha.try("vault", "sync");
+  assert.equal(await read(alpha, "data", "photo"), "the last one");
+});
+
+interopTest("a lost node's changes in an unread vault can be rescued", await networkMissing(), async () => {
+  await using lab = await Lab.start(["alpha", "beta"]);
+  const [alpha] = lab.nodes;
+  const { disk, carried, key } = await loseBeta(lab);
+  const { code, err } = await alpha.try("mesh", "revoke", "beta");
+  assert.equal(code, 0);
+  assert.match(err, /could not be read.*vault rm data .*vault restore data .* --as rescued/);
+  await alpha.run("vault", "rm", "data", disk);
+  await Deno.rename(carried, disk);
+  await alpha.run("vault", "restore", "data", disk, "--as", "rescued", "--key", key);
+  assert.equal(await read(alpha, "vol", "rescued", "photo"), "the last one");
+});
+
+/** Leaves beta's last photo only in the vault at `carried`, which alpha expects at `disk`. */
+async function loseBeta(lab: Lab): Promise<{ disk: string; carried: string; key: string }> {
   const [alpha, beta] = lab.nodes;
   const [disk, carried, photo] = ["disk", "carried", "photo"].map((name) => `${lab.network.folder}/${name}`);
   await alpha.run("mesh", "init", "lab", "--name", "alpha");
   await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
   await alpha.run("share", "data");
   await lab.subscribe(beta);
-  await alpha.run("vault", "add", "data", disk, "--json");
+  const key = `${lab.network.folder}/paper-key`;
+  await Deno.writeTextFile(key, /AGE-SECRET-KEY-\w+/.exec(await alpha.run("vault", "add", "data", disk))![0]);
   await alpha.stop();
   await Deno.rename(disk, carried);
   await Deno.writeTextFile(photo, "the last one");
@@ -164,8 +188,5 @@ interopTest("a lost node's changes in a vault outlast its removal", await networ
   await beta.stop();
   await alpha.start();
   await until("alpha misses the disk", async () => /"away"/.test(await read(alpha, "vaults.json") ?? ""));
-  await Deno.rename(carried, disk);
-  await alpha.run("mesh", "revoke", "beta");
-  await alpha.try("vault", "sync");
-  assert.equal(await read(alpha, "data", "photo"), "the last one");
-});
+  return { disk, carried, key };
+}

@@ -1,6 +1,7 @@
 import type { Command } from "../../command_line/command.ts";
 import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
+import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { plural, print, visible, warn } from "../../output.ts";
 import { momentText } from "../../text/field_text.ts";
@@ -40,7 +41,7 @@ async function revoke(node: string, { recovery, ...where }: Options): Promise<vo
   }
   const words = await recoveryWords(recovery);
   const status = await withMesh(where, async (tree) => {
-    await orderMesh(tree, ["revoke", node, ...words]);
+    await withVaultWarnings(tree, () => orderMesh(tree, ["revoke", node, ...words]));
     // The removal holds, so a node that cannot answer must not fail the command.
     return await meshStatusOf(tree).catch(() => undefined);
   });

@@ -2,6 +2,7 @@ import { Argument } from "commander";
 import type { Command } from "../../command_line/command.ts";
 import { orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
+import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
@@ -29,6 +30,9 @@ Examples:
 
 async function role(node: string, role: string, { recovery, ...where }: Options): Promise<void> {
   const words = await recoveryWords(recovery);
-  await withMesh(where, (tree) => orderMesh(tree, ["role", node, role, ...words]));
+  await withMesh(
+    where,
+    (tree) => withVaultWarnings(tree, () => orderMesh(tree, ["role", node, role, ...words])),
+  );
   print(`${visible(node)} is ${role} now`);
 }

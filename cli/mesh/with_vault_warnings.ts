@@ -1,0 +1,20 @@
+import type { Tree } from "../../9p/mod.ts";
+import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
+import { visible, warn } from "../output.ts";
+
+/**
+ * Runs a command that may end a node's right to write, and prints the failures of vaults meanwhile.
+ * A vault that cannot be read must not prevent a removal, but may have the only copy of that node's changes.
+ */
+export async function withVaultWarnings<Result>(tree: Tree, command: () => Promise<Result>): Promise<Result> {
+  const known = new Set((await vaultErrors(tree)).map(({ time }) => time));
+  const result = await command();
+  for (const { time, reason } of await vaultErrors(tree)) {
+    if (!known.has(time)) warn(visible(reason));
+  }
+  return result;
+}
+
+async function vaultErrors(tree: Tree): Promise<LoggedError[]> {
+  return (await readErrors(tree).catch(() => [])).filter(({ request }) => request === "vault");
+}
