@@ -22,6 +22,10 @@ import { folderIn } from "./edits.ts";
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
   readonly configuration: Configuration;
+  /** Filled in by the service of vaults, which starts later. */
+  readonly vaults: {
+    checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
+  };
   /** Waits for the changes that the connected copies of a volume have. */
   catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
   onTrouble(folder: string, path: string, trouble: string): void;
@@ -86,6 +90,17 @@ export class NodeFolders {
         `${folder} overlaps ${other}, which is synced already: a file can be in one folder only`,
       );
     }
+  }
+
+  /** Refuses a folder around a vault of its volume. One that sends already passes, so that it blocks no other edit. */
+  async checkNoVault(
+    { folder, path, direction = "both" }: FolderEntry,
+    declared: readonly FolderEntry[],
+  ): Promise<void> {
+    const before = declared.find((entry) => entry.folder === folder && entry.path === path);
+    if (before && before.direction !== "receive-only") return;
+    const volume = await volumeAt(this.#options, path);
+    if (volume !== undefined) await this.#options.vaults.checkFolder?.(volume, { folder, direction });
   }
 
   /** Starts, stops and restarts the folders of lux9.yaml that differ. */

@@ -1,5 +1,6 @@
 import type { Call } from "../../9p/mod.ts";
 import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
+import type { NodeFoldersOptions } from "./node_folders.ts";
 import { exists } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";
@@ -31,9 +32,10 @@ export const folders = declareService({
     const { home, namespace, call, configuration, owned } = node;
     let declared: readonly FolderEntry[] = [];
     let isStopped = false;
+    const vaults: NodeFoldersOptions["vaults"] = {};
     const all = new AtFirstUse(async () =>
       new (await load()).NodeFolders({
-        ...{ home, namespace, call, configuration, catchUp, volumes: needs.volumes.volumes },
+        ...{ home, namespace, call, configuration, catchUp, vaults, volumes: needs.volumes.volumes },
         mergeGlobs: () => node.config.merge,
         onTrouble: (folder, path, reason) =>
           needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
@@ -76,6 +78,7 @@ export const folders = declareService({
     needs.mesh.folders.facts = facts;
     return {
       facts,
+      vaults,
       /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
       async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
         await starting;
@@ -112,6 +115,7 @@ export const folders = declareService({
         for (const [i, { folder }] of entries.entries()) {
           try {
             (await all.get()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
+            await (await all.get()).checkNoVault(entries[i], declared);
           } catch (thrown) {
             throw refusal(next, ["folders", i], thrown);
           }

@@ -6,7 +6,7 @@ import { IGNORE_FILE, IgnoreRules } from "../folders/sync/mod.ts";
 /** Refuses a vault's folder that a synced folder would send to the volume. Each update would cause a larger one. */
 export async function checkNotSynced(
   path: string,
-  folders: readonly FolderFacts[],
+  folders: readonly Pick<FolderFacts, "folder" | "direction">[],
   home: string,
 ): Promise<void> {
   const real = await realPath(path);
@@ -17,8 +17,10 @@ export async function checkNotSynced(
     if (!isWithin(real, top) || await isLeftOut(top, relative(top, real))) continue;
     throw new NineError(
       "EINVAL",
-      `The volume is synced with ${folder}, so a vault in there would store itself until the disk is full: ` +
-        "choose a folder outside it",
+      `With ${folder} synced, the volume's vault ${
+        dirname(path)
+      } would store itself until the disk is full: ` +
+        `keep the vault outside that folder, or name it in ${IGNORE_FILE}`,
     );
   }
 }

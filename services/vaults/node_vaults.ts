@@ -7,7 +7,7 @@ import { Serial } from "../../lib/async/serial.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
-import { folderGap, type Gap } from "../../lib/stages/mod.ts";
+import { type FolderFacts, folderGap, type Gap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { folderName } from "./store/mod.ts";
 import { Backup } from "./backup.ts";
@@ -90,6 +90,14 @@ export class NodeVaults {
         `and lux9 vault restore ${words} --as rescued when it can be read`;
       this.host.onTrouble(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
     }));
+  }
+
+  /** Refuses a folder that would send one of the volume's vaults to the volume. */
+  async checkFolder(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void> {
+    for (const { file } of this.#active) {
+      if (file.volume !== volume || !("path" in file.place)) continue;
+      await checkNotSynced(`${file.place.path}/${file.folder}`, [folder], dirname(this.host.folder));
+    }
   }
 
   serve(key: Key, duplex: Duplex): void {

@@ -71,6 +71,8 @@ export const vaults = declareService({
     needs.mesh.vaults.firstCopy = async (...args) =>
       hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
     needs.mesh.vaults.catchUpWith = async (member) => await (await loaded.settled())?.catchUpWith(member);
+    needs.folders.vaults.checkFolder = async (...args) =>
+      await (await loaded.settled())?.checkFolder(...args);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
 
     volumes.vaults = {

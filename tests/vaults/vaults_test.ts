@@ -127,3 +127,17 @@ Deno.test("a vault inside a synced folder of its volume is refused, unless it is
     rmSync(photos, { recursive: true });
   }
 });
+
+Deno.test("a synced folder around a vault of its volume is refused, unless it ignores the vault", async () => {
+  await using node = await startNode();
+  const photos = Deno.makeTempDirSync({ prefix: "lux9-photos-" });
+  try {
+    await node.on("vault", "add", "data", `${photos}/backup`, ...node.key);
+    await node.fails(/would store itself/, "folder", "add", photos, "/data/photos");
+    Deno.writeTextFileSync(`${photos}/.lux9ignore`, "/backup\n");
+    await node.on("folder", "add", photos, "/data/photos");
+    await node.on("vault", "rm", "data", `${photos}/backup`);
+  } finally {
+    rmSync(photos, { recursive: true });
+  }
+});
