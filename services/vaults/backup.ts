@@ -385,7 +385,12 @@ export class Backup {
           if (memory.isFreeing) await this.#evicting.idle;
           else if (store.cache.isDue) this.onStored();
         },
-        notice: (text) => (incidents.push(text), this.#notice(text)),
+        notice: (text) => {
+          // A notice that continues the last one, as with its repair, replaces it.
+          if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
+          incidents.push(text);
+          return this.#notice(text);
+        },
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
       }).finally(() => request === undefined && this.#rest(beganMs));
       const lacking = this.file.memory.head?.lacking.length ?? 0;

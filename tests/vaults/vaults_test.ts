@@ -141,3 +141,15 @@ Deno.test("a synced folder around a vault of its volume is refused, unless it ig
     rmSync(photos, { recursive: true });
   }
 });
+
+Deno.test("sync says that it has repaired a missing object", async () => {
+  await using node = await startNode();
+  await node.client.writeFile("/data/photo", randomBytes(2_000_000));
+  await node.on("vault", "add", "data", node.usb, ...node.key);
+  for (const name of readdirSync(node.usb, { recursive: true })) {
+    if (Deno.statSync(`${node.usb}/${name}`).size > 1e6) Deno.removeSync(`${node.usb}/${name}`);
+  }
+  const { err } = await lux9("vault", "sync", "--home", node.home);
+  assert.match(err.trim(), /^.*1 object is missing\. That is repaired now$/);
+  assert.match(await node.on("vault", "check", ...node.key), /can be restored/);
+});

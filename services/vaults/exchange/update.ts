@@ -193,6 +193,9 @@ class Update implements AsyncDisposable {
         replica,
         ...!volume.isWhole && { pass },
       });
+      if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
+        await this.host.notice(`${damage}. That is repaired now`);
+      }
       return await this.#remember({ snapshots: volume.snapshots, hasUnreadable, thinned: volume.thinned });
     }
     // The date belongs to the state, so it stays while the vault lacks changes.
