@@ -1,14 +1,20 @@
+import { normalize } from "node:path";
 import { z } from "zod";
+import { withUserFolder } from "../../node/users/mod.ts";
 import type { FolderStatus } from "./sync/mod.ts";
 
 const ABSOLUTE = z.string().max(4095).regex(/^(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path, without . or .. and without a slash at its end",
 });
 
+const FOLDER = z.string().max(4095).regex(/^~?(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
+  error: "write an absolute path or one that begins with ~/, without . or .. and without a slash at its end",
+}).transform(expandedFolder).pipe(ABSOLUTE);
+
 /** `folders` of lux9.yaml. */
 export const FOLDERS = z.lazy(() =>
   z.array(z.strictObject({
-    folder: ABSOLUTE,
+    folder: FOLDER,
     path: ABSOLUTE,
     direction: z.enum(["both", "receive-only", "send-only"]).optional(),
     paused: z.boolean().optional(),
@@ -19,3 +25,8 @@ export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 
 /** An entry of `/folders.json`. */
 export type FolderRow = FolderStatus & Pick<Required<FolderEntry>, "folder" | "path" | "direction">;
+
+/** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */
+export function expandedFolder(written: string): string {
+  return normalize(withUserFolder(written));
+}

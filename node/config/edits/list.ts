@@ -33,11 +33,12 @@ export class EditedList {
     }
   }
 
-  /** The entries that have this value at a field, ready to be changed. */
-  where(field: string, value: string): YAMLMap[] {
+  /** The entries that have this value at a field, ready to be changed. `expand` gives the value of a written text. */
+  where(field: string, value: string, expand = (written: string): string => written): YAMLMap[] {
     const entries = this.#list.items.filter(isMap).filter((entry) => {
       const found = entry.get(field);
-      return (isAlias(found) ? found.resolve(this.#document)?.toJSON() : found) === value;
+      const written: unknown = isAlias(found) ? found.resolve(this.#document)?.toJSON() : found;
+      return typeof written === "string" && expand(written) === value;
     });
     unshare(this.#document, this.#list, entries);
     return entries;
