@@ -71,11 +71,11 @@ export function defineWithdraw(command: Command): void {
     .addOption(reasonOption())
     .option(...DRY_RUN)
     .details('\nExamples:\n  lux9 registry withdraw weather 1.1.0 --reason "wrong units"')
-    .action((name: string, version: string, options: PublishOptions & { reason: string }) =>
+    .action((name: string, version: string, options: PublishOptions & { reason?: string }) =>
       publishing(REGISTRY, options, async (publisher) => {
-        await withdrawPackage(publisher, name, version, options.reason);
+        const withdrawn = await withdrawPackage(publisher, name, version, options.reason);
         if (options.dryRun) would([`withdraw ${name} ${version}`], options.json);
-        else if (options.json) printJson({ name, version, withdrawn: options.reason });
+        else if (options.json) printJson({ name, version, withdrawn });
         else print(`Withdrew ${name} ${version}`);
       })
     );

@@ -35,11 +35,11 @@ Channels skip it from now on. Nodes that run it keep it: publish a newer release
 
 Examples:
   lux9 release withdraw 0.3.0 --reason "loses locks"`)
-    .action((version: string, options: PublishOptions & { reason: string }) =>
+    .action((version: string, options: PublishOptions & { reason?: string }) =>
       publishing(RELEASES, options, async (publisher) => {
-        await withdrawRelease(publisher, version, options.reason);
+        const withdrawn = await withdrawRelease(publisher, version, options.reason);
         if (options.dryRun) would([`withdraw the release ${version}`], options.json);
-        else if (options.json) printJson({ version, withdrawn: options.reason });
+        else if (options.json) printJson({ version, withdrawn });
         else print(`Withdrew ${version}`);
       })
     );

@@ -56,7 +56,7 @@ export function withPublishOptions(command: Command, { command: word, volume }: 
 }
 
 export function reasonOption(): Option {
-  return new Option("--reason <text>", "shown to those who ask for it").default("no reason was given")
+  return new Option("--reason <text>", "shown to those who ask for it")
     .argParser(
       (text) => {
         if (text.length > 1000) throw new InvalidArgumentError("It has more than 1000 characters.");

@@ -23,7 +23,11 @@ export async function publishRelease(
 }
 
 /** Withdraws a version for every architecture. Throws ENOENT for an unknown one. */
-export async function withdrawRelease(publisher: Publisher, version: string, reason: string): Promise<void> {
+export async function withdrawRelease(
+  publisher: Publisher,
+  version: string,
+  reason?: string,
+): Promise<string> {
   const releases = releasesIn(publisher.targets).filter((one) => one.version === version);
   if (releases.length === 0) {
     throw new NineError(
@@ -31,6 +35,7 @@ export async function withdrawRelease(publisher: Publisher, version: string, rea
       `There is no release ${version}: lux9 release list shows the published ones`,
     );
   }
-  for (const release of releases) publisher.withdraw(releasePath(release), reason);
+  const [signedReason] = releases.map((release) => publisher.withdraw(releasePath(release), reason));
   await publisher.sign();
+  return signedReason;
 }

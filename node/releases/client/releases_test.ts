@@ -36,6 +36,7 @@ Deno.test("a release is installed whole, and the next one takes only its changed
   {
     using publisher = await Publisher.open(repository.options);
     await withdrawRelease(publisher, "0.3.0", "it eats files");
+    assert.equal(await withdrawRelease(publisher, "0.3.0"), "it eats files");
   }
   const later = await repository.open();
   assert.throws(() => later.find("0.3.0"), /withdrawn: it eats files/);

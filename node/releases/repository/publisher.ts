@@ -219,10 +219,12 @@ export class Publisher implements Disposable {
     }
   }
 
-  /** Marks a target, which stays listed so that its version is never used again. */
-  withdraw(path: string, reason: string): void {
+  /** Marks a target, which stays listed so that its version is never used again. Returns the reason: the given one, else an earlier one. */
+  withdraw(path: string, given?: string): string {
     const target = this.targets.get(path)!;
+    const reason = given ?? String(target.custom.withdrawn ?? "no reason was given");
     this.targets.set(path, { ...target, custom: { ...target.custom, withdrawn: reason } });
+    return reason;
   }
 
   isWithdrawn(path: string): boolean {

@@ -63,12 +63,13 @@ export async function withdrawPackage(
   publisher: Publisher,
   name: string,
   version: string,
-  reason: string,
-): Promise<void> {
+  reason?: string,
+): Promise<string> {
   const path = pathOf({ name, version });
   if (!publisher.targets.has(path)) throw new NineError("ENOENT", `${name} ${version} is not published here`);
-  publisher.withdraw(path, reason);
+  const signedReason = publisher.withdraw(path, reason);
   await publisher.sign();
+  return signedReason;
 }
 
 function parsePackage(text: Uint8Array | string, name: string): Package {
