@@ -54,7 +54,8 @@ Examples:
     .action(allow);
 }
 
-async function allow(node: string, path: string | undefined, options: Options): Promise<void> {
+async function allow(node: string, typed: string | undefined, options: Options): Promise<void> {
+  const path = withoutEndSlash(typed);
   const { write, compute, require, net, listen, cpu, dev } = options;
   const grants = grantWords(path, options);
   if (path === undefined && (compute || write && !dev)) {
@@ -120,7 +121,7 @@ Examples:
 }
 
 async function deny(node: string, typed: string | undefined, options: Options): Promise<void> {
-  const path = typed?.replace(/(?<=[^/])\/+$/, "");
+  const path = withoutEndSlash(typed);
   const grants = grantWords(path, options);
   const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
   let noEntry: unknown;
@@ -268,6 +269,11 @@ function grantWords(path: string | undefined, options: Options): string[] {
     throw new Exit("usage", "Give either a path, or some of --net, --listen, --cpu and --dev");
   }
   return words;
+}
+
+/** Completion ends the name of a directory with a slash. */
+function withoutEndSlash(path: string | undefined): string | undefined {
+  return path?.replace(/(?<=[^/])\/+$/, "");
 }
 
 function collect(value: string, earlier: string[] | true | undefined): string[] | true {
