@@ -32,6 +32,7 @@ const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
 );
 const SERVER_START_MS = 30_000;
+const FOLDER_START_MS = 10_000;
 const LOOK_MS = 1000;
 
 export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
@@ -99,7 +100,7 @@ export async function waitingLines(host: string): Promise<string[]> {
 /** A line for each server, folder or other part of the host's node that does not work. */
 export async function troubleLines(host: string): Promise<string[]> {
   const servers = await startedServers(host);
-  const status = await statusOf(host);
+  const status = await settledStatus(host);
   return [
     // The status names a server only from its third crash on.
     ...servers.filter(({ state, trouble }) => !trouble && state !== "running" && state !== "resting")
@@ -119,6 +120,14 @@ export async function versionLines(host: string): Promise<string[]> {
 
 async function statusOf(host: string): Promise<z.output<typeof STATUS>> {
   return STATUS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 cat /status.json`])));
+}
+
+/** A new folder is in trouble until its Worker runs and its subscribed volume has arrived. */
+async function settledStatus(host: string): Promise<z.output<typeof STATUS>> {
+  for (const untilMs = performance.now() + FOLDER_START_MS;; await pause(LOOK_MS)) {
+    const status = await statusOf(host);
+    if (status.folderTrouble === undefined || performance.now() >= untilMs) return status;
+  }
 }
 
 /** Waits for the first start of each server, which `lux9 apply` does not. */
