@@ -135,7 +135,7 @@ export function reasonAt(node: string, thrown: unknown): string {
   switch (errnoOf(thrown)) {
     case Errno.ENOENT:
     case Errno.EACCES:
-      return `${node} does not allow this node that: see lux9 mesh allow --net and the policies, on ${node}`;
+      return `${node} does not allow this node that: see lux9 mesh allowed and the policies, on ${node}`;
     case Errno.EMFILE:
       return `${node} allows this node no more connections`;
     case Errno.ENOTCONN:
