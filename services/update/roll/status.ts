@@ -83,13 +83,15 @@ function rollLine(roll: Progress, nodes: readonly NodeStatus[]): string {
 function nodeState(node: NodeStatus, roll: Progress | undefined): string {
   const { name, version, isAway, trying, trouble, failures, noWayBack, withdrawn } = node;
   const failure = failures.findLast((one) => compareVersions(one.version, version) > 0);
+  const isDue = roll?.state === "running" && roll.remaining.includes(name);
+  const remedy = trying ? "" : isDue ? "; waits" : ": roll a newer release, or roll back";
   return [
     trying && `tries ${trying}`,
     isAway && !trying && "away",
-    withdrawn !== undefined && `${version} was withdrawn (${withdrawn}): roll a newer release, or roll back`,
+    withdrawn !== undefined && `${version} was withdrawn (${withdrawn})${remedy}`,
     trouble && `delayed: ${trouble}`,
     !trying && failure && `${failure.version} failed: ${failure.reason}`,
     roll?.kind === "rollback" && roll.version === version && noWayBack && `cannot go back: ${noWayBack}`,
   ].filter(Boolean).join("; ") ||
-    (roll?.state === "running" && roll.remaining.includes(name) ? "waits" : "ok");
+    (isDue ? "waits" : "ok");
 }

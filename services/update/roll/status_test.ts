@@ -16,3 +16,18 @@ Deno.test("a finished rollback names the nodes that still run the version", () =
     "The rollback from 0.3.0 has ended, but beta cannot go back: roll a newer release",
   );
 });
+
+Deno.test("a node that waits for its turn to leave a withdrawn version is not told to roll back", () => {
+  const node = {
+    name: "beta",
+    version: "0.3.0",
+    channel: "manual",
+    arch: "x86_64",
+    failures: [],
+    isAway: false,
+  };
+  const roll = { kind: "rollback", version: "0.3.0", state: "running", remaining: ["beta"] } as const;
+  const nodes = [{ ...node, withdrawn: "loses locks" }];
+  const lines = statusLines({ ...node, node: "beta", isPaused: false, skipped: [], roll, nodes });
+  assert.match(lines.at(-1)!, /was withdrawn \(loses locks\); waits$/);
+});
