@@ -57,7 +57,9 @@ async function carry(job: RemoteJob, { hasTerminal, readsInput, isBack }: Attend
   );
   let hasDetached = false;
   const send = async () => {
-    const escape = readsInput ? await sendInput(job, isTyped ? new Escapes() : undefined) : undefined;
+    const escape = readsInput
+      ? await sendInput(job, isTyped ? new Escapes() : undefined, left.resolve)
+      : undefined;
     if (escape === "hang up") return left.resolve({ code: FAILED, message: `Hung up job ${job.id}` });
     hasDetached = escape === "detach";
     if (hasDetached) await job.detach().catch(left.reject);
@@ -110,13 +112,25 @@ async function copy(
 }
 
 /** Sends the standard input up to its end or an escape. What comes during one write goes out with the next. */
-async function sendInput(job: RemoteJob, escapes: Escapes | undefined): Promise<string | undefined> {
+async function sendInput(
+  job: RemoteJob,
+  escapes: Escapes | undefined,
+  leave: (outcome: Outcome) => void,
+): Promise<string | undefined> {
   const file = await job.open("stdin", O.WRONLY);
   const buffer = new Uint8Array(INPUT_BYTES);
   let batch: Uint8Array[] | undefined;
   let sent = Promise.resolve();
   let waiting = 0;
-  for (let count; (count = await Deno.stdin.read(buffer).catch(() => null)) !== null;) {
+  const isTerminal = Deno.stdin.isTerminal();
+  const onFailure = (thrown: unknown): null => {
+    // A terminal that was closed and the unreadable input of nohup have no more data.
+    if (isTerminal || errnoOf(thrown) === Errno.EBADF) return null;
+    leave({ code: FAILED, message: `Cannot read the input: ${reasonOf(thrown)}. -n leaves it unread` });
+    // An end of the input would let the job take a part for the whole.
+    throw thrown;
+  };
+  for (let count; (count = await Deno.stdin.read(buffer).catch(onFailure)) !== null;) {
     const { bytes, escape } = escapes?.scan(buffer.subarray(0, count)) ?? { bytes: buffer.slice(0, count) };
     if (escape === "hang up") return escape;
     if (batch === undefined) {
