@@ -17,6 +17,7 @@ import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { applyChanges } from "./apply.ts";
 import { awaitFolders, scanLinks } from "./await_folders.ts";
+import { checkNotIgnored } from "./check_not_ignored.ts";
 import { checkContents, checkDatabases, checkLinkTarget } from "./checks.ts";
 import { type Past, pastOf } from "./past.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
@@ -103,7 +104,11 @@ async function run(given: string | undefined, when: string | undefined, typed: O
     ? await inPlace(files, past, source, when, options)
     : await asCopy(files, past, source, to, options);
   try {
-    if (!options.dryRun) await awaitFolders(tree, report.path, "Only the volume is restored");
+    if (!options.dryRun) {
+      await awaitFolders(tree, report.path, "Only the volume is restored");
+      const restored = report.changes.filter(({ action }) => action !== "remove").map(({ path }) => path);
+      await checkNotIgnored(tree, restored, options);
+    }
   } finally {
     show(report, options);
   }

@@ -42,6 +42,15 @@ export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=
       assert.doesNotMatch(await sh("lux9 restore; lux9 restore .; lux9 ls /data/repo/.git"), /index\.lock/);
     });
 
+    await t.step("a file that the folder ignores is reported, as only the volume gets it", async () => {
+      await sh(`echo one >env; lux9 folder scan .; echo two >env; lux9 folder scan .
+      printf '%s\\n' env 'build/' '*.idx' >.lux9ignore; lux9 restore env --to build; test -f build`);
+      for (const words of ["env --to old.idx", "env"]) {
+        assert.match(await sh(`! lux9 restore ${words} 2>&1`), /Only the volume has .*lux9 get -r/);
+      }
+      assert.equal(await sh("lux9 get -r /data/repo/env env >&2; cat env"), "one\n");
+    });
+
     await t.step("a removed repository gets the refs that it had last", async () => {
       await sh("rm -rf .git; lux9 restore .");
       assert.equal(await branches(), expected);

@@ -1,0 +1,61 @@
+import { namesOf, S, type Tree } from "../../9p/mod.ts";
+import { splitGitPath } from "../../lib/git_layout.ts";
+import { isWithin, joinPath, unless } from "../../os/mod.ts";
+import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../../services/folders/sync/mod.ts";
+import { whereWords } from "../command_line/where_words.ts";
+import { Exit } from "../exit.ts";
+import { type FolderRow, foldersOf } from "../folders/folder_files.ts";
+import { plural, printedWord, visible } from "../output.ts";
+import type { Where } from "../reach.ts";
+
+/** Exits if a synced folder leaves out a restored path. Such a folder is in sync, but the user has not got the file. */
+export async function checkNotIgnored(tree: Tree, paths: readonly string[], where: Where): Promise<void> {
+  for (const row of await unless(["EACCES"], foldersOf(tree)) ?? []) {
+    const known = new Map<string, IgnoreRules>();
+    const ignored: string[] = [];
+    for (const path of paths) {
+      if (isWithin(path, row.path) && await isIgnored(tree, row, path, known)) ignored.push(path);
+    }
+    if (ignored.length === 0) continue;
+    const others = ignored.length > 1 ? ` and ${plural(ignored.length - 1, "other name")}` : "";
+    throw new Exit(
+      "failed",
+      visible(
+        `Only the volume has ${
+          ignored[0]
+        }${others} back, because of a rule in ${IGNORE_FILE} of ${row.folder}. ` +
+          `For a copy: lux9 get -r ${printedWord(ignored[0])} TARGET${whereWords(where)}`,
+      ),
+    );
+  }
+}
+
+/** `known` keeps the rules of each directory that has been read. */
+async function isIgnored(
+  tree: Tree,
+  row: FolderRow,
+  path: string,
+  known: Map<string, IgnoreRules>,
+): Promise<boolean> {
+  let rules: IgnoreRules | undefined;
+  let dir = "";
+  for (const name of namesOf(path.slice(row.path.length))) {
+    const inside = dir === "" ? name : `${dir}/${name}`;
+    if (!known.has(dir)) {
+      const text = await unless(["ENOENT", "EISDIR"], tree.readText(joinPath(row.path, dir, IGNORE_FILE)));
+      known.set(dir, new IgnoreRules(text ?? "", dir, rules));
+    }
+    rules = known.get(dir)!;
+    // Git's history and the journals of a database are synced despite a rule for their names.
+    const isInGit = Boolean(splitGitPath(inside, row.folder)?.rest);
+    const [asFile, asDirectory] = isInGit
+      ? [rules.ignoresByPath(inside, false), rules.ignoresByPath(inside, true)]
+      : [rules.ignores(splitCompanion(inside).database, false), rules.ignores(inside, true)];
+    if (asFile || asDirectory) {
+      const { mode } = await tree.stat(joinPath(row.path, inside), { follow: false });
+      if ((mode & S.IFMT) === S.IFDIR ? asDirectory : asFile) return true;
+    }
+    dir = inside;
+  }
+  return false;
+}
