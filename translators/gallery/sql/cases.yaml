@@ -179,3 +179,13 @@
   with: { query: "select sum(v) s from input", delimiter: semicolon }
   input: "v\n1,5\n2,5\n"
   output: "s\n4.0\n"
+- name: semicolons mean a decimal comma
+  with: { query: "select sum(kg) kg, sum(price) price from input" }
+  input: "kg;price\n1,250;1.200 €\n2,500;30 €\n"
+  output: "kg,price\n3.75,1230\n"
+  message: "1,250 as 1.250"
+- name: a string of JSON with two readings is noted
+  with: { query: "select sum(v) s from input" }
+  input: '[{"v": "1.250"}]'
+  output: "s\n1.25\n"
+  message: "1.250 as 1.250"

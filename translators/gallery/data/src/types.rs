@@ -138,10 +138,13 @@ pub fn types_of(
                 return Type::Text;
             }
         };
-        let mark = given.or(column.mark()).or(usual);
+        // Spreadsheets write semicolons where the comma is the decimal mark. A bare 1.234 may be from a program.
+        let is_localized = delimiter == b';'
+            && column.ambiguous.as_ref().is_some_and(|cell| cell.contains(',') || currency == "€");
+        let mark = given.or(column.mark()).or(usual).or(is_localized.then_some(','));
         let found = Type::Number(mark.unwrap_or('.'), currency);
         let is_unsure = mark == Some(',')
-            || (matches!(delimiter, b';' | b'\t') && mark.is_none())
+            || (delimiter != b',' && mark.is_none())
             || (column.mark().is_none() && has(&','));
         let example = column.ambiguous.as_ref().filter(|_| is_unsure).or(column.written.as_ref());
         if let Some(cell) = example.filter(|_| given.is_none())
