@@ -178,7 +178,12 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
 function revoke(name: string): Promise<boolean> {
   return dialog(
     `Revoke ${visible(name)}?`,
-    h("p", {}, "All nodes drop its connections at once. The files that it already has stay on it."),
+    h(
+      "p",
+      {},
+      "Each node drops its connections on hearing of this. The files that it already has stay on it. " +
+        "Its changes that no other node has are lost: if it used a vault, run lux9 vault sync first.",
+    ),
     {
       async Revoke() {
         await request(apiUrl(`mesh/members/${encodeURIComponent(name)}`), { method: "DELETE" });
