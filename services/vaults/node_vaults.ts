@@ -219,7 +219,15 @@ export class NodeVaults {
 
   async #plan({ volume, vault }: Command<"plan">, signal: AbortSignal): Promise<VaultPlan> {
     const { place, folder } = await this.#fileFor(volume, vault);
-    if ("path" in place) await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
+    if ("path" in place) {
+      if (!await unless(["ENOENT"], Deno.stat(dirname(place.path)))) {
+        throw new NineError(
+          "ENOENT",
+          `There is no folder ${dirname(place.path)}: check its name, or mount its disk`,
+        );
+      }
+      await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
+    }
     const store = await connect(this.host, place, signal);
     try {
       const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];

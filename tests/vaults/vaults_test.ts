@@ -16,6 +16,7 @@ Deno.test("damaged contents fail a vault, and purged ones do not", async () => {
   using pack = Deno.openSync(`${node.home}/volumes/data/packs/000001`, { write: true });
   pack.seekSync(200_000, Deno.SeekMode.Start);
   pack.writeSync(randomBytes(16));
+  await fails(/no folder .*mount its disk/, "vault", "add", "data", `${usb}/typo/vault`, ...key);
   await fails(/damaged on this node.*lux9 volume verify data/, "vault", "add", "data", usb, ...key);
   assert.match(await node.read("/status"), /damaged on this node/);
 
