@@ -192,7 +192,9 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       return then(tree.listxattr!(node, call), (names) => asOwner.attributes(names));
     },
     setxattr(node, name, value, flags, call) {
-      if (call.user.exports) asOwner.checkAttribute(name, "EPERM", call);
+      // cp -p and sed -i set a mode as an access list, and are content with chmod only after EOPNOTSUPP.
+      const refusal = name.startsWith("system.posix_acl_") ? "EOPNOTSUPP" : "EPERM";
+      if (call.user.exports) asOwner.checkAttribute(name, refusal, call);
       return tree.setxattr?.(node, name, value, flags, call);
     },
   };

@@ -139,6 +139,9 @@ Deno.test("with write, another node changes files as the owner does, and its new
   await using file = await beta.walk("/data/made/other");
   await file.setxattr("user.a", new Uint8Array([1]));
   await assert.rejects(file.setxattr("security.capability", new Uint8Array([1])), errno("EPERM"));
+  for (const name of ["system.posix_acl_access", "system.posix_acl_default"]) {
+    await assert.rejects(file.setxattr(name, new Uint8Array(28)), errno("EOPNOTSUPP"));
+  }
   await beta.remove("/data/made/other");
 });
 
