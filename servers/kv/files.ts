@@ -79,12 +79,13 @@ export function kvFiles(
     if (row) attr.uid = row.user;
     else if (node.view !== PRESENT && !file) throw new NineError("ENOENT", "The transaction has ended");
     if (node.kind !== "key") return attr;
-    const key = !file
-      ? keyOf(node, user)
-      : row || node.view === PRESENT
-      ? opens.locate(node, user)
-      : undefined;
-    const size = file?.contents.bytes.length ?? key!.size;
+    const key = row || node.view === PRESENT ? opens.locate(node, user) : undefined;
+    if (!key && !file) {
+      // For fstat of an open file, 9pfuse asks by another fid, which is not open.
+      file = opens.anyOpen(node);
+      attr.nlink = 0;
+    }
+    const size = file?.contents.bytes.length ?? (key ?? keyOf(node, user)).size;
     const timeMs = key?.timeMs ?? store.now();
     attr.mtimeSec = attr.ctimeSec = Math.floor(timeMs / 1000);
     attr.mtimeNsec = attr.ctimeNsec = timeMs % 1000 * 1e6;

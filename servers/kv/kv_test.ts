@@ -66,6 +66,20 @@ Deno.test("kv: keys are files, and each change is a line of the log", async () =
   await assert.rejects(it.put("/log", "x"), { code: "EACCES" });
 });
 
+Deno.test("kv: a removed key has attributes while it is open, also by a fid that is not", async () => {
+  await using it = await rig();
+  await it.put("/keys/a", "old");
+  await using walked = await it.tree.walk("/keys/a");
+  {
+    await using _reader = await it.tree.open("/keys/a");
+    await it.tree.remove("/keys/a");
+    const { size, nlink } = await walked.getattr();
+    assert.deepEqual({ size, nlink }, { size: 3, nlink: 0 });
+    await assert.rejects(it.tree.stat("/keys/a"), { code: "ENOENT" });
+  }
+  await assert.rejects(walked.getattr(), { code: "ENOENT" });
+});
+
 Deno.test("kv: a value changes whole, at close, and appends do not overwrite each other", async () => {
   await using it = await rig();
   await it.put("/keys/a", "old");

@@ -55,6 +55,10 @@ export class OpenFiles {
       [...this.newKeys].find((key) => key.view === view && key.file === file) ?? this.find(view, name, user);
   }
 
+  anyOpen({ view, file }: KeyAddress): OpenFile | undefined {
+    return this.#files.values().find(({ key }) => key?.view === view && key.file === file);
+  }
+
   isNew(key: Key): key is NewKey {
     return this.newKeys.has(key as NewKey);
   }
