@@ -114,10 +114,7 @@ export class OpenView {
     } catch (thrown) {
       // The close will try again.
       if (call.signal.aborted && !isLast) throw thrown;
-      const kept = await saving.keep(draft).then(
-        (path) => `your text is in ${path}`,
-        (failure) => `your text could not be kept: ${reasonOf(failure)}`,
-      );
+      const kept = await this.#keep();
       const reason = reasonOf(thrown).replace(/(?<![.\s])[.\s]+$/, "");
       this.#refusal = new NineError(
         errnoOf(thrown),
@@ -126,5 +123,14 @@ export class OpenView {
     }
     this.#savedChanges = changes;
     return true;
+  }
+
+  /** Says how much of the text was kept, since its writer may discard the only other copy. */
+  async #keep(): Promise<string> {
+    if (this.#gap && this.draft.size === 0) return "your text could not be kept";
+    return await this.saving.keep(this.draft).then(
+      (path) => `${this.#gap ? "only a part of " : ""}your text is in ${path}`,
+      (failure) => `your text could not be kept: ${reasonOf(failure)}`,
+    );
   }
 }
