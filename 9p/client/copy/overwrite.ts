@@ -53,9 +53,9 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
     // Interrupting is the usual way to end an endless stream.
     if (signal?.aborted && !isGuarded) throw thrown;
     const isBack = saved && await putBack(file, old, saved).then(() => true, () => false);
-    if (isBack || !hasContents || signal?.aborted) throw thrown;
+    if (isBack || !hasContents || old.isView || signal?.aborted) throw thrown;
     // A server that refuses a write for another reason may have kept the old contents.
-    if (!NO_ROOM.has(errnoOf(thrown)) && (errnoOf(thrown) !== Errno.EIO || old.isView)) throw thrown;
+    if (!NO_ROOM.has(errnoOf(thrown)) && errnoOf(thrown) !== Errno.EIO) throw thrown;
     const hasHistory = await side.freeBesideHistory?.(path, signal).catch(() => undefined) !== undefined;
     const lost = `${JSON.stringify(path)} is cut short${
       hasHistory ? ", and its history has the old contents" : ""
