@@ -43,3 +43,41 @@
   input: "a,b\n\"1,234.50\",x\n10.00,y\n"
   output: "1244.5"
   message: "Amounts"
+- name: text is not compared with a number
+  with: { text: "\n{% for row in data if row.a > 10 %}x{% endfor %}" }
+  input: "a,b\n9,x\n12,y\n"
+  fails: true
+  message: at line 2
+- name: a test does not compare text with a number
+  with: { text: "{{ data | selectattr('a', 'ge', 10) | list }}" }
+  input: "a,b\n9,x\n12,y\n"
+  fails: true
+  message: the text "9" is compared with the number 10
+- name: numbers are compared, also in macros and blocks
+  with:
+    types: true
+    text: >-
+      {% block b %}{% macro m(a) %}{{ [a < 9, a <= 9, a > 9, a >= 12, 1 < a < 10] | map('int') | join }}{% endmacro
+      %}{% for row in data %}{{ m(row.a) }};{% endfor %}{% endblock %}
+  input: "a,b\n9,x\n12,y\n"
+  output: "01001;00110;"
+- name: numbers in the order of text get a note
+  with: {
+    text: "{{ (data | max(attribute='a')).b }} {{ data | map(attribute='a') | reverse | sort | join(' ') }}",
+  }
+  input: "a,b\n9,x\n12,y\n"
+  output: x 12 9
+  message: were compared as text
+- name: the sum of a mistyped column is an error
+  with: { text: "{{ data | map(attribute='amnt') | sum }}" }
+  input: '[{"amount": 1}]'
+  fails: true
+  message: no item has the attribute
+- name: a sum may have gaps, or no items
+  with: { text: "{{ data | sum(attribute='a.0') }} {{ [] | sum }}" }
+  input: '[{"a": [2]}, {}]'
+  output: 2 0
+- name: strict=false allows missing sums and any comparison
+  with: { strict: false, text: "{{ data | sum(attribute='b') }}{% if data[0].a > 10 %}x{% endif %}" }
+  input: '[{"a": "1"}]'
+  output: "0x"

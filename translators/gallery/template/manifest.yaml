@@ -16,7 +16,7 @@ parameters:
   - name: strict
     type: boolean
     default: true
-    description: Whether printing a missing value is an error
+    description: Whether it is an error to print a missing value, or to compare text with a number
   - name: from
     type: string
     values: [csv, json]

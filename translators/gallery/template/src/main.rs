@@ -1,10 +1,14 @@
 //! Fills a Jinja template with CSV or JSON. Values are escaped for HTML unless `escape=none`.
 
+mod checks;
+
 use std::io::{Read, Write};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use data::{Form, Source, json_values, parameter_names};
 use filter::Failure;
+use minijinja::machinery::{CompiledTemplate, TemplateConfig, eval, make_string_output};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::ValueKind;
 use minijinja::{AutoEscape, Environment, Error, UndefinedBehavior, Value, escape_formatter};
@@ -30,8 +34,9 @@ fn main() -> ExitCode {
         while source.next_file()? {
             inputs.push(read_value(&mut source)?);
         }
-        let environment = environment(escapes, parameters.flag_or("strict", true)?);
-        let page = environment.render_str(&text, context(inputs)).map_err(|error| explain(&error, &text))?;
+        let is_strict = parameters.flag_or("strict", true)?;
+        let page =
+            render(&text, context(inputs), escapes, is_strict).map_err(|error| explain(&error, &text))?;
         Ok(output.write_all(page.as_bytes())?)
     })
 }
@@ -46,11 +51,32 @@ fn first_file(source: &mut Source<impl Read>) -> Result<String, Failure> {
     ))
 }
 
+fn render(text: &str, context: Value, escapes: bool, is_strict: bool) -> Result<String, Error> {
+    let config = TemplateConfig {
+        syntax_config: SyntaxConfig::builder().keep_trailing_newline(true).build()?,
+        default_auto_escape: Arc::new(move |_| if escapes { AutoEscape::Html } else { AutoEscape::None }),
+    };
+    let CompiledTemplate { mut instructions, mut blocks, initial_auto_escape, .. } =
+        CompiledTemplate::new("<string>", text, &config)?;
+    if is_strict {
+        blocks.values_mut().chain([&mut instructions]).for_each(checks::check_operators);
+    }
+    let environment = environment(escapes, is_strict);
+    let mut page = String::new();
+    eval(
+        &environment,
+        &instructions,
+        context,
+        &blocks,
+        &mut make_string_output(&mut page),
+        initial_auto_escape,
+    )?;
+    Ok(page)
+}
+
 fn environment(escapes: bool, is_strict: bool) -> Environment<'static> {
     let mut environment = Environment::new();
-    environment.set_syntax(
-        SyntaxConfig::builder().keep_trailing_newline(true).build().expect("it has the usual delimiters"),
-    );
+    checks::add_checks(&mut environment, is_strict);
     environment.set_recursion_limit(RECURSION_MAX);
     environment.set_auto_escape_callback(move |_| if escapes { AutoEscape::Html } else { AutoEscape::None });
     environment.set_undefined_behavior(if is_strict {
