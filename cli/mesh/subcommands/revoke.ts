@@ -19,9 +19,9 @@ export function defineRevoke(command: Command): void {
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
     .option(...DRY_RUN)
     .details(`
-All nodes drop its connections at once. Copies of volumes on it cannot be
-deleted from here. Admins may do this. With the recovery key, every node can:
-what it signs, no stolen machine can undo.
+Each node drops its connections on hearing of this. Copies of volumes on it
+cannot be deleted from here. Admins may do this. With the recovery key, every
+node can, and no stolen machine can undo that.
 
 Its changes that no other node has are lost. So if it is away, this node first
 reads its own vaults, for up to 30 s. After a large upload, or for a vault that
