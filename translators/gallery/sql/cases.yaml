@@ -189,3 +189,8 @@
   input: '[{"v": "1.250"}]'
   output: "s\n1.25\n"
   message: "1.250 as 1.250"
+- name: the dash of Excel's accounting format is zero
+  with: { query: "select max(a) + 0 a, avg(b) b from input" }
+  input: "a;b\n $-   ; -   € \n $4 ; 3 € \n"
+  output: "a,b\n4,1.5\n"
+  message: Amounts

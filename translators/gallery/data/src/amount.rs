@@ -26,7 +26,10 @@ pub fn amount(text: &str, mark: char) -> Option<Amount<'_>> {
     if is_number(text.as_bytes()) && (mark == '.' || !text.contains('.')) {
         return Some(Amount { number: text.into(), currency: "" });
     }
-    text.bytes().take(10).any(|byte| byte.is_ascii_digit() || byte == b' ').then(|| written(text, mark))?
+    text.bytes()
+        .take(10)
+        .any(|byte| byte.is_ascii_digit() || b" -".contains(&byte))
+        .then(|| written(text, mark))?
 }
 
 fn written(text: &str, mark: char) -> Option<Amount<'static>> {
@@ -39,6 +42,10 @@ fn written(text: &str, mark: char) -> Option<Amount<'static>> {
     };
     let (currency, rest) = CURRENCIES.iter().take_while(|_| !is_bare).find_map(without).unwrap_or(("", rest));
     let (sign, rest) = if outer_sign.is_none() { signed(rest) } else { (outer_sign, rest) };
+    // Excel's accounting format writes zero as a dash beside the currency.
+    if rest.is_empty() && !currency.is_empty() && text.contains('-') {
+        return Some(Amount { number: "0".into(), currency });
+    }
     if !rest.starts_with(|first: char| first.is_ascii_digit() || first == mark) {
         return None;
     }

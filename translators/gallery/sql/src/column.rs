@@ -218,6 +218,11 @@ impl<'a> Column<'a> {
             })
             .collect();
         kinds.dedup();
+        // The note names two kinds, and a second currency or a text matters more than plain numbers.
+        if kinds.len() > 2 {
+            kinds.sort_by_key(|kind| *kind == "numbers");
+            kinds.dedup();
+        }
         if let [first, second, ..] = kinds[..]
             && (kinds.contains(&"text") || uses.iter().any(|one| *one != Use::Shown))
         {
