@@ -5,7 +5,12 @@ const RETIRED = ".retired";
 const RETIRED_MS_MAX = 30 * 24 * 3600_000;
 
 export function removeIndexFile(file: string): void {
+  removeQuietly(sendNotesFile(file));
   for (const suffix of ["-wal", "-shm", ""]) removeQuietly(file + suffix);
+}
+
+export function sendNotesFile(file: string): string {
+  return `${file}-sends`;
 }
 
 export function retiredFile(file: string): string {
@@ -19,6 +24,7 @@ export function isRetired(file: string): boolean {
 export function retireIndexFile(file: string): void {
   const retired = retiredFile(file);
   removeIndexFile(retired);
+  removeQuietly(sendNotesFile(file));
   try {
     for (const suffix of ["-wal", ""]) {
       if (exists(file + suffix)) Deno.renameSync(file + suffix, retired + suffix);

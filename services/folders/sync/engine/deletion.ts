@@ -100,6 +100,7 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
   };
   if (side === "tree") {
     const expected = entry.kind === "directory" ? undefined : entry.stamp;
+    pass.noteSend({ path });
     return pass.send({ op: "remove", path, expected }, () => index.forget(path), stays);
   }
   try {

@@ -12,6 +12,7 @@ import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "./deletion_guard.ts";
 import { Look, Marks } from "./marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
+import { recoverSends } from "./recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
@@ -369,6 +370,8 @@ export class FolderSync implements Watcher {
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });
     try {
+      // The first pass after a start or a failure looks at everything.
+      if (marks.look === Look.ALL) await recoverSends(pass);
       try {
         if (!marks.isEmpty) await walk(pass, marks);
       } catch (thrown) {

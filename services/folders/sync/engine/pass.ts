@@ -15,6 +15,7 @@ import { SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, changedMeanwhile } from "../entry.ts";
+import { appendSendNotes, removeSendNotes, type SendNote } from "./send_notes.ts";
 
 export interface PassOptions {
   readonly disk: Disk;
@@ -78,6 +79,8 @@ export class Pass {
     failed?(error: NineError): void;
   }[] = [];
   #sendBytes = 0;
+  readonly #notes: SendNote[] = [];
+  #hasWrittenNotes = false;
   #spool: SpoolWriter | undefined;
   /** The main isolate applies one batch while the next is read. */
   #sending: Promise<void> | undefined;
@@ -88,6 +91,11 @@ export class Pass {
   #breathedMs = performance.now();
 
   constructor(readonly options: PassOptions) {}
+
+  /** Call before the change is sent, so that it is known as this folder's own after a crash. */
+  noteSend(note: SendNote): void {
+    this.#notes.push(note);
+  }
 
   /** Queues a change of the tree. `done` runs when it has been made. */
   send(
@@ -205,6 +213,10 @@ export class Pass {
 
   async #startSends(): Promise<void> {
     await this.#sending;
+    if (this.#notes.length > 0) {
+      appendSendNotes(this.options.index, this.#notes.splice(0));
+      this.#hasWrittenNotes = true;
+    }
     const sends = this.#sends;
     [this.#sends, this.#sendBytes, this.#sending] = [[], 0, undefined];
     using spool = this.#spool;
@@ -261,6 +273,8 @@ export class Pass {
     }
     this.touched.clear();
     index.commit();
+    if (this.#hasWrittenNotes) removeSendNotes(index);
+    this.#hasWrittenNotes = false;
     // On a slow disk, commits must not take most of a long pass.
     this.#commitDueMs = performance.now() + Math.max(COMMIT_MS, 10 * (performance.now() - startMs));
   }

@@ -18,10 +18,16 @@ export interface Outgoing {
   done(entry: Entry | undefined): void;
 }
 
+interface OutgoingFile extends Outgoing {
+  /** The base after the change, without the id, stamp and version that the tree will give. */
+  readonly planned: Base;
+}
+
 /** Copies the folder's file or symlink into the tree, in place of `remote` if there is one. */
 export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen | undefined): Promise<void> {
   if (!pass.maySend(name.path)) return;
-  const { change, done } = await prepareSend(pass, name, local, remote);
+  const { change, done, planned } = await prepareSend(pass, name, local, remote);
+  pass.noteSend({ path: name.path, base: planned });
   if (change.op === "put" && !("link" in change.source) && !("part" in change.source)) {
     return pass.send(change, done);
   }
@@ -33,26 +39,34 @@ export async function prepareSend(
   { path, base, isAlone }: Name,
   local: Seen,
   remote: Seen | undefined,
-): Promise<Outgoing> {
+): Promise<OutgoingFile> {
   const { index, tree } = pass.options;
   const { attributes, record } = attributesFor(local, "folder", remote, base);
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
   let { hashes } = local;
+  const folder = recorded(local.entry, local.xattrs, local.isRacy);
+  const baseWith = (entry: Entry): Base => {
+    const now = record(recorded(entry, attributes.xattrs));
+    return { kind: kind as Base["kind"], size, hashes: hashes!, folder, tree: now };
+  };
   const done = (entry: Entry | undefined) => {
-    const folder = recorded(local.entry, local.xattrs, local.isRacy);
-    const now = record(recorded(entry!, attributes.xattrs));
-    index.set(path, { kind: kind as Base["kind"], size, hashes: hashes!, folder, tree: now });
-    if (now.stamp === "") pass.options.mark(path, Look.TREE);
+    const next = baseWith(entry!);
+    index.set(path, next);
+    if (next.tree.stamp === "") pass.options.mark(path, Look.TREE);
     if (size > BLOCK_BYTES && entry!.stamp !== "") pass.largeSent.set(path, entry!);
   };
-  const put = (source: Source): Outgoing => ({ change: { ...common, op: "put", source }, done });
+  const outgoing = (change: TreeChange): OutgoingFile => {
+    const planned = baseWith({ ...local.entry, mode: attributes.mode, id: "", stamp: "" });
+    return { change, done, planned };
+  };
+  const put = (source: Source): OutgoingFile => outgoing({ ...common, op: "put", source });
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
   if (link) return put(link);
   if (kind === "symlink") return put({ target: decoder.decode(local.bytes) });
   // In place, the patch would also change the file's other names.
   if (local.changed && remote?.entry.nlink === 1 && remote.hashes === base?.hashes) {
-    return { change: { ...common, op: "patch", blocks: local.changed, size }, done };
+    return outgoing({ ...common, op: "patch", blocks: local.changed, size });
   }
   const spool = isAlone && size <= LONG_BYTES ? await pass.sharedSpool(size) : undefined;
   if (spool) {

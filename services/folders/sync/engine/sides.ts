@@ -7,6 +7,7 @@ import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
 import { BaseIndex } from "./base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
+import { removeSendNotes } from "./send_notes.ts";
 
 const SLICE_MS = 10;
 
@@ -63,6 +64,7 @@ export class Sides {
     if (index.meta("tree") !== identity) {
       // Without bases, each side gets the other's files.
       index.forgetAll();
+      removeSendNotes(index);
       index.setMeta("confirmed", String(await tree.confirmed()));
       index.setMeta("tree", identity);
       needsScan = true;
@@ -91,6 +93,7 @@ export class Sides {
     const slice = new Slice(SLICE_MS);
     if (this.acceptsOther) index.setMeta("tree", "");
     else if (verdict === "copy") {
+      removeSendNotes(index);
       await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.breathe()));
     } else {
       throw new Missing(

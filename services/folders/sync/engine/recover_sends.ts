@@ -1,0 +1,34 @@
+import { Errno, NineError } from "../../../../os/mod.ts";
+import { split } from "../entry.ts";
+import type { Pass } from "./pass.ts";
+import { seeTree, treeHashes } from "./seen.ts";
+import { readSendNotes, removeSendNotes, type SendNote } from "./send_notes.ts";
+
+/** Records the sends that reached the tree but not the index. They would otherwise look like another writer's changes. */
+export async function recoverSends(pass: Pass): Promise<void> {
+  const { index } = pass.options;
+  const notes = readSendNotes(index);
+  for (const note of notes) {
+    await recover(pass, note).catch((thrown) => {
+      // A file that cannot be checked keeps its old base. EBADF: the volume is closed, so the next pass tries again.
+      if (!(thrown instanceof NineError) || thrown.errno === Errno.EBADF) throw thrown;
+    });
+    await pass.breathe();
+  }
+  if (notes.length > 0) await pass.commit();
+  removeSendNotes(index);
+}
+
+async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
+  const { tree, index } = pass.options;
+  const [dir, last] = split(path);
+  const [entry] = await tree.stat(dir, [last]);
+  if (!base && !entry) return index.forget(path);
+  if (!base || entry?.kind !== base.kind || entry.mtime !== base.tree.mtime) return;
+  if (entry.kind === "file" && entry.size !== base.size) return;
+  const name = { path, folder: undefined, tree: entry, base };
+  const seen = await seeTree(pass, name);
+  if (await treeHashes(pass, name, seen) !== base.hashes) return;
+  // The stamp stays empty, so that the walk finds attributes that others have changed since.
+  index.set(path, { ...base, tree: { ...base.tree, id: seen.entry.id, version: seen.entry.version } });
+}

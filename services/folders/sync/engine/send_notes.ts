@@ -1,0 +1,50 @@
+import { removeQuietly } from "../../../../os/mod.ts";
+import { sendNotesFile } from "../index_files.ts";
+import type { Base, BaseIndex } from "./base_index.ts";
+
+/** A change that is about to be sent, with the base that it will give. A removal has none. */
+export interface SendNote {
+  readonly path: string;
+  readonly base?: Base;
+}
+
+let bootId: string | undefined;
+
+/** Adds a line to the file of the sends since the index's last commit. It is never synced to disk. */
+export function appendSendNotes(index: BaseIndex, notes: readonly SendNote[]): void {
+  try {
+    const line = `\n${prefixOf(index)}${JSON.stringify(notes)}`;
+    Deno.writeTextFileSync(sendNotesFile(index.file), line, { append: true, mode: 0o600 });
+  } catch {
+    // A full disk must not stop a removal, and the notes matter only after a crash.
+  }
+}
+
+export function readSendNotes(index: BaseIndex): SendNote[] {
+  try {
+    const prefix = prefixOf(index);
+    const lines = Deno.readTextFileSync(sendNotesFile(index.file)).split("\n");
+    return lines.flatMap((line) => line.startsWith(prefix) ? parsed(line.slice(prefix.length)) : []);
+  } catch {
+    return [];
+  }
+}
+
+export function removeSendNotes(index: BaseIndex): void {
+  removeQuietly(sendNotesFile(index.file));
+}
+
+/** Notes hold for one commit and one boot. After a power cut, a folder's file that fell back would look like an edit. */
+function prefixOf(index: BaseIndex): string {
+  bootId ??= Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
+  return `${bootId} ${index.meta("position") ?? ""} `;
+}
+
+function parsed(line: string): SendNote[] {
+  try {
+    return JSON.parse(line);
+  } catch {
+    // The line was cut short.
+    return [];
+  }
+}
