@@ -1,5 +1,6 @@
 import { escapeJson, escapeLines, escapeText } from "../lib/text/escape.ts";
 import { shellWord } from "../lib/text/shell_word.ts";
+import { standardOutput } from "./output_streams.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
 export { shellWord };
@@ -33,7 +34,7 @@ export function printBytes(bytes: Uint8Array): void {
 /** A reader that has gone (`| head`) ends the program quietly. */
 export function writeOutput(bytes: Uint8Array): void {
   try {
-    for (let done = 0; done < bytes.byteLength;) done += Deno.stdout.writeSync(bytes.subarray(done));
+    for (let done = 0; done < bytes.byteLength;) done += standardOutput.writeSync(bytes.subarray(done));
   } catch (thrown) {
     if (thrown instanceof Deno.errors.BrokenPipe) Deno.exit(SIGPIPE_EXIT);
     throw thrown;

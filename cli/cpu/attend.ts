@@ -3,6 +3,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending } from "../../services/cpu/server/mod.ts";
 import { SIGPIPE_EXIT, visible, warn } from "../output.ts";
+import { type OutputStream, standardError, standardOutput } from "../output_streams.ts";
 import { progress } from "../terminal/mod.ts";
 import { Escapes } from "./escapes.ts";
 import { type RemoteJob, writeAll } from "./remote_job.ts";
@@ -71,8 +72,8 @@ async function carry(job: RemoteJob, { hasTerminal, readsInput, isBack }: Attend
   const finish = async (): Promise<Outcome> => {
     const [answer] = await Promise.all([
       wait.readBytes(0, WAIT_BYTES_MAX),
-      copy(stdout, Deno.stdout, left.resolve),
-      copy(stderr, Deno.stderr, left.resolve),
+      copy(stdout, standardOutput, left.resolve),
+      copy(stderr, standardError, left.resolve),
     ]);
     const { code, reason } = JSON.parse(new TextDecoder().decode(answer)) as Partial<Ending>;
     if (code === undefined) {
@@ -90,7 +91,7 @@ async function carry(job: RemoteJob, { hasTerminal, readsInput, isBack }: Attend
 /** The next read is under way while a piece is written. */
 async function copy(
   from: RemoteFile,
-  to: typeof Deno.stdout,
+  to: OutputStream,
   leave: (outcome: Outcome) => void,
 ): Promise<void> {
   for (let next = from.readBytes(0, from.iounit);;) {

@@ -8,6 +8,7 @@ import { checkOutputOf } from "../copy/standard_streams.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { note, SIGPIPE_EXIT, visible } from "../output.ts";
+import { standardOutput } from "../output_streams.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
 import { checkNext } from "./modules/growing_file.ts";
@@ -75,7 +76,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
       stdin: stdinOf(input ?? Deno.stdin),
       async write(bytes) {
         progress.end();
-        for (let done = 0; done < bytes.byteLength;) done += await Deno.stdout.write(bytes.subarray(done));
+        for (let done = 0; done < bytes.byteLength;) done += await standardOutput.write(bytes.subarray(done));
       },
       folder: folder.path,
       timeMs,

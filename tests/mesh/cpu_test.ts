@@ -59,6 +59,11 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     assert.equal(await Deno.readTextFile(`${project}/b`), "1\n");
     await says("head -c 5000000 /dev/urandom >big; cpu beta -- cat <big | cmp - big; rm big", "");
     await says('cpu beta -- yes | head -1; echo "${PIPESTATUS[0]}"', "y\n141\n");
+    const nonBlocking = "dd iflag=nonblock oflag=nonblock count=0 status=none";
+    await says(
+      `seq 99999 | { ${nonBlocking}; cpu beta -- cat; } | dd bs=8 status=none | cmp - <(seq 99999)`,
+      "",
+    );
     await fails("cpu beta -- wc -c <.", 255, /Cannot read the input/);
     await says("cpu beta -- wc -c 0>/dev/null", "0\n");
     await fails("cpu beta -- no-such-program", 127, /no-such-program/);

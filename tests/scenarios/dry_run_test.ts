@@ -6,6 +6,7 @@ import { cpSync, readdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { all } from "../../cli/command_line/_all_commands.ts";
 import { dispatch } from "../../cli/dispatch.ts";
+import { standardOutput } from "../../cli/output_streams.ts";
 import { lockHome } from "../../node/home/lock.ts";
 import { liveNode } from "../../services/_live_node.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
@@ -241,13 +242,13 @@ async function lux9(home: string, line: string): Promise<string> {
     return text;
   }
   let text = "";
-  const { writeSync } = Deno.stdout;
-  Deno.stdout.writeSync = (bytes) => (text += new TextDecoder().decode(bytes), bytes.length);
+  const { writeSync } = standardOutput;
+  standardOutput.writeSync = (bytes) => (text += new TextDecoder().decode(bytes), bytes.length);
   try {
     assert.equal(await dispatch(args), 0, line);
     return text;
   } finally {
-    Deno.stdout.writeSync = writeSync;
+    standardOutput.writeSync = writeSync;
   }
 }
 
