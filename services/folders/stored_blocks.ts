@@ -6,7 +6,7 @@ import { CHUNK_MAX, type Content, decodeDescriptor, type Descriptor } from "../.
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Piece } from "./sync/block_hashes.ts";
 import { BLOCK_BYTES } from "./sync/entry.ts";
-import { LONG_BYTES } from "./sync/engine/long_jobs.ts";
+import { LONG_BYTES } from "./sync/pending/long_jobs.ts";
 import type { ChunkAt } from "./sync/tree/tree_access.ts";
 
 /** A crafted list of chunks can have 2^53 entries. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Backlog } from "../../services/folders/sync/engine/backlog.ts";
-import { Marks } from "../../services/folders/sync/engine/marks.ts";
+import { Backlog } from "../../services/folders/sync/pending/backlog.ts";
+import { Marks } from "../../services/folders/sync/pending/marks.ts";
 
 Deno.test("a change that a folder puts off for ever becomes a failure, so that no command waits for ever", () => {
   let nowMs = 0;

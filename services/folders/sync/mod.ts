@@ -1,6 +1,6 @@
 /**
  * Plain folders: keeps a folder of the machine and a path of the tree equal, in both directions. `engine` decides, in a
- * Worker; `disk` is the folder's side, and `tree` the other one, in the main isolate.
+ * Worker, and `pending` holds its waiting work; `disk` is the folder's side, and `tree` the other one, in the main isolate.
  *
  * @module
  */

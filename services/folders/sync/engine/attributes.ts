@@ -1,6 +1,6 @@
 import type { Attributes, Side } from "../types.ts";
 import type { Base, Recorded } from "./base_index.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, recorded, type Seen } from "./seen.ts";
 import { split } from "../entry.ts";

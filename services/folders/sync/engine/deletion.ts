@@ -2,11 +2,11 @@ import { Errno } from "../../../../os/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
-import { isLockFile } from "./deletion_guard.ts";
+import { isLockFile } from "../pending/deletion_guard.ts";
 import { isGitCleanup, isNeededByCommits } from "./git.ts";
 import { holdsRules } from "./ignore_rules.ts";
-import { LONG_BYTES } from "./long_jobs.ts";
-import { Look } from "./marks.ts";
+import { LONG_BYTES } from "../pending/long_jobs.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
 

@@ -7,16 +7,16 @@ import { split } from "../entry.ts";
 import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
-import { Backlog, type Deletion } from "./backlog.ts";
+import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { BaseIndex } from "./base_index.ts";
-import { DeletionGuard } from "./deletion_guard.ts";
-import { Look, Marks } from "./marks.ts";
+import { DeletionGuard } from "../pending/deletion_guard.ts";
+import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
 import { recoverSends } from "./recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
-import { LongJobs } from "./long_jobs.ts";
+import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit"> {

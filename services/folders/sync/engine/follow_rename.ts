@@ -5,7 +5,7 @@ import { attempt } from "../disk/disk.ts";
 import { move } from "../disk/replacer.ts";
 import { BLOCK_BYTES, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import type { Name } from "./seen.ts";
 

@@ -1,7 +1,7 @@
 import { isName, lostName } from "../../../../state/entries/mod.ts";
 import { attempt } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, seeTree, withBytes } from "./seen.ts";
 

@@ -1,7 +1,7 @@
 import { childOf } from "../entry.ts";
 import { gitPathOf, noteSentObject } from "./git.ts";
 import { keepLostRefs } from "./lost_refs.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { reconcile } from "./reconcile.ts";
 import type { Name } from "./seen.ts";

@@ -7,12 +7,12 @@ import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass, Staged } from "./pass.ts";
-import { UnfitName } from "./backlog.ts";
+import { UnfitName } from "../pending/backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
-import { LONG_BYTES } from "./long_jobs.ts";
+import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { treeBlock } from "./tree_block.ts";
 
 /** A file under its temporary name. */

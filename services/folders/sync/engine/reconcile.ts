@@ -4,7 +4,7 @@ import type { Side } from "../types.ts";
 import { syncAttributes } from "./attributes.ts";
 import { deleted, isUnchanged } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
 import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";

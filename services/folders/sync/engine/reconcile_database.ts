@@ -14,7 +14,7 @@ import {
 } from "./database_files.ts";
 import { mayDelete } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass, Staged } from "./pass.ts";
 import { stageFile } from "./receive.ts";
 import { addsNothing, markOtherNames } from "./reconcile.ts";

@@ -6,7 +6,7 @@ import { checked, type Pass } from "./pass.ts";
 import type { Failure } from "../tree/tree_side.ts";
 import { blocksOf, hashLike } from "../block_hashes.ts";
 import { blocksOfFile } from "./ingest.ts";
-import { LONG_BYTES } from "./long_jobs.ts";
+import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { treeBlock } from "./tree_block.ts";
 
 /** One name, as both sides and the index have it. */

@@ -3,12 +3,12 @@ import type { Source, TreeChange } from "../tree/tree_writer.ts";
 import type { Entry } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
-import { Look } from "./marks.ts";
+import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";
 import { hasCuts } from "../block_hashes.ts";
 import { addToSpool, fillPart } from "./ingest.ts";
-import { LONG_BYTES } from "./long_jobs.ts";
+import { LONG_BYTES } from "../pending/long_jobs.ts";
 
 const decoder = new TextDecoder();
 

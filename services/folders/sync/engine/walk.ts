@@ -13,7 +13,7 @@ import type { Entry } from "../types.ts";
 import type { Stamps } from "./base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
-import { Look, type Marks } from "./marks.ts";
+import { Look, type Marks } from "../pending/marks.ts";
 import { ObjectsFirst } from "./objects_first.ts";
 import type { Pass } from "./pass.ts";
 import { type Descent, reconcile } from "./reconcile.ts";
