@@ -161,7 +161,7 @@ Deno.test("policies: bind and attach", async () => {
   const ann = await node.as("ann");
   await is("EACCES", ann.writeFile("/ctl", "bind /data/b /anns/b"));
   await is("ok", ann.writeFile("/ctl", "bind /data/a /anns/a\nunmount /anns/a"));
-  await is("EACCES", (await node.as("bob")).writeFile("/ctl", "bind /data/a /anns/a"));
+  await is("EACCES", (await node.as("another-user")).writeFile("/ctl", "bind /data/a /anns/a"));
   await is("EACCES", node.as("eve"));
   await is("EACCES", node.as("eve", "/data/a"));
 });

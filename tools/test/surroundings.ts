@@ -42,7 +42,10 @@ export class Surroundings {
     }
     const stillMounted = [...await mountPoints()].some((mount) => mount.startsWith(this.temporary + "/"));
     // Removing would go through the mount, into what it shows.
-    if (!stillMounted) await Deno.remove(this.temporary, { recursive: true });
+    if (stillMounted) return problems;
+    await Deno.remove(this.temporary, { recursive: true }).catch((thrown) =>
+      problems.push(`temporary files are left: ${thrown.message}`)
+    );
     return problems;
   }
 }

@@ -59,6 +59,8 @@ for (const dialect of DIALECTS) {
       await copyTree({ side: remote, path: "/one" }, { side: remote, path: "/two" });
       // The second copy goes over the first.
       for (let round = 0; round < 2; round++) {
+        // As with cp, only root replaces a read-only file in a read-only folder.
+        if (round > 0 && Deno.uid() !== 0) await Deno.chmod(`${folder}/out/closed`, 0o755);
         await copyTree({ side: remote, path: "/two" }, { side: local, path: `${folder}/out` });
       }
       assert.deepEqual(await shown(`${folder}/out`), await shown(`${folder}/in`));

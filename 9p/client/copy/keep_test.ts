@@ -34,7 +34,8 @@ async function sample(folder: string): Promise<void> {
     await Deno.utime(`${folder}/${name}`, 1e9 + i, 1.1e9 + i + 0.25);
   }
   lutimesSync(`${folder}/link`, 1e9, 1.2e9);
-  await Deno.chmod(`${folder}/closed`, 0o555);
+  // As with mv, only root moves files out of a read-only folder.
+  await Deno.chmod(`${folder}/closed`, isRoot ? 0o555 : 0o750);
   await Deno.utime(`${folder}/closed`, 1e9, 1.3e9);
 }
 
