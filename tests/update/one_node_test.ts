@@ -109,7 +109,7 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       await until("the volume is migrated", () => format() === FORMAT + 1, 20_000);
       const { code, err } = await lux9("update", "rollback", "--home", home);
       assert.equal(code, 1);
-      assert.match(err, new RegExp(`0\\.1\\.2 has migrated its volumes to storage format ${FORMAT + 1}`));
+      assert.match(err, new RegExp(`9\\.1\\.2 has migrated its volumes to storage format ${FORMAT + 1}`));
     });
 
     await t.step("a withdrawn version shows in the status, and no rollback leads to it", async () => {
