@@ -72,6 +72,11 @@ export class QuicPath {
     return this.#unprobedBytes > UNPROBED_BYTES_MAX && performance.now() >= this.#probeDueAt;
   }
 
+  /** Asks for a probe although little was sent. */
+  suspect(): void {
+    this.#unprobedBytes = Infinity;
+  }
+
   /** Whether full packets fail to arrive. Keep-alives and the opening of a stream are small, and may pass where data does not. */
   async isStalled(): Promise<boolean> {
     this.#unprobedBytes = 0;

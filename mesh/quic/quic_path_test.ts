@@ -37,6 +37,10 @@ Deno.test("QUIC: a path that drops large packets is stalled, though new streams 
   assert.equal(await path.isStalled(), false);
   assert.ok(!path.needsProbe);
 
+  assert.ok(!paths[1].needsProbe);
+  paths[1].suspect();
+  assert.ok(paths[1].needsProbe);
+
   bytesMax = 1100;
   await path.open("9p", signal);
   assert.deepEqual(await Promise.all(paths.map((end) => end.isStalled())), [true, true]);

@@ -169,6 +169,8 @@ export class PunchedPaths {
     path.ended.then(() => {
       paths.splice(paths.indexOf(path), 1);
       if (paths.length === 0) this.#paths.delete(key);
+      // A stalled path may time out before its probe does, and the others cross the same routers.
+      for (const other of paths) other.suspect();
     });
     for (const old of paths.slice(0, -PATHS_MAX)) old.close();
     this.retry(key);
