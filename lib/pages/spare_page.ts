@@ -1,7 +1,7 @@
 import { give, type Page, PAGE_BYTES, Slot } from "./page.ts";
 
 /** A shorter copy is cheap in an array of its own. */
-const BYTES_MIN = 128 * 1024;
+const BYTES_MIN = 32 * 1024;
 const PAGES_MAX = 16;
 /** Free pages are dropped this often. */
 const KEEP_MS = 1000;
@@ -12,8 +12,8 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 
 /**
  * A page of this process's own memory that begins with a copy of `data`, to be given to the pool. A new array of that size would
- * cost a mapping and its page faults, several times as much as the copy. Undefined where `data` is short, is longer than a page,
- * or too many are in use.
+ * cost garbage collections and page faults, several times as much as the copy. Undefined where `data` is short, is longer than a
+ * page, or too many are in use.
  */
 export function sparePage(data: Uint8Array): Page | undefined {
   if (data.byteLength < BYTES_MIN || data.byteLength > PAGE_BYTES) return undefined;

@@ -52,8 +52,8 @@ await inFolder(async (top) => {
           const sample = await measure(lab, act);
           if (round > 0) samples.get(lab)!.push(sample);
         };
-        const load: Turn["load"] = (words) =>
-          load9p(program, { address: solo.node.socket, aname: "/" }, words.split(" "));
+        const load: Turn["load"] = (words, { node } = solo) =>
+          load9p(program, { address: node.socket, aname: "/" }, words.split(" "));
         await row({ solo, pair: [lab.node("alpha"), lab.node("beta")], name, folder, load, time });
       }
     }

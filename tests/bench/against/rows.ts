@@ -14,8 +14,8 @@ export interface Turn {
   readonly name: string;
   /** Empty. */
   readonly folder: string;
-  /** Runs load9p against `solo`. */
-  load(words: string): Promise<unknown>;
+  /** Runs load9p against a node, by default `solo`. */
+  load(words: string, node?: LabNode): Promise<unknown>;
   /** Measures `act`. Preparation and checks stay outside it. */
   time(act: () => Promise<unknown>): Promise<void>;
 }
@@ -81,6 +81,12 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
     await time(async () =>
       assert.equal(await solo.run("cat", `/x/csv2json,jq:length/host/${name}`), "100000\n")
     );
+  },
+
+  async "4,000 reads of 64 KiB below /n"({ pair: [alpha, beta], name, load, time }) {
+    await load(`-o put -f data/${name} -s ${16 * MIB} -r 1`, alpha);
+    await alpha.run("mesh", "allow", "beta", "/data");
+    await time(() => load(`-o read -f n/alpha/data/${name} -n 4000 -d 16`, beta));
   },
 
   "folder to folder, 16 files of 4 MiB": (turn) => folderToFolder(turn, 16, 4 * MIB),
