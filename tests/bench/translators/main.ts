@@ -18,7 +18,7 @@ import { measureConfined } from "./confined.ts";
 import { measureIdle } from "./idle.ts";
 import { buildPrograms, type Program } from "./programs.ts";
 import { type Reads, ReadsBench } from "./reads.ts";
-import { reportOf } from "./report.ts";
+import { idleText, readsTable, reportOf, runsTable } from "./report.ts";
 import { measureRound, pythonWithWasmtime, type Round } from "./runs.ts";
 
 const { values } = parseArgs({
@@ -67,8 +67,7 @@ async function measure(): Promise<void> {
     JSON.stringify({ at: new Date().toISOString(), runs: [...runs.values()], reads, idle }, null, 1) + "\n",
   );
   if (!idle || reads.length === 0 || runs.size === 0) {
-    console.log({ runs: [...runs].map(([{ name }, found]) => [name, found]), reads, idle });
-    return;
+    return console.log(idle ? idleText(idle) : reads.length > 0 ? readsTable(reads) : runsTable(runs));
   }
   const { figures, verdict } = reportOf({ runs, reads, idle });
   console.log(`${figures}\n\n${confined}\n\n${verdict}`);

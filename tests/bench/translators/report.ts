@@ -115,7 +115,7 @@ function medianUs(rounds: readonly Round[], way: Way): number | undefined {
   return found.length > 0 ? median(found) : undefined;
 }
 
-function runsTable(runs: Measured["runs"]): string {
+export function runsTable(runs: Measured["runs"]): string {
   const programs = [...runs.keys()];
   const rows = (Object.keys(WAYS) as Way[]).map((way) => [
     WAYS[way],
@@ -128,7 +128,7 @@ function runsTable(runs: Measured["runs"]): string {
     table(["", ...programs.map(({ what }) => what)], rows);
 }
 
-function readsTable(reads: readonly Reads[]): string {
+export function readsTable(reads: readonly Reads[]): string {
   const row = (what: string, ...picks: ((reads: Reads) => number | undefined)[]) => [
     what,
     ...picks.map((pick) => spread(reads.flatMap((round) => pick(round) ?? []))),
@@ -168,7 +168,7 @@ function readsTable(reads: readonly Reads[]): string {
     `take more than half a second then show the length 0.\n\n${listings}`;
 }
 
-function idleText({ idleMegabytes, computedMegabytes }: Idle): string {
+export function idleText({ idleMegabytes, computedMegabytes }: Idle): string {
   const added = (computedMegabytes - idleMegabytes).toFixed(0);
   return `The first computed read loads wasmtime, which adds ${added} MB to an idle node.`;
 }
