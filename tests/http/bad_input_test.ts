@@ -211,3 +211,23 @@ Deno.test("HTTP gives up on slow heads and bodies, and survives running out of d
   await Promise.allSettled(Array.from({ length: 300 }, async () => cleanup.use(await connect())));
   await until("it serves again", () => get(rig, "/status").then(() => true, () => false), 20_000);
 });
+
+Deno.test("a token's 129th download is refused, and another token is served", async () => {
+  await using rig = await HttpRig.start({ data: "folder" });
+  // Too large for the buffers of a socket.
+  await expect(201, put(rig, "/data/large", new Uint8Array(32 << 20)));
+  const token = await rig.newToken();
+  const download = (as: string) => raw(rig, `GET ${FILES}/data/large`, { authorization: `Bearer ${as}` });
+  const isServed = async (as: string) => (await answerOf(download(as), /\r\n/)).startsWith("HTTP/1.1 200");
+  {
+    using downloads = new DisposableStack();
+    for (let i = 0; i < 128; i++) {
+      const status = new Uint8Array(12);
+      await downloads.use(await download(token)).read(status);
+      assert.equal(new TextDecoder().decode(status), "HTTP/1.1 200");
+    }
+    assert.match(await answerOf(download(token)), /^HTTP.1.1 503[^]*128 downloads are under way/);
+    assert.ok(await isServed(rig.token));
+  }
+  await until("the token may download again", () => isServed(token));
+});
