@@ -46,6 +46,13 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy bob@nas --config broken.yaml`,
         "…servers: …broken…lux9 server logs broken…",
       ));
+    await t.step("a node of an older version is named", () =>
+      shows(
+        `ssh bob@nas .local/bin/lux9 down
+        sed -i 's/VERSION = .*/VERSION = "0.0.1";/' bob/.local/lib/lux9/cli/version.ts
+        lux9 deploy bob@nas`,
+        "…The node still runs 0.0.1…",
+      ));
     await t.step("a dry run on an empty host sees that its name is taken", () =>
       shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
     await t.step("a removed vault does not come back as a member", () =>

@@ -120,6 +120,7 @@ interopTest(
       await alpha.run("mesh", "revoke", "beta");
       await until("beta knows of its removal", async () => (await beta.status()).state === "removed", 60_000);
       await allSay(/This node is removed from the mesh/);
+      assert.match((await beta.try("status")).out, /this node is removed from the mesh/);
     });
   },
 );

@@ -67,9 +67,9 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
     assert.match(explained, /^deny: .*openTo/);
   });
 
-  await t.step("deny takes a path that ends with a slash", async () => {
+  await t.step("allow and deny take a path that ends with a slash", async () => {
     await here.mkdir("/data/folder");
-    const { code, err } = await alpha.try("mesh", "allow", "beta", "/data/folder");
+    const { code, err } = await alpha.try("mesh", "allow", "beta", "/data/folder/");
     assert.deepEqual([code, err], [0, ""]);
     assert.match((await alpha.try("mesh", "deny", "beta", "/data/folder/")).err, /folder is removed/);
   });
