@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import { mutations, SEED } from "./inputs.ts";
 import { ALL_PARSERS } from "./all.ts";
@@ -6,7 +7,7 @@ import { ALL_PARSERS } from "./all.ts";
 for (const [name, { samples, run }] of ALL_PARSERS) {
   Deno.test(`${name}: a mutated input is read or refused`, async () => {
     let read = 0;
-    for (const input of mutations(samples, 300)) {
+    for (const input of [...samples.map((sample) => Buffer.from(sample)), ...mutations(samples, 300)]) {
       try {
         await run(input);
         read++;

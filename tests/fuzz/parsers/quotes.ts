@@ -1,12 +1,17 @@
 /** A member chooses its attestation key, so it can sign any message. */
 import { Buffer } from "node:buffer";
-import { createHash, generateKeyPairSync, sign } from "node:crypto";
+import { createHash, createPrivateKey, createPublicKey, sign } from "node:crypto";
 import { checkQuote, PCR_COUNT, quotedPcrs } from "../../../mesh/tpm/quote.ts";
 import { ALG, selection, sized, u16 } from "../../../mesh/tpm/structures.ts";
 import type { Parser } from "./parsers.ts";
 
-const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-const KEY = publicKey.export({ type: "spki", format: "der" }).subarray(-64).toString("hex");
+/** A fixed key of P-256, so that a seed gives the same inputs in every run. */
+const privateKey = createPrivateKey({
+  key: Buffer.from(`30310201010420${"01".repeat(32)}a00a06082a8648ce3d030107`, "hex"),
+  format: "der",
+  type: "sec1",
+});
+const KEY = createPublicKey(privateKey).export({ type: "spki", format: "der" }).subarray(-64).toString("hex");
 const PCRS = Array(PCR_COUNT).fill("00".repeat(32));
 const REPORT_HASH = Buffer.alloc(32, 1);
 const MESSAGE = Buffer.concat([
