@@ -13,11 +13,12 @@ function collect(copy: Copy): void {
   copy.keeper.removePacks(packs);
 }
 
-function storeOf(copy: Copy): SyncStore & Disposable {
+function storeOf(copy: Copy, beforeTake = () => {}): SyncStore & Disposable {
   return copy.keeper.copy.store({
     name: "",
     heals: false,
     take: (records, absent) => {
+      beforeTake();
       const { number } = copy.log("receive", {});
       copy.apply();
       const refused = copy.keeper.copy.receive({ records, chunks: [], absent }, number, new Set());
@@ -108,4 +109,33 @@ Deno.test("a dead chunk that an exchange found present, and did not ask for, sta
     collect(copy);
     assert.equal(copy.index.chunks.find(id), undefined);
   });
+});
+
+Deno.test("a chunk that a broken exchange left behind is spared for the next one", async () => {
+  await World.with(2, ([a, b]) => {
+    b.write("file", "on its way");
+    const id = decodeDescriptor(b.row("file").content!).id!;
+    {
+      using broken = storeOf(a);
+      assert.ok(broken.putChunk(id, storeOf(b).chunk(id)!));
+    }
+    using next = storeOf(a);
+    assert.ok(next.hasChunk(id));
+    collect(a);
+    assert.ok(a.index.chunks.find(id));
+  }, begun);
+});
+
+Deno.test("contents that are collected while the records of a broken exchange wait are fetched again", async () => {
+  await World.with(2, async ([a, b]) => {
+    b.write("file", "on its way");
+    const broken = storeOf(a, () => {
+      broken[Symbol.dispose]();
+      collect(a);
+    });
+    await meetBySessions(broken, storeOf(b));
+    a.check();
+    await meetBySessions(storeOf(a), storeOf(b));
+    assert.deepEqual(a.tree(), ["file = on its way"]);
+  }, begun);
 });

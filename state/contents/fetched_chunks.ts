@@ -32,16 +32,6 @@ export class FetchedChunks {
   }
 
   /**
-   * Whether a chunk is stored but not indexed yet. If another exchange fetched it, it is now spared for `by`
-   * too.
-   */
-  has(id: Uint8Array, by: object): boolean {
-    const name = id.toHex();
-    this.#spared.get(name)?.by.add(by);
-    return this.#pending.has(name);
-  }
-
-  /**
    * Stores a chunk, or returns false if the bytes do not match the id. `by` is the exchange that relies on
    * the chunk, or undefined if a row already refers to it.
    */
@@ -59,6 +49,7 @@ export class FetchedChunks {
     return true;
   }
 
+  /** Whether a chunk is stored but not indexed yet. */
   isPending(id: Uint8Array): boolean {
     return this.#pending.has(id.toHex());
   }

@@ -116,6 +116,7 @@ export class ReplicaKeeper {
       const received = documents().receive(news.records, index.seq, nowSec());
       refused = received.refused;
       this.#noteAbsent(news.absent ?? []);
+      this.#noteVanished(received.contents);
       const hasCome = index.meta(FOUND) === 1 || news.records.length === 0;
       if (hasCome) index.setMeta(FOUND, 0);
       const nodes = hasCome ? received.nodes.union(documents().mergeAgain()) : received.nodes;
@@ -158,6 +159,7 @@ export class ReplicaKeeper {
     within(() => {
       const nodes = documents().merge(state, index.seq, nowSec());
       this.#noteAbsent(absent);
+
       index.setMeta(FOUND, 0);
       reconcile(nodes.union(documents().mergeAgain()), version, held);
     });
@@ -183,9 +185,24 @@ export class ReplicaKeeper {
     }
   }
 
-  #noteLacking(piece: Descriptor, isLater: boolean): void {
+  /**
+   * Fetched chunks can be gone by the time their records are applied: an exchange that ends spares them no longer, and
+   * a Keeper that fails forgets the unindexed ones. As absent chunks, they are fetched again.
+   */
+  #noteVanished(contents: readonly Stored[]): void {
+    const store = this.#localStore();
+    const seenLists = new Set<string>();
+    for (const content of contents) {
+      const piece = store.putsOff!(content) ? undefined : store.pieceOf(content);
+      if (piece) this.#noteLacking(piece, false, seenLists);
+    }
+  }
+
+  #noteLacking(piece: Descriptor, isLater: boolean, seenLists?: Set<string>): void {
     const { contents, absent } = this.#options;
-    for (const each of contents.reader.lacking(piece)) absent.add(each, isLater);
+    for (const each of contents.reader.lacking(piece, 0, piece.size, false, seenLists)) {
+      absent.add(each, isLater);
+    }
   }
 
   /** A store for local queries, without a peer. */

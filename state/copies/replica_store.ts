@@ -177,10 +177,9 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   hasChunk(id: Uint8Array): boolean {
     const { fetched, contents } = this.#options;
-    if (fetched.has(id, this)) return true;
-    if (this.#damaged.has(String.fromCharCode(...id)) || contents.store.index.find(id) === undefined) {
-      return false;
-    }
+    const isHere = fetched.isPending(id) ||
+      !this.#damaged.has(String.fromCharCode(...id)) && contents.store.index.find(id) !== undefined;
+    if (!isHere) return false;
     // Protect the chunk from collection: it will not be requested, and nothing may refer to it until the
     // records are applied.
     fetched.spare(id, this);

@@ -27,7 +27,7 @@ import {
   type Updated,
   View,
 } from "../tree/mod.ts";
-import { checkAll, type Refused } from "../sync/mod.ts";
+import { checkAll, contentsIn, type Refused, type Stored } from "../sync/mod.ts";
 import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
 import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
@@ -193,7 +193,7 @@ export class DocumentKeeper {
     records: readonly SignedRecord[],
     seq: number,
     sec: number,
-  ): { nodes: Set<NodeId>; edges: readonly EdgeRow[]; refused: readonly Refused[] } {
+  ): { nodes: Set<NodeId>; edges: readonly EdgeRow[]; refused: readonly Refused[]; contents: Stored[] } {
     const { good, refused } = checkAll(this.journal.authors, records, {
       hashOf: (author, number) => this.journal.hashOf(author, number),
       isContent: ({ size, descriptor }) => isDescriptorOf(size, descriptor),
@@ -207,7 +207,8 @@ export class DocumentKeeper {
     this.keepNumber();
     // A statement counts once all of its speaker's records have arrived, so more may be stable now.
     if (good.length > 0) this.compaction.heard();
-    return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused };
+    const contents = contentsIn(incoming.map(({ changes }) => changes));
+    return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused, contents };
   }
 
   /**
