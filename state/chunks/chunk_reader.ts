@@ -19,7 +19,7 @@ export interface ChunkReaderOptions {
   /** The volume's key, 32 bytes. */
   readonly key: Uint8Array;
   readonly checked?: VerifiedChunks;
-  /** Called when a chunk is found damaged, before the read throws. */
+  /** Called when a chunk is found damaged, or missing for no known reason, before the read throws. */
   onDamaged?(): void;
 }
 
@@ -184,7 +184,10 @@ export class ChunkReader {
         `Chunk ${id.toHex()} is missing here: run lux9 sync with a copy that has it`,
       );
     }
-    if (place === undefined) throw new NineError("EIO", `The index has no chunk ${id.toHex()}`);
+    if (place === undefined) {
+      this.#onDamaged?.();
+      throw new NineError("EIO", `The index has no chunk ${id.toHex()}`);
+    }
     if (place.length > CHUNK_MAX || place.keyId !== 0) {
       throw new NineError(
         "EIO",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { Errno, S } from "../../9p/mod.ts";
+import { flipStored } from "../simulated/damaged_pack.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
 
@@ -277,4 +278,34 @@ Deno.test("a failed start leaves the database consistent with its guard", async 
   } finally {
     await Deno.remove(top, { recursive: true });
   }
+});
+
+Deno.test("a read of a chunk that the index has lost asks for healing", async () => {
+  await withVolume(async (folder, ino) => {
+    edit(folder, (db) => db.exec("DELETE FROM chunk"));
+    const store = await VolumeStore.open(folder);
+    let asked = 0;
+    store.events.damaged.subscribe(() => asked++);
+    assert.throws(() => get(store, ino), /The index has no chunk/);
+    await store.close();
+    assert.ok(asked > 0);
+  });
+});
+
+Deno.test("a purge waits for a passing reader of the index, and fails if the reader stays", async () => {
+  await withVolume(async (folder, ino) => {
+    const store = await VolumeStore.open(folder);
+    const reader = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+    try {
+      reader.exec("BEGIN; SELECT * FROM chunk");
+      store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
+      await assert.rejects(store.purge([]), { errno: Errno.EBUSY });
+      using _ = setTimeout(() => reader.exec("COMMIT"), 1500);
+      await store.purge([]);
+      assert.throws(() => flipStored(folder, contents(1)), /No pack/);
+    } finally {
+      await store.close();
+      reader.close();
+    }
+  });
 });

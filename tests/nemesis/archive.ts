@@ -96,7 +96,11 @@ export class Archive {
     for (const { name } of await Array.fromAsync(tree.list("/vol/archive"))) {
       if (!this.#files.has(name)) await tree.remove(`/vol/archive/${name}`);
     }
-    await tree.writeFile("/ctl", "volume purge archive /");
+    // The vault's own update may be reading the volume.
+    await mustBecomeNone(
+      "The purge fails",
+      () => tree.writeFile("/ctl", "volume purge archive /").then(() => []),
+    );
     await node.run("vault", "sync", "archive");
     await rescuer.run("vault", "restore", "archive", ...this.bucket.words, "--key", key, "--as", "restored");
     await using restored = await rescuer.tree();

@@ -148,14 +148,16 @@ export class CollectionScheduler {
     await gate.closing?.done.promise;
     if (purged !== undefined) await this.#withRoom(() => Promise.resolve(endSegment()));
     // On a full disk each round makes room: for the next one, and for applying the latest removals.
-    let behind = 0;
+    let [behind, blocked] = [0, 0];
     for (let round = 1;; round++) {
       const wasFull = space.isFull;
       const isCaughtUp = await this.catchUp(isAsked);
       const isFreed = await this.#withRoom(() => this.#once(() => this.#options.begin(purged)));
       if (round < ROUNDS_MAX && (this.#isMore || wasFull && !isCaughtUp && ++behind < TRIES_MAX)) continue;
-      if (purged !== undefined && !(isFreed && isCaughtUp)) throw notErased();
-      return;
+      if (purged === undefined || isFreed && isCaughtUp) return;
+      if (space.isFull || ++blocked === TRIES_MAX) throw notErased();
+      // Most readers of an older state, such as a vault's update, end soon.
+      await pause(PAUSE_MS);
     }
   }
 
@@ -192,7 +194,7 @@ export class CollectionScheduler {
 function notErased(): NineError {
   return new NineError(
     "EBUSY",
-    "Not all bytes are erased yet: a clone or verify is reading the volume, or the disk has no room even for this. " +
+    "Not all bytes are erased yet: a clone, vault or verify is reading the volume, or the disk has no room even for this. " +
       "Purge again later",
   );
 }
