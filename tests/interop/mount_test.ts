@@ -1,4 +1,5 @@
 /** `lux9 mount` and `lux9 umount`, by FUSE and by the Linux kernel as root, and README's session by the latter. */
+import assert from "node:assert/strict";
 import { matches, sessionsOf } from "../docs/session.ts";
 import type { FlowsResult } from "./flows/flows.ts";
 import { rigMissing } from "./fuse/rig.ts";
@@ -20,14 +21,17 @@ interopTest("lux9 mount by the Linux kernel as root, and umount", noGuest, async
   mustPass(await mountsInGuest());
 });
 
-interopTest("README: its sessions print what it shows where the Linux kernel mounts", noGuest, async () => {
+interopTest("README: its mount works where the Linux kernel mounts", noGuest, async () => {
+  const session = sessionsOf(await Deno.readTextFile(`${PROJECT_ROOT}/README.md`))
+    .find((steps) => steps[0].command.includes("lux9 mount"));
+  if (session === undefined) throw new Error("README mounts nothing");
   // wasmtime is not in the guest, where compiling a module would take minutes.
-  const sessions = sessionsOf(await Deno.readTextFile(`${PROJECT_ROOT}/README.md`));
-  const steps = sessions
-    .filter((steps) => steps.every(({ command, host }) => host === undefined && !command.includes("/x/")))
-    .flat();
-  if (!steps.some(({ command }) => command.includes("lux9 mount"))) throw new Error("README mounts nothing");
-  const outputs = await outputsInGuest(steps.map(({ command }) => command));
+  const steps = session.filter(({ command }) => !command.includes("/x/"));
+  const outputs = await outputsInGuest([
+    ...steps.map(({ command }) => command),
+    "lux9 cat /data/notes/today.txt",
+  ]);
+  assert.equal(outputs.at(-1)!.trim(), "buy stamps");
   for (const [index, { command, expected, line }] of steps.entries()) {
     if (matches(expected, outputs[index])) continue;
     throw new Error(`README.md:${line}: ${command}\nshown:\n${expected}\nprinted:\n${outputs[index]}`);
