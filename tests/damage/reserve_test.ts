@@ -62,6 +62,20 @@ Deno.test("writes that have no room in packs stay in the log: the volume opens, 
   assert.deepEqual(verify(disk.path).problems, []);
 });
 
+Deno.test("a file that waited in the log gets its version before the first change with room", async (t) => {
+  if (!skipUnless(t.name, MOUNTS)) return;
+  await using disk = new SmallDisk(DISK_BYTES);
+  await disk.open({ spoolAfterBytes: Infinity });
+  await disk.write("large", 4 * MIB, { beforeClose: () => disk.fill(2 * MIB) });
+  await disk.store.caughtUp();
+  // Pays the log's debt, which would make the next change wait too.
+  await disk.store.collect();
+  disk.unfill();
+  await disk.remove("large");
+  await disk.store.caughtUp();
+  assert.ok((await disk.store.report("usage", [])).history >= 4 * MIB);
+});
+
 Deno.test("on a disk without a free block a volume opens, reads, removes, and frees a part of a pack by purge and by gc", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
   await using disk = new SmallDisk(DISK_BYTES);

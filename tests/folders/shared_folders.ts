@@ -5,6 +5,7 @@ import { foldersOf, orderFolder } from "../../cli/folders/folder_files.ts";
 import { usageOf } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { statIfThere, unless } from "../../os/mod.ts";
+import { roomAt } from "../../state/disk/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import type { LabNode } from "../mesh/lab.ts";
 import { until } from "../slowness.ts";
@@ -58,7 +59,8 @@ export class SharedFolders {
     const { state } = (await foldersOf(tree)).find(({ folder }) => folder === user.folder)!;
     // The users delete directories that are a large part of so small a folder.
     if (state === "held") await unless(["EIO", "EBADF"], orderFolder(tree, ["confirm", user.folder]));
-    if (state === "synced") user.rested();
+    // On a full disk, a write may wait in the log without a version (docs/reference/volumes.md).
+    if (state === "synced" && roomAt(node.home).free > 0) user.rested();
     return state === "synced";
   }
 

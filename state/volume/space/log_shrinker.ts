@@ -37,6 +37,8 @@ export class LogShrinker {
   #pinned = Infinity;
   /** The size that the log kept for that reason after the last shrink. */
   #leftBytes = 0;
+  #resuming: Promise<void> | undefined;
+  #resumedMs = -Infinity;
   #isClosed = false;
 
   constructor(options: LogShrinkerOptions) {
@@ -53,9 +55,8 @@ export class LogShrinker {
    */
   relief(owedMax = Infinity): Promise<void> | undefined {
     const { space, progress } = this.#options;
-    if (!space.isTight && space.owed <= Math.max(owedMax, GROWN_BYTES) || progress.stuck !== undefined) {
-      return undefined;
-    }
+    if (progress.stuck !== undefined) return undefined;
+    if (!space.isTight && space.owed <= Math.max(owedMax, GROWN_BYTES)) return this.#resume();
     return (this.#running ?? this.shrink(true)).catch(() => {});
   }
 
@@ -94,6 +95,18 @@ export class LogShrinker {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
+  }
+
+  /** Files that wait in the log get their versions before a change can replace them. */
+  #resume(): Promise<void> | undefined {
+    const { space } = this.#options;
+    // A disk can refuse writes although it reports room, so changes pass between two tries.
+    const isDue = space.waiting.size > 0 && performance.now() > this.#resumedMs + RESUME_MS;
+    if (!isDue || !space.canResume) return undefined;
+    return this.#resuming ??= this.shrink(true).catch(() => {}).finally(() => {
+      this.#resuming = undefined;
+      this.#resumedMs = performance.now();
+    });
   }
 
   async #shrink(settles: boolean, before: Promise<void> | undefined): Promise<void> {
