@@ -32,8 +32,10 @@ for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
       /^numbered\/manifest\.yaml$/m,
     );
     const early = await lux9("translator", "test", "numbered", "--home", home);
-    assert.equal(early.code, 1);
-    assert.match(early.err, /lux9 translator build/);
+    // Only a script is built unasked: other builds run a command.
+    assert.equal(early.code, language === "ts" ? 0 : 1);
+    if (language === "ts") assert.match(early.out, /\n5 passed, 0 failed\n$/);
+    else assert.match(early.err, /lux9 translator build/);
     assert.match(
       await ok("translator", "build", "numbered"),
       /^numbered\/module\.wasm: .*, sha256 [0-9a-f]{64}$/m,
