@@ -9,6 +9,7 @@ import {
   unpackNode,
 } from "../store/mod.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
+import { ChunkList, type ListedChunk } from "./chunk_list.ts";
 import { LiveIds } from "./live_ids.ts";
 import { mergedContents } from "./merged_contents.ts";
 import { inoAt } from "../store/ino_at.ts";
@@ -37,7 +38,7 @@ export class CacheEviction {
   readonly bytes: number = 0;
   readonly #options: CacheEvictionOptions;
   readonly #staying = new LiveIds();
-  readonly #candidates: Generator<PlacedChunk>;
+  readonly #candidates: Generator<ListedChunk>;
   #seq: number;
 
   constructor(options: CacheEvictionOptions) {
@@ -64,10 +65,11 @@ export class CacheEviction {
     }
     this.#candidates = function* () {
       for (const pack of worthwhile) {
-        const leaving = chunks.inPack(pack).filter((chunk) =>
-          counts(chunk) && (upTo === undefined || confirmed.has(chunk.id))
-        );
-        yield* [...leaving].sort((a, b) => a.offset - b.offset);
+        const leaving = new ChunkList();
+        for (const chunk of chunks.inPack(pack)) {
+          if (counts(chunk) && (upTo === undefined || confirmed.has(chunk.id))) leaving.add(chunk);
+        }
+        yield* leaving.byOffset();
       }
     }();
   }

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { copyLive, decodeDescriptor, orphanPacks, type PlacedChunk, unusedRanges } from "../chunks/mod.ts";
+import { copyLive, decodeDescriptor, orphanPacks, unusedRanges } from "../chunks/mod.ts";
 import {
   type ChunkRowsWriter,
   fileContents,
@@ -14,6 +14,7 @@ import {
 } from "../store/mod.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { dropAbandonedParts } from "./abandoned_parts.ts";
+import { ChunkList } from "./chunk_list.ts";
 import { diskUsage } from "./disk_usage.ts";
 import { keptForCopies } from "./file_rows.ts";
 import { historyFloor } from "./history_bound.ts";
@@ -216,19 +217,19 @@ export class Collector {
     let rowsLeft = this.#rowsMax;
     for (const pack of packs.list()) {
       const bytes = packs.bytes(pack);
-      const dead: PlacedChunk[] = [];
+      const dead = new ChunkList();
       let [used, rows] = [0, 0];
       for (const chunk of this.#chunks.inPack(pack)) {
         rows++;
         if (isLive(chunk.id)) used += chunk.length;
-        else dead.push(chunk);
+        else dead.add(chunk);
       }
       if (used >= bytes && (bytes > 0 || pack === packs.current)) continue;
       const isCopied = (used < bytes * LIVE_MIN || isErasing && !packs.canPunch(pack)) && rows <= rowsLeft &&
         (used === 0 || room.takeSpare(used));
       if (isCopied) this.#move(pack, isLive, onDamage);
       else this.#removeDead(dead, rowsLeft);
-      rowsLeft = Math.max(0, rowsLeft - (isCopied ? rows : dead.length));
+      rowsLeft = Math.max(0, rowsLeft - (isCopied ? rows : dead.count));
       changed.push(pack);
     }
     for (const pack of changed) this.#contents.reader.forgetPack(pack);
@@ -284,10 +285,10 @@ export class Collector {
   }
 
   /** Deletes in order of offset, so that adjacent chunks make one hole. */
-  #removeDead(dead: PlacedChunk[], max: number): void {
-    this.#isMore ||= dead.length > max;
-    const removed = dead.sort((a, b) => a.offset - b.offset).slice(0, max);
-    if (removed.length > 0) transaction(this.#db, () => removed.forEach(({ id }) => this.#chunks.remove(id)));
+  #removeDead(dead: ChunkList, max: number): void {
+    this.#isMore ||= dead.count > max;
+    if (dead.count === 0 || max === 0) return;
+    transaction(this.#db, () => dead.byOffset().take(max).forEach(({ id }) => this.#chunks.remove(id)));
   }
 
   #move(pack: number, isLive: (id: Uint8Array) => boolean, onDamage: (reason: string) => void): void {
