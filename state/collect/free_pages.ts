@@ -1,9 +1,11 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { DatabaseGuard } from "../guard/mod.ts";
+import { run } from "../store/mod.ts";
 
-/** How many free pages are kept for reuse, and how many are released at once. A page has 4 KiB. */
+/** How many free pages are kept for reuse. A page has 4 KiB. */
 const FREE_PAGES_MAX = 1024;
-const VACUUM_PAGES = 1024;
+/** How many are released at once. Moved pages go through the WAL, which has little room on a full disk. */
+const VACUUM_PAGES = 16;
 
 /** Returns the database's free pages to the file system, if garbage collection left many. */
 export class FreePages {
@@ -27,7 +29,8 @@ export class FreePages {
     const free = this.#pragma("freelist_count");
     if (free < FREE_PAGES_MAX || this.#pragma("auto_vacuum") === 0) return this.#isDue = false;
     this.#guard.recordCheckpoint();
-    this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`);
+    // The pragma returns a row for each page, and Deno's `exec` stops at the first.
+    run(this.#db, `PRAGMA incremental_vacuum(${VACUUM_PAGES})`);
     return true;
   }
 

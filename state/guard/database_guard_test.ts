@@ -227,7 +227,10 @@ Deno.test("a guard torn by a power loss during a checkpoint is not damage, and t
           for (let i = 0; i < 40; i++) fill.run();
         },
         changed: () => db.exec("UPDATE some SET value = randomblob(3000) WHERE rowid % 9 = 1"),
-        shrank: () => db.exec("DELETE FROM some WHERE rowid % 5 = 2; PRAGMA incremental_vacuum(100)"),
+        shrank: () => {
+          db.exec("DELETE FROM some WHERE rowid % 5 = 2");
+          db.prepare("PRAGMA incremental_vacuum(100)").all();
+        },
       })
     ) {
       const before = Deno.readFileSync(`${folder}/${GUARD}`);
