@@ -79,6 +79,7 @@ export async function costOfSizes(
   const costs: Cost[] = [];
   for (const size of sizes) {
     await using lab = await Lab.meshed(["node0", "node1"]);
+    console.error(`Setting up ${size} nodes, at some 10 s each`);
     await grow(lab, size);
     costs.push(await costOf(lab.nodes, size === sizes.at(-1) ? bulkMebibytes : 0));
     console.error(ROWS.map((row) => `${row.what}: ${textOf(row, costs.at(-1)![row.of])}`).join("\n"));

@@ -35,6 +35,8 @@ async function measure() {
   });
   const make = (performance.now() - started) * 1000 / entries;
   await repo.flush();
+  // The folder can still be empty right after `flush`.
+  await new Promise((done) => setTimeout(done, 1000));
   const saved = bytesIn(folder) / entries;
   const before = Deno.memoryUsage().rss;
   const loading = performance.now();
