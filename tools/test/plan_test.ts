@@ -76,7 +76,11 @@ Deno.test("plan: a commit always chooses the same, and every heavy suite that fi
     const { leftOut } = planOf(SHORT, String(commit));
     for (const file of waiting) if (!leftOut.includes(file)) waiting.delete(file);
   }
-  assert.deepEqual([...waiting], []);
+  assert.deepEqual(
+    [...waiting],
+    [],
+    `the required jobs leave no time for ${[...waiting].join(", ")}: shorten them, or raise SHORT_CPU_SEC`,
+  );
 });
 
 Deno.test("chooseHeavy: changed tests come first, then those whose folders changed, and the rotation keeps a part", () => {
