@@ -143,7 +143,8 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
 
     await t.step("a crash loop is in the status, and ends with its cause", async () => {
       await tree.writeFile("/proc/http/ctl", "stop");
-      assert.match(await text("/status"), /http is stopped: see lux9 ps/);
+      // The kills above are a crash loop too, until state-data has run for five seconds.
+      assert.match(await text("/status"), /http is stopped(; state-data has died .*)?: see lux9 ps/);
       assert.match((await lux9("open", "--print", ...at)).err, /HTTP is stopped: see lux9 ps/);
       Deno.writeTextFileSync(`${home}/word`, "kill");
       assert.match((await lux9("put", `${home}/word`, "/proc/http/ctl", ...at)).err, /nothing to kill/);
