@@ -20,7 +20,7 @@
   input: hello
   fails: true
   message: no PDF
-- name: bold, shadows and OCR come once, and narrow double letters twice
+- name: bold, shadows and OCR come once, narrow double letters twice, and a word over another one whole
   inputFile: "testdata/overprint.pdf"
-  output: "Invoice\nTotal 1200\nfill 1100\nnarrow hill\nScanned twice\n\f"
+  output: "Invoice\nTotal 1200\nfill 1100\nnarrow hill\nScanned twice\nDue 1200 1300\nup\n\f"
   message: "beyond its edges"

@@ -42,6 +42,7 @@ impl Glyphs {
 
 impl Device<'_> for Glyphs {
     fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, mode: &DrawMode) {
+        let mut letters = Vec::new();
         for glyph in run.glyphs() {
             let transform = props.transform * glyph.transform();
             let start = transform * Point::ZERO;
@@ -74,10 +75,9 @@ impl Device<'_> for Glyphs {
                 size,
                 is_visible: !matches!(mode, DrawMode::Invisible),
             };
-            if self.drawn.insert(known.map_or(glyph.char_code(), u32::from), &placed) {
-                self.placed.push(placed);
-            }
+            letters.push((known.map_or(glyph.char_code(), u32::from), placed));
         }
+        self.placed.extend(self.drawn.without_copies(letters));
     }
 
     fn begin_marked_content(&mut self, _: &[u8], properties: Option<&Dict<'_>>) {

@@ -14,8 +14,20 @@ const ACROSS_MAX: f64 = 0.2;
 pub struct Drawn(HashMap<(u32, i32, i32), Vec<Placed>>);
 
 impl Drawn {
+    /// A word over earlier text stays or goes as a whole: 1300 over 1200 must not become 3.
+    pub fn without_copies(&mut self, mut run: Vec<(u32, Placed)>) -> Vec<Placed> {
+        let mut own = Self::default();
+        run.retain(|(letter, glyph)| own.insert(*letter, glyph));
+        let is_blank = |glyph: &Placed| glyph.text.trim().is_empty();
+        run.chunk_by(|(_, a), (_, b)| !is_blank(a) && !is_blank(b))
+            // Not `any`, which would stop inserting at the first new glyph.
+            .filter(|word| word.iter().filter(|(letter, glyph)| self.insert(*letter, glyph)).count() > 0)
+            .flat_map(|word| word.iter().map(|(_, glyph)| glyph.clone()))
+            .collect()
+    }
+
     /// False for a copy of an earlier glyph.
-    pub fn insert(&mut self, letter: u32, glyph: &Placed) -> bool {
+    fn insert(&mut self, letter: u32, glyph: &Placed) -> bool {
         let side = glyph.size.log2().round().exp2();
         let square = |place: f64| (place / side).floor() as i32;
         let near = |place: f64| square(place - side / 2.0)..=square(place + side / 2.0);
