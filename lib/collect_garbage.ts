@@ -2,8 +2,8 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { c } from "../os/libc/mod.ts";
 
-/** A larger heap is left to V8: forcing a collection would take more than some 50 ms. */
-const HEAP_BYTES_MAX = 32 * 1024 * 1024;
+/** A larger heap is left to V8: the pause would be too long. Garbage counts too, and a mesh node has 30 MiB without any. */
+const HEAP_BYTES_MAX = 56 * 1024 * 1024;
 
 let gc: (() => void) | undefined;
 
