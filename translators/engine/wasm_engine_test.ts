@@ -5,7 +5,8 @@ import { Errno, NineError } from "../../9p/mod.ts";
 import { CAT, command, engineTest, LIMITS, testEngine, wat } from "./_testing.ts";
 import { collectGarbage } from "../wasmtime/mod.ts";
 import type { RunResult } from "./run.ts";
-import { assertTook } from "../../tests/slowness.ts";
+import { openDescriptors } from "../../tests/scenarios/process.ts";
+import { assertTook, until } from "../../tests/slowness.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -284,6 +285,18 @@ engineTest({
     assert.equal(failure?.reason, "engine");
     assert.match(failure.error.message, /died as it was told to/);
     assert.equal(outputOf(await engine.run(request(cat, { stdin: input("still here") }))), "still here");
+  },
+});
+
+engineTest({
+  name: "WasmEngine keeps no descriptor of Workers that died",
+  async fn() {
+    await using test = testEngine({ workerProgram: new URL("./_flaky_worker.ts", import.meta.url) });
+    const die = () => test.engine.run(test.request(command(CAT), { args: ["die always"] }));
+    await die();
+    const before = openDescriptors(Deno.pid);
+    for (let i = 0; i < 6; i++) await die();
+    await until("their descriptors are closed", () => openDescriptors(Deno.pid) <= before + 2, 5000);
   },
 });
 

@@ -1,15 +1,18 @@
 /** Runs on an engine whose Workers die and hang, watched. */
 import { join } from "node:path";
 import { CAT, command, LIMITS, testEngine } from "../../../translators/engine/_testing.ts";
+import { collectGarbage } from "../../../lib/collect_garbage.ts";
+import { MIB, openDescriptors, sleep } from "../../scenarios/process.ts";
 import type { Verdict } from "../load/verdict.ts";
 
 const IN_FLIGHT = 8;
 /** A Worker dies in the middle of every so manyth run. */
 const DEATHS_EVERY = 500;
-/** One that hangs is given up 5 s after its run's time. */
+/** All in the first half: Deno cannot end a thread that hangs, so its memory stays. */
 const HANGS = 2;
-/** MB: what a Worker takes that is being replaced while the last look is taken. */
-const GROWTH_MAX = 32;
+const GROWTH_MAX = { megabytes: 32, descriptors: 8 };
+/** Dead and extra Workers have ended after it. */
+const REST_MS = 3000;
 const PROGRAM = new URL("../../../translators/engine/_flaky_worker.ts", import.meta.url);
 
 /** Every run whose Worker dies is run again by another one, so that none is lost; one that hangs is a deadline. */
@@ -21,8 +24,6 @@ export async function replacedWorkers(runs: number): Promise<Verdict> {
   const problems: string[] = [];
   const expected = { deaths: 0, hangs: 0 };
   let started = 0;
-  let warmMegabytes = 0;
-  const megabytes = () => Deno.memoryUsage().rss / 1024 ** 2;
 
   const one = async (name: string, wallMs: number = LIMITS.wallMs) => {
     const { failure, output } = await engine.run(request(cat, {
@@ -35,11 +36,10 @@ export async function replacedWorkers(runs: number): Promise<Verdict> {
     } else if (failure) problems.push(failure.error.message);
     else if (output.kind !== "bytes" || output.bytes.length !== input.length) problems.push("another output");
   };
-  const caller = async () => {
-    while (started < runs) {
+  const caller = async (end: number) => {
+    while (started < end) {
       const i = started++;
-      if (i === runs >> 1) warmMegabytes = megabytes();
-      if (i % Math.ceil(runs / HANGS) === 1) {
+      if (i % DEATHS_EVERY === 1 && expected.hangs < HANGS) {
         expected.hangs++;
         await one("hang", 50);
       } else if (i % DEATHS_EVERY === 100) {
@@ -48,15 +48,22 @@ export async function replacedWorkers(runs: number): Promise<Verdict> {
       } else await one("cat");
     }
   };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, caller));
-  const grown = megabytes() - warmMegabytes;
+  const usageAfter = async (end: number) => {
+    await Promise.all(Array.from({ length: IN_FLIGHT }, () => caller(end)));
+    await sleep(REST_MS);
+    collectGarbage();
+    return { megabytes: Deno.memoryUsage().rss / MIB, descriptors: openDescriptors(Deno.pid) };
+  };
+  const [half, whole] = [await usageAfter(runs >> 1), await usageAfter(runs)];
+  const [grown, kept] = [whole.megabytes - half.megabytes, whole.descriptors - half.descriptors];
   const { replaced } = engine.status();
   return {
-    holds: problems.length === 0 && replaced === expected.deaths + expected.hangs && grown < GROWTH_MAX,
+    holds: problems.length === 0 && replaced === expected.deaths + expected.hangs &&
+      grown < GROWTH_MAX.megabytes && kept <= GROWTH_MAX.descriptors,
     says:
       `${runs} runs while ${expected.deaths} Workers died and ${expected.hangs} hung: ${replaced} replaced, ` +
       `${problems.length} runs lost${problems.length > 0 ? ` (${problems.slice(0, 3).join("; ")})` : ""}, ${
         grown.toFixed(1)
-      } MB more in the second half`,
+      } MB and ${kept} descriptors more in the second half`,
   };
 }

@@ -12,6 +12,9 @@ const COPIED_BYTES_MAX = 16 * 1024;
 
 let runner: Runner | undefined;
 
+// Deno frees no callback of a dead Worker, and they hold the two descriptors of its event loop.
+addEventListener("error", () => runner?.close());
+
 scope.onmessage = ({ data }) => {
   switch (data.kind) {
     case "start": {
