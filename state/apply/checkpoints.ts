@@ -39,7 +39,7 @@ export class Checkpoints {
   #walBytesMax = WAL_BYTES_MAX;
   /** The WAL's size after the last checkpoint, until the WAL restarts. A reader may delay the restart. */
   #walBytes = 0;
-  /** The free bytes before the last transaction, if the disk was down to its reserve. */
+  /** The free bytes before the last transaction. */
   #available = Infinity;
 
   constructor(options: CheckpointsOptions) {
@@ -64,8 +64,7 @@ export class Checkpoints {
    * commit.
    */
   operationsThatFit(): number {
-    const room = this.#options.disk.room?.();
-    this.#available = room === undefined || room.free > 0 ? Infinity : room.available;
+    this.#available = this.#options.disk.room?.().available ?? Infinity;
     return Math.max(OPERATIONS_MIN, Math.floor(this.#available / OPERATION_BYTES));
   }
 

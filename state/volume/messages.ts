@@ -129,7 +129,7 @@ export type ToWorker =
   | { readonly kind: "logged"; readonly last: number }
   /** Sent before these operations are reported as durable. */
   | ({ readonly kind: "together" } & Together)
-  /** The reply to an "applied" with `waits`: the index was renewed. */
+  /** The reply to "renew", or to an "applied" with `waits`: the index was renewed. */
   | { readonly kind: "renewed" }
   /** Collect garbage: expired history, unreferenced contents, and the history of the path `purged`. */
   | {
@@ -276,6 +276,8 @@ export type FromWorker =
     readonly error?: { readonly errno: number; readonly message: string };
   }
   | { readonly kind: "shrunk" }
+  /** The Worker waits for `renewed`, although it has applied nothing. */
+  | { readonly kind: "renew" }
   /** Damage that a background check found. */
   | { readonly kind: "found"; readonly damage: readonly string[] }
   /** Applying failed, as on a full disk, and will be retried. */

@@ -51,7 +51,8 @@ export class WorkerListener implements StateWorkerListener {
 
   took(message: FromWorker): void {
     const isTaken = this.#readingIndex(() => this.#take(message));
-    if (!isTaken && message.kind === "applied" && message.waits) this.parts.state.say({ kind: "renewed" });
+    const waits = message.kind === "renew" || message.kind === "applied" && message.waits;
+    if (!isTaken && waits) this.parts.state.say({ kind: "renewed" });
   }
 
   applied(): number {
@@ -173,6 +174,9 @@ export class WorkerListener implements StateWorkerListener {
       this.#renew();
       for (const pack of message.packs) contents.forgetPack(pack);
       state.say({ kind: "forgotten", packs: message.packs });
+    } else if (message.kind === "renew") {
+      this.#renew();
+      state.say({ kind: "renewed" });
     } else if (message.kind === "collected") {
       collections.done(message.isFreed);
       idleWatch.worked();

@@ -2,7 +2,7 @@
 import { supervised } from "../../lib/supervisor/mod.ts";
 import { reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
-import { realDisk } from "../disk/mod.ts";
+import { realDisk, roomAt } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
 import { Keeper } from "./keeper.ts";
@@ -17,6 +17,8 @@ import { runEvictionStep } from "./eviction_steps.ts";
 const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 
 const RETRY_MS = 500;
+/** Longer than the pause between two rounds of a collection. */
+const RETRY_AFTER_ROUND_MS = 3000;
 const FREE_MS = 60_000;
 
 let volume: Extract<ToWorker, { kind: "open" }>;
@@ -31,6 +33,8 @@ let keeper: Keeper | undefined;
 let logged = 0;
 let together: Together[] = [];
 let isApplying = false;
+/** Set from a failure to apply until the next try. */
+let retry: ReturnType<typeof setTimeout> | undefined;
 /** Damage that was found and not reported yet. */
 let damage: string[] = [];
 let whenRenewed: (() => void) | undefined;
@@ -54,6 +58,8 @@ const exchanges = keeperExchanges({
 let isCollecting = false;
 /** Whether the last collection freed all that it found unused. */
 let isFreed = false;
+/** Whether it left rows for another round. */
+let isMoreToFree = false;
 let isShrinkDue = false;
 /** Whether the Worker is to exit when idle, and whether it has checkpointed since that request. */
 let isResting = false;
@@ -117,7 +123,7 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Collect even while applying fails: it may make the room that applying needs.
-      scope.postMessage({ kind: "moved", ...currentKeeper().collect(message.retention, message.purged) });
+      beginRound(() => currentKeeper().collect(message.retention, message.purged));
       // Disks also corrupt data while a node runs.
       return checks.again();
     case "question":
@@ -128,17 +134,14 @@ function take(message: ToWorker): void {
         (thrown) => scope.postMessage({ kind: "answer", id: message.id, error: errorMessage(thrown) }),
       );
     case "compact":
-      return scope.postMessage({ kind: "moved", ...currentKeeper().compact() });
+      return beginRound(() => currentKeeper().compact());
     case "shrink":
       isShrinkDue = true;
       return applySome();
     case "dropped":
       return keeper?.forgetDropped();
     case "forgotten":
-      // A running clone still reads the packs, so they wait for the next collection.
-      isFreed = !exchanges.needsPacks && currentKeeper().removePacks(message.packs);
-      isCollecting = true;
-      return applySome();
+      return endRound(message.packs);
     case "rights":
       volume = { ...volume, rights: message.rights };
       return keeper?.allow(message.rights);
@@ -183,6 +186,42 @@ function take(message: ToWorker): void {
       exchanges.end();
       return whenRenewed === undefined ? applySome() : resume();
   }
+}
+
+/**
+ * Begins a round of collection. If applying has filled the disk, the round reuses the WAL's room, and applying
+ * waits: it would use up the ballast that was released for the round.
+ */
+function beginRound(move: () => ReturnType<Keeper["collect"]>): void {
+  const run = (): void => {
+    try {
+      const moved = move();
+      isMoreToFree = moved.isMore;
+      scope.postMessage({ kind: "moved", ...moved });
+    } finally {
+      if (retry !== undefined) retryAfter(RETRY_AFTER_ROUND_MS);
+    }
+  };
+  if (retry === undefined) return run();
+  retryAfter(RETRY_AFTER_ROUND_MS);
+  currentKeeper().makeDurable();
+  // The WAL restarts only if its reader moves on both before and after the checkpoint.
+  askRenewal(() => {
+    currentKeeper().checkpoint();
+    askRenewal(run);
+  });
+}
+
+function endRound(packs: readonly number[]): void {
+  // A running clone still reads the packs, so they wait for the next collection.
+  isFreed = !exchanges.needsPacks && currentKeeper().removePacks(packs);
+  if (retry !== undefined && isMoreToFree && roomAt(volume.folder).free === 0) {
+    retryAfter(RETRY_AFTER_ROUND_MS);
+    return scope.postMessage({ kind: "collected", isFreed });
+  }
+  isCollecting = true;
+  if (retry === undefined) applySome();
+  else retryAfter(0);
 }
 
 /** A query changes nothing, so its failure concerns only the caller. */
@@ -300,7 +339,17 @@ function fail(thrown: unknown): void {
   mend(thrown);
   isApplying = true;
   if (isClosing) end();
-  else setTimeout(continueWork, RETRY_MS);
+  else retryAfter(RETRY_MS);
+}
+
+function retryAfter(ms: number): void {
+  clearTimeout(retry);
+  retry = setTimeout(() => {
+    // A round of collection still waits for the main isolate.
+    if (whenRenewed !== undefined && !isClosing) return retryAfter(RETRY_MS);
+    retry = undefined;
+    continueWork();
+  }, ms);
 }
 
 /**
@@ -330,6 +379,13 @@ function continueWork(): void {
  */
 function afterRenewal(next: () => void): void {
   postApplied(keeper!, true);
+  if (isClosing) next();
+  else whenRenewed = next;
+}
+
+/** Like `afterRenewal`, but does not report that applying works again. */
+function askRenewal(next: () => void): void {
+  scope.postMessage({ kind: "renew" });
   if (isClosing) next();
   else whenRenewed = next;
 }

@@ -164,25 +164,35 @@ Deno.test("the audit log leaves the reserve alone, and writes what waited when t
   assert.match(Deno.readTextFileSync(`${disk.folder}/audit/00000001.jsonl`), /"path":"\/4999"/);
 });
 
-Deno.test("gc and purge free many small files on a disk without a free block, whose rows alone need more than the ballast", async (t) => {
-  if (!skipUnless(t.name, MOUNTS)) return;
-  for (const free of [(disk: SmallDisk) => disk.store.collect(), (disk: SmallDisk) => disk.store.purge([])]) {
-    await using disk = new SmallDisk(DISK_BYTES / 2);
-    await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
-    const names = Array.from({ length: 800 }, (_, i) => String(i).padEnd(100, "-"));
-    for (const name of names) await disk.write(name, 10_000, { step: 10_000 });
-    await disk.close();
-    disk.fill();
-    await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
-    for (const name of names.slice(10)) {
-      await disk.remove(name);
-      // At the pace of a real client, the index competes with the log for room.
-      await pause(3);
+const REMOVALS = [
+  // The index competes with the log for room.
+  { pace: "slowly", files: 800, nameLength: 100, bytes: 10_000 },
+  // Most removals wait in the log, so applying them competes with collecting.
+  { pace: "at once", files: 1900, nameLength: 1, bytes: 4500 },
+];
+
+for (const { pace, files, nameLength, bytes } of REMOVALS) {
+  Deno.test(`gc and purge free many small files, removed ${pace} on a full disk, whose rows alone need more than the ballast`, async (t) => {
+    if (!skipUnless(t.name, MOUNTS)) return;
+    for (
+      const free of [(disk: SmallDisk) => disk.store.collect(), (disk: SmallDisk) => disk.store.purge([])]
+    ) {
+      await using disk = new SmallDisk(DISK_BYTES / 2);
+      await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
+      const names = Array.from({ length: files }, (_, i) => String(i).padEnd(nameLength, "-"));
+      for (const name of names) await disk.write(name, bytes, { step: bytes });
+      await disk.close();
+      disk.fill();
+      await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
+      for (const name of names.slice(10)) {
+        await disk.remove(name);
+        if (pace === "slowly") await pause(3);
+      }
+      await free(disk);
+      assert.ok(disk.available > 5 * MIB, `${disk.available} bytes are free`);
+      disk.checkFiles();
+      await disk.close();
+      assert.deepEqual(verify(disk.path).problems, []);
     }
-    await free(disk);
-    assert.ok(disk.available > 5 * MIB, `${disk.available} bytes are free`);
-    disk.checkFiles();
-    await disk.close();
-    assert.deepEqual(verify(disk.path).problems, []);
-  }
-});
+  });
+}

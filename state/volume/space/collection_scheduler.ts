@@ -144,20 +144,32 @@ export class CollectionScheduler {
   }
 
   async #collect(isAsked: boolean, purged: readonly string[] | undefined): Promise<void> {
-    const { gate, space, endSegment } = this.#options;
+    const { gate, space } = this.#options;
     await gate.closing?.done.promise;
-    if (purged !== undefined) await this.#withRoom(() => Promise.resolve(endSegment()));
+    let isSegmentDue = purged !== undefined;
     // On a full disk each round makes room: for the next one, and for applying the latest removals.
     let [behind, blocked] = [0, 0];
     for (let round = 1;; round++) {
       const wasFull = space.isFull;
-      const isCaughtUp = await this.catchUp(isAsked);
+      isSegmentDue &&= !this.#endSegment();
+      const isCaughtUp = await this.catchUp(isAsked) && !isSegmentDue;
       const isFreed = await this.#withRoom(() => this.#once(() => this.#options.begin(purged)));
       if (round < ROUNDS_MAX && (this.#isMore || wasFull && !isCaughtUp && ++behind < TRIES_MAX)) continue;
       if (purged === undefined || isFreed && isCaughtUp) return;
       if (space.isFull || ++blocked === TRIES_MAX) throw notErased();
       // Most readers of an older state, such as a vault's update, end soon.
       await pause(PAUSE_MS);
+    }
+  }
+
+  /** Returns false on a full disk, where a round must first make room for the new segment. */
+  #endSegment(): boolean {
+    try {
+      this.#options.endSegment();
+      return true;
+    } catch (thrown) {
+      if (this.#options.space.isFull) return false;
+      throw thrown;
     }
   }
 
