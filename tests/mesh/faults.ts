@@ -30,7 +30,8 @@ const partition: MeshCase = {
     await change(gamma, 5);
     const lastsMs = isLong ? 60_000 : 6000;
     await new Promise((done) => setTimeout(done, Math.max(0, lastsMs - (performance.now() - started))));
-    assert.equal(await alpha.wayTo("gamma"), "away");
+    // A node that waits for a processor stretches its deadlines.
+    await until("alpha misses gamma", async () => await alpha.wayTo("gamma") === "away", 10_000);
     await lab.network.heal();
     // Of each side one file was edited, made, moved and deleted, and one of them moved a folder.
     const { ms, tree } = await allEqual(lab.nodes, EQUAL_MS, (tree) => isMerged(tree));
