@@ -20,7 +20,8 @@ echo "here /export $never 9218 65534 65534 0" >/proc/net/rpc/nfsd.export/channel
 printf '%s\n' "here 1 \\x00000000 $never /export" >/proc/net/rpc/nfsd.fh/channel
 timeout 60 mount -t nfs4 -o vers=4.2,addr=127.0.0.1,clientaddr=127.0.0.1 127.0.0.1:/ /nfs || exit
 for type in vfat exfat; do
-  for stick in 1 2; do truncate -s 16M /tmp/$type.$stick && mkfs.$type /tmp/$type.$stick >/dev/null 2>&1 || exit; done
+  # mkfs.exfat derives the serial number from the time, and may repeat it within a second.
+  for stick in 1 2; do sleep 1; truncate -s 16M /tmp/$type.$stick && mkfs.$type /tmp/$type.$stick >/dev/null 2>&1 || exit; done
   at=/$type
   plug 2 && echo other >$at/saved && echo other >$at/private && echo old >$at/same && umount $at && plug 1 || exit
 done
