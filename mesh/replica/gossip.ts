@@ -76,6 +76,7 @@ export class Gossip {
 
   lost(peer: string): void {
     this.transfers.lost(peer);
+    this.#store.dropMessagesTo(peer);
     this.#store.supports.lost(peer);
     this.peers.delete(peer);
     this.#peersChanged();

@@ -32,6 +32,8 @@ export class Store {
   /** Added to the host's clock, it gives the time that the node has run in all. */
   clockOffset: number;
   #provisional: Ledger | undefined;
+  /** The messages of the last output, which may still wait for the disk. */
+  #taken: Output["send"] = [];
 
   constructor(host: Host, journal: Iterable<Entry>) {
     this.#host = host;
@@ -80,7 +82,15 @@ export class Store {
     const { output } = this;
     if (output.replaces) output.write = this.snapshot();
     this.output = noOutput();
+    this.#taken = output.send;
     return output;
+  }
+
+  /** On the peer's next stream, an old `fetch` or `part` would pass for one of the next transfer. */
+  dropMessagesTo(peer: string): void {
+    for (const messages of [this.#taken, this.output.send]) {
+      for (const message of messages.splice(0)) if (message[0] !== peer) messages.push(message);
+    }
   }
 
   /** A whole journal that says the same as all entries so far. */

@@ -11,6 +11,8 @@ const STATE_LENGTH_MAX = 192 * 1024 * 1024;
 /** How long a part may take, and how long a peer whose transfer failed is passed over. */
 const PART_MS = 15_000;
 const SHUN_MS = 30_000;
+/** After a peer's first bad part. Older releases may repeat a part when their stream is replaced. */
+const FIRST_SHUN_MS = 1000;
 
 interface Incoming {
   readonly peer: string;
@@ -56,7 +58,7 @@ export class Transfers {
   /** Whether to send `fetch` to the peer: one transfer runs at a time. */
   begin(peer: string, from: Sealed): boolean {
     const now = this.#host.now();
-    if (this.#incoming && now > this.#incoming.deadline) this.#fail(this.#incoming);
+    if (this.#incoming && now > this.#incoming.deadline) this.#fail(this.#incoming, SHUN_MS);
     if (this.#incoming || now < (this.#shunnedUntil.get(peer) ?? now)) return false;
     this.#incoming = { peer, proven: from, ledger: undefined, length: 0, deadline: now + PART_MS };
     return true;
@@ -69,7 +71,7 @@ export class Transfers {
     try {
       return this.#take(incoming, part);
     } catch (thrown) {
-      this.#fail(incoming);
+      this.#fail(incoming, this.#shunnedUntil.has(peer) ? SHUN_MS : FIRST_SHUN_MS);
       throw thrown;
     }
   }
@@ -110,11 +112,12 @@ export class Transfers {
       throw new NineError("EPROTO", `A state does not have the hash of checkpoint ${proven.height}`);
     }
     this.#incoming = undefined;
+    this.#shunnedUntil.delete(incoming.peer);
     return { ...proven, ledger };
   }
 
-  #fail({ peer }: Incoming): void {
-    this.#shunnedUntil.set(peer, this.#host.now() + SHUN_MS);
+  #fail({ peer }: Incoming, shunMs: number): void {
+    this.#shunnedUntil.set(peer, this.#host.now() + shunMs);
     this.#incoming = undefined;
   }
 }

@@ -69,6 +69,7 @@ export interface Output {
   write: Entry[];
   /** `write` takes the place of the whole journal. */
   replaces: boolean;
+  /** Read it only when sending: until the next `drain`, the messages to a peer that is lost are taken out. */
   readonly send: [peer: string, message: Message][];
   /** For gossip. Each has one item. */
   readonly publish: Announcement[];

@@ -277,3 +277,40 @@ Deno.test("Replica: tells voters that are lost for good from voters that are awa
     assert.deepEqual(a.replica!.votersLostForGood.sort(), how === "away" ? [] : ["b", "c"], how);
   }
 });
+
+/** Node b has just met a, its only peer, whose state takes several parts. */
+function joining(seed: number) {
+  const world = formedWorld(seed, 1);
+  const [a, b] = world.nodes;
+  cut(b, 2);
+  for (const name of "uvwx") a.submit(write(name, name.repeat(60_000)));
+  world.run(MINUTE);
+  cut(b, 1);
+  return { world, a, b, hasState: () => textAt(b, "x") !== "" };
+}
+
+Deno.test("Replica: a state arrives at once, whenever its stream is replaced", () => {
+  for (let seed = 1; seed <= 90; seed++) {
+    const { world, a, b, hasState } = joining(seed);
+    // With a change to write, messages wait for the disk.
+    if (seed > 30) (seed > 60 ? a : b).diskMs = 20;
+    world.run(seed % 30);
+    if (seed > 30) (seed > 60 ? a : b).submit({ kind: "mark" });
+    world.run(2);
+    cut(b, 2);
+    cut(b, 1);
+    assert.ok(world.run(500, hasState), `seed ${seed}`);
+  }
+});
+
+Deno.test("Replica: a peer that sends a part twice is asked again soon, but only once", () => {
+  for (const times of [1, 2]) {
+    const { world, a, hasState } = joining(1);
+    let left = times;
+    a.onSend = (message) => {
+      if (message.kind === "part" && message.certificates.length > 0 && left-- > 0) a.send("b", message);
+    };
+    assert.equal(world.run(5000, hasState), times === 1);
+    assert.ok(world.run(MINUTE, hasState));
+  }
+});
