@@ -116,7 +116,12 @@ export class Machine implements AsyncDisposable {
 
   async start(): Promise<void> {
     if (this.isUp) return;
-    await this.node.start();
+    // A `vault sync` that found the node down holds the home until it has finished.
+    await until(`${this.name} gets its home`, () =>
+      this.node.start().then(() => true, (thrown) => {
+        if (!String(thrown).includes("Another lux9 command")) throw thrown;
+        return false;
+      }), CALL_MS);
     this.isUp = true;
     this.#watch();
   }
