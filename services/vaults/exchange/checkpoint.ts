@@ -85,11 +85,11 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     (name) => contents.isFree(name) ? "dropped" : "waiting",
   );
   await vault.dropPacks(new Set(dropped));
-  const [floor, time] = [rows.floor(), Math.floor(Date.now() / 1000)];
+  const time = Math.floor(Date.now() / 1000);
   const state: Head = {
     ...vault.head,
     checkpoint: { time, head: first.toBase64(), rows: pieces },
-    ...{ log: [], floor: numbersOf(floor), vector: floor, copies: rows.copies, lacking: contents.lacking },
+    ...{ ...emptyLogAt(rows.floor()), copies: rows.copies, lacking: contents.lacking },
     writers: [...new Set([...vault.head.writers, source.key])],
   };
   const outcome = await runSession(vault, state, source.replica, {
@@ -97,21 +97,27 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     complete: numbersOf(rows.vector),
     pass,
   });
-  if (outcome.kind !== "done") {
-    throw new NineError("EAGAIN", "The volume pruned its journal during the upload");
+  if (outcome.kind !== "done" && outcome.kind !== "behind") {
+    throw new NineError("EAGAIN", "The volume's history was rewritten during the upload: try again");
   }
-  const { checkpoint, log, vector, copies, lacking, writers, statements } = { ...state, ...outcome.changes };
+  // A busy replica may prune its journal during every upload. The rows are a whole state without a log.
+  const changes = outcome.kind === "done" ? outcome.changes : emptyLogAt(rows.vector);
+  const { checkpoint, log, floor, vector, copies, lacking, writers, statements } = { ...state, ...changes };
   const isUnused = (name: string) =>
     contents.unneeded.has(name) ? !contents.isFree(name) : !live.liveBytes.has(name);
   const damaged = [chunks.catalog.parts.values(), chunks.catalog.packs].flatMap((
     all: IteratorObject<{ name: string }>,
   ) => [...all.map(({ name }) => name).filter((name) => objects.damage.has(name))]);
   await vault.commit({
-    ...{ checkpoint, log, floor: state.floor, vector, copies, lacking, writers, statements, addedBytes: 0 },
+    ...{ checkpoint, log, floor, vector, copies, lacking, writers, statements, addedBytes: 0 },
     claims: claimsAfterCheckpoint(vault.head, incarnation, time, waiting, isUnused),
     damaged: damaged.length > 0 ? damaged : undefined,
   });
   return contents;
+}
+
+function emptyLogAt(vector: Vector): Pick<Head, "log" | "floor" | "vector"> {
+  return { log: [], floor: numbersOf(vector), vector };
 }
 
 type Row = Record<string, Value>;

@@ -304,3 +304,47 @@ Deno.test("a home outside the mesh is warned that members will drop its changes"
   assert.equal(outsider.notices.length, 2);
   assert.deepEqual((await second(world)).notices, []);
 });
+
+Deno.test("a checkpoint is stored although the volume prunes its journal during the upload", async () => {
+  await using world = new World();
+  const alpha = await world.copy(undefined, { journal: { records: 4, bytes: 1 << 20 }, copies: { days: 0 } });
+  await alpha.write("first", "1");
+  await alpha.update();
+  const beta = await second(world);
+  await beta.write("of beta", "2");
+  await alpha.write("before", "3");
+  await alpha.update();
+  await alpha.store.snapshot("kept", "me");
+  const before = alpha.dump();
+  let isPruned = false;
+  await alpha.update({}, (store) => {
+    const put = store.put.bind(store);
+    store.put = async (...args) => {
+      if (!isPruned) {
+        isPruned = true;
+        // After a second, alpha no longer waits for beta.
+        await new Promise((wake) => setTimeout(wake, 1100));
+        for (let i = 0; i < 20; i++) {
+          await alpha.write("during", `${i}`);
+          await alpha.store.caughtUp();
+        }
+      }
+      await put(...args);
+    };
+    return store;
+  });
+  assert.deepEqual(alpha.memory.head!.log, []);
+  const { folder, problems } = await world.restore();
+  assert.deepEqual(problems, []);
+  const restored = await world.copy(folder);
+  assert.deepEqual(restored.dump(), before);
+  assert.deepEqual(restored.store.index.past.snapshots().map(({ name }) => name), ["kept"]);
+
+  for (const copy of [beta, alpha, beta]) await copy.update();
+  for (const copy of [alpha, beta, await world.copy((await world.restore()).folder)]) {
+    for (const [name, text] of Object.entries({ "of beta": "2", before: "3", during: "19" })) {
+      assert.equal(await copy.text(name), text);
+    }
+    assert.deepEqual(copy.notices, []);
+  }
+});
