@@ -135,6 +135,10 @@ export class Incarnation {
         show(documents.beyond(documents.commit(index.seq, sec)));
       });
     }
+    for (const ino of held.uses?.keys() ?? []) {
+      const node = nodeOf(index, ino);
+      if (node !== undefined && nodes.has(node)) documents.breakTie(node);
+    }
     for (const ino of claimed) if (!held.has(ino)) applier.forget(ino);
     return changed;
   }

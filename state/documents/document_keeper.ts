@@ -35,6 +35,7 @@ import type { RemoteState } from "./remote_state.ts";
 import { type ContentWriter, TextMerger } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
+import { leadOf } from "./open_files.ts";
 import { nodesOf } from "./reconcile.ts";
 import { numbersOf, ReplicaProgress } from "./replica_progress.ts";
 import { Compaction } from "./compaction.ts";
@@ -255,6 +256,14 @@ export class DocumentKeeper {
     const updates = this.commit(seq, sec);
     this.#affected.forget();
     return nodesOf(updates);
+  }
+
+  /** Call after a merge for each changed file that is open for writing: see `leadOf`. */
+  breakTie(node: NodeId): void {
+    const at = leadOf(this.tree, node, this.author);
+    if (at === undefined) return;
+    this.#writer.advanceClock(at);
+    this.keepNumber();
   }
 
   /** Whether the last `receive` or `merge` brought together concurrent contents of these two files. */

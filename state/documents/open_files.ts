@@ -1,6 +1,16 @@
 import { type FileUse, type IndexWriter, journalModeOf, type NodeRow } from "../store/mod.ts";
-import { compareBytes, type EdgeRow, type NodeId, type TreeIndex } from "../tree/mod.ts";
+import {
+  type Author,
+  compareBytes,
+  compareStamps,
+  type EdgeRow,
+  type NodeId,
+  type TreeIndex,
+} from "../tree/mod.ts";
 import { fileId, parseFileId } from "./file_id.ts";
+
+/** More stamps than a replica uses during one exchange, and few enough to fit the bound of one record (`clockMax`). */
+const LEAD = 4096;
 
 type Bytes = Pick<NodeRow, "size" | "content">;
 
@@ -35,6 +45,22 @@ export function keepOpenFiles(
     else if (use !== "unused" || !isDatabase(row) && !isDatabase(shown)) detached.add(ino);
   }
   return detached;
+}
+
+/**
+ * The Lamport time to skip to if this author's version of an open file has won a conflict, and the rival is a lower
+ * author. Two busy writers would otherwise both win every merge, and each merge would leave a conflict file:
+ *
+ *     A and B send their versions 10. Meanwhile both write version 11.
+ *     A: 11 wins against B's 10. B: 11 wins against A's 10.
+ *
+ * With the lead, B's next version wins on A, and A's program goes on in a conflict file.
+ */
+export function leadOf(tree: TreeIndex, node: NodeId, author: Author): number | undefined {
+  const won = tree.node(node)?.content?.stamp;
+  if (won?.author !== author) return undefined;
+  const rival = tree.edges(node).flatMap(({ version }) => version?.stamp ?? []).sort(compareStamps).at(-1);
+  return rival !== undefined && rival.author < author ? won.at + LEAD : undefined;
 }
 
 /** The id of the conflict file that has the file's contents. */

@@ -8,7 +8,7 @@ import { type Disk, realDisk } from "../disk/mod.ts";
 import { Log } from "../log/mod.ts";
 import { encode, type Operation } from "../operation/mod.ts";
 import { type FileUse, type HeldFiles, IndexReader, type NodeRow } from "../store/mod.ts";
-import { DATABASE, LOG, PACKS } from "../volume/mod.ts";
+import { DATABASE, LOG, type News, PACKS } from "../volume/mod.ts";
 import { copyFolder, newsFrom } from "./folder_exchange.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { Keeper } from "../worker/keeper.ts";
@@ -86,6 +86,14 @@ export function meet(copies: readonly Copy[]): string[] {
   return copies[0].tree();
 }
 
+/** An exchange as in a mesh: both replicas send at once, and `meanwhile` runs while the records travel. */
+export function cross(a: Copy, b: Copy, meanwhile: () => void): void {
+  const [forA, forB] = [b.newsFor(a), a.newsFor(b)];
+  meanwhile();
+  a.take(forA);
+  b.take(forB);
+}
+
 export class Copy {
   protected readonly parts: Parts;
   readonly keeper: Keeper;
@@ -126,9 +134,16 @@ export class Copy {
 
   /** Receives the records that `from` has and this replica lacks. Returns the changed inode numbers. */
   receive(from: Copy): readonly number[] {
-    if (from === this) return [];
-    from.keeper.share();
-    const news = newsFrom(from.folder, this.folder);
+    return from === this ? [] : this.take(from.newsFor(this));
+  }
+
+  newsFor(to: Copy): News {
+    this.keeper.share();
+    return newsFrom(this.folder, to.folder);
+  }
+
+  /** The second half of `receive`. */
+  take(news: News): readonly number[] {
     const { number } = this.log("receive", {});
     this.apply();
     assert.deepEqual(this.keeper.copy.receive(news, number, this.heldFiles()), []);

@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import { lostName } from "../tree/mod.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
-import { type Copy, meet, World } from "./copies.ts";
+import { type Copy, cross, meet, World } from "./copies.ts";
 
 export const DATABASE = "SQLite format 3\0..\x02\x02";
 const LOG = "\x37\x7f\x06w";
@@ -111,29 +111,41 @@ export function databasesOf(copy: Copy): string[] {
 function run(copies: readonly Copy[], random: Random, log: (line: string) => void): void {
   const connections = new Map<Copy, Connection>();
   const committed: string[] = [];
-  const receive = (to: Copy, from: Copy) => {
-    to.receive(from);
+  const commit = (copy: Copy, word: string) => {
+    if (!connections.has(copy)) return;
+    log(`${copies.indexOf(copy)} commits ${word}`);
+    connections.get(copy)!.commit(word);
+    committed.push(word);
+  };
+  const checkReceived = (to: Copy, from: Copy) => {
     log(`${copies.indexOf(to)} receives from ${copies.indexOf(from)}: ${JSON.stringify(to.tree())}`);
     databasesOf(to);
     connections.get(to)?.check();
+  };
+  const receive = (to: Copy, from: Copy) => {
+    to.receive(from);
+    checkReceived(to, from);
+  };
+  const exchangeWhileCommitting = ([a, b]: readonly Copy[], step: number) => {
+    log(`${copies.indexOf(a)} and ${copies.indexOf(b)} send to each other`);
+    cross(a, b, () => [a, b].forEach((copy, i) => commit(copy, `${step}0${i},`)));
+    checkReceived(a, b);
+    checkReceived(b, a);
   };
   for (let step = 1; step <= 30; step++) {
     const number = random(copies.length);
     const [copy, word, act] = [copies[number], `${step},`, random(10)];
     const connection = connections.get(copy);
-    if (act < 4) receive(copy, copies[(number + 1 + random(copies.length - 1)) % copies.length]);
+    const other = () => copies[(number + 1 + random(copies.length - 1)) % copies.length];
+    if (act < 3) receive(copy, other());
+    else if (act < 4) exchangeWhileCommitting([copy, other()], step);
     else if (connection === undefined) {
       if (copy.find("db") === undefined) continue;
       log(`${number} opens`);
       connections.set(copy, new Connection(copy, word));
     } else if (act < 7) {
       // Bursts let the copies win conflicts in turn.
-      for (let left = 1 + random(4); left > 0; left--) {
-        const each = `${step}0${left},`;
-        log(`${number} commits ${each}`);
-        connection.commit(each);
-        committed.push(each);
-      }
+      for (let left = 1 + random(4); left > 0; left--) commit(copy, `${step}0${left},`);
     } else if (act < 8) {
       log(`${number} checkpoints`);
       connection.checkpoint(word);

@@ -133,7 +133,8 @@ interopTest(
         await a.run("conflicts", "ls", "--json"),
       );
       assert.ok(conflicts.every(({ node }) => node === "alpha" || node === "beta"));
-      const name = versionsOf("WAL.db").find((name) => name !== "WAL.db" && existsSync(`${A}/${name}-wal`))!;
+      const name = versionsOf("WAL.db").find((name) => name !== "WAL.db" && existsSync(`${A}/${name}-wal`));
+      assert.ok(name, `No conflict file has its log: ${readdirSync(A).join(" ")}`);
       const rows = rowsOf(A, name);
       await a.run("conflicts", "resolve", "--keep", `/data/${name}`);
       await until("the mount shows it", () => !existsSync(`${A}/${name}-wal`), WAIT_MS);

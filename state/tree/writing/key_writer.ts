@@ -112,6 +112,11 @@ export class KeyWriter {
     return this.lastStamp();
   }
 
+  /** Moves the clock forward to this time, if it is behind. */
+  advanceClock(at: number): void {
+    this.#clock = Math.max(this.#clock, Math.min(at, NUMBER_MAX));
+  }
+
   /** A stamp at the current time, without advancing the clock. */
   lastStamp(): Stamp {
     return { at: this.#clock, author: this.author };

@@ -80,6 +80,11 @@ export class TreeWriter {
     return this.#keys.clock;
   }
 
+  /** Later writes get higher times than `at`. Other replicas bound the jump (`clockMax`). */
+  advanceClock(at: number): void {
+    this.#keys.advanceClock(at);
+  }
+
   /** Creates the root directory, once in a volume's life. Clones receive it with everything else. */
   createRoot(attributes: Attributes): void {
     this.#nodes.createRoot(attributes);
