@@ -3,7 +3,14 @@ import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { conflictAt, discard, isThere, replaceWith } from "../../faces/client/conflicts/mod.ts";
+import {
+  checkRemovable,
+  checkReplaceable,
+  conflictAt,
+  discard,
+  isThere,
+  replaceWith,
+} from "../../faces/client/conflicts/mod.ts";
 
 interface Options extends Where {
   keep?: boolean;
@@ -30,8 +37,10 @@ async function resolve(given: readonly string[], { keep, dryRun, ...options }: O
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));
-    if (dryRun) print(`Would ${keep ? `replace ${visible(of)} with` : "remove"} ${visible(path)}`);
-    else if (keep) {
+    if (dryRun) {
+      await onPath(path, () => keep ? checkReplaceable(tree, of) : checkRemovable(tree, path));
+      print(`Would ${keep ? `replace ${visible(of)} with` : "remove"} ${visible(path)}`);
+    } else if (keep) {
       await onPath(path, () => replaceWith(tree, path, of));
       print(`Replaced ${visible(of)} with ${visible(path)}`);
     } else {

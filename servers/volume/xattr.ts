@@ -10,6 +10,7 @@ import {
   OTHERS_CHANGE_XATTR,
   UPTIME_XATTR,
 } from "../../9p/mod.ts";
+import { WRITING_XATTR } from "../../state/store/file_use.ts";
 import { othersChange } from "./history/changes_since.ts";
 import { historyBelow, historyOf, parseHistoryXattr } from "./history/history.ts";
 import type { Inode } from "./tree/inode.ts";
@@ -48,6 +49,7 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
       contents.changes > 0 ? "" : contents.settledContent(tree.store)?.toHex() ?? "00",
     );
   }
+  if (name === WRITING_XATTR && tree.open.hasWriter(place.inode)) return new Uint8Array();
   if (name === ABSENT_XATTR && tree.store.hasAbsent) {
     if (!contents) return new Uint8Array();
     const content = contents.settledContent(tree.store);

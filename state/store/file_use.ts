@@ -15,3 +15,6 @@ export type FileUse = "shared" | "private" | "unused" | "database";
  * The inode numbers of the files that clients hold, and the use of those that are locked or open for writing.
  */
 export type HeldFiles = ReadonlySet<number> & { readonly uses?: ReadonlyMap<number, FileUse> };
+
+/** A volume's file has this attribute while a client of this node has it open for writing. It is empty, and in no list. */
+export const WRITING_XATTR = "lux9.writing";

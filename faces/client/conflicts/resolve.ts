@@ -1,9 +1,12 @@
-import { O, type Tree } from "../../../9p/mod.ts";
-import { COMPANIONS, HEAD_BYTES, journalModeOf } from "../../../state/store/mod.ts";
+import { NineError, O, S, type Tree } from "../../../9p/mod.ts";
+import { unless } from "../../../os/mod.ts";
+import { WRITING_XATTR } from "../../../state/store/file_use.ts";
+import { COMPANIONS, HEAD_BYTES, journalModeOf, splitCompanion } from "../../../state/store/mod.ts";
 import { isThere } from "./conflicts.ts";
 
 /** Removes a conflict file. The journal or log of an SQLite database goes with it. */
 export async function discard(tree: Tree, path: string): Promise<void> {
+  await checkRemovable(tree, path);
   const companions = await companionsOf(tree, path);
   await tree.remove(path);
   for (const suffix of companions) await tree.remove(path + suffix);
@@ -11,11 +14,35 @@ export async function discard(tree: Tree, path: string): Promise<void> {
 
 /** Moves a conflict file. An SQLite database takes its journal or log along, and those at its new name are removed. */
 export async function replaceWith(tree: Tree, path: string, to: string): Promise<void> {
+  await checkReplaceable(tree, to);
   const [own, others] = [await companionsOf(tree, path), await companionsOf(tree, to)];
   // In this order no database is ever beside the other one's journal.
   for (const suffix of others) await tree.remove(to + suffix);
   await tree.rename(path, to);
   for (const suffix of own) await tree.rename(path + suffix, to + suffix);
+}
+
+/** A program that has the file open would go on writing without an error, into a file that has no name. */
+export async function checkRemovable(tree: Tree, path: string): Promise<void> {
+  await using file = await unless(["ENOENT"], tree.walk(path));
+  // Nodes before 0.2.0 do not know the attribute.
+  if (await file?.getxattr(WRITING_XATTR).catch(() => undefined) === undefined) return;
+  throw new NineError(
+    "EBUSY",
+    `${path} is open for writing: close its program first, or its next writes are lost`,
+  );
+}
+
+/** SQLite applies any journal or log that it finds beside a database. */
+export async function checkReplaceable(tree: Tree, path: string): Promise<void> {
+  const { database, suffix } = splitCompanion(path);
+  if (suffix !== "" && await isDatabase(tree, database)) {
+    throw new NineError(
+      "EINVAL",
+      `Another version of ${path} would damage the SQLite database ${database}: keep a conflict file of the database itself`,
+    );
+  }
+  await checkRemovable(tree, path);
 }
 
 /** The suffixes of SQLite's files beside a database; none for another file. */
@@ -25,9 +52,14 @@ export async function companionsOf(tree: Tree, path: string): Promise<string[]> 
   for (const suffix of COMPANIONS) {
     if (await isThere(tree, path + suffix).catch(() => false)) found.push(suffix);
   }
-  if (found.length === 0 || !await isThere(tree, path)) return [];
+  return found.length > 0 && await isDatabase(tree, path) ? found : [];
+}
+
+async function isDatabase(tree: Tree, path: string): Promise<boolean> {
+  const found = await unless(["ENOENT"], tree.stat(path, { follow: true }));
+  if (found === undefined || (found.mode & S.IFMT) !== S.IFREG) return false;
   await using file = await tree.open(path, O.RDONLY);
   const head = new Uint8Array(HEAD_BYTES);
   await file.read(0, head);
-  return journalModeOf(head) === undefined ? [] : found;
+  return journalModeOf(head) !== undefined;
 }

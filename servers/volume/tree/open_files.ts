@@ -129,6 +129,10 @@ export class OpenFiles {
     return uses;
   }
 
+  hasWriter(inode: Inode): boolean {
+    return this.#open.get(inode)?.descriptors.keys().some(({ writes }) => writes) ?? false;
+  }
+
   inTransaction(): number[] {
     return [...this.#open].flatMap(([{ ino }, open]) =>
       open.isLocked?.() && this.#journalModeOf(placeOf(open)) === "rollback" ? [ino] : []
