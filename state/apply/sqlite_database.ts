@@ -37,18 +37,24 @@ export interface DatabaseOptions extends OpenFilesOptions {
 export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): SqliteDatabase[] {
   const { index, tree, held } = options;
   const found = new Map<string, SqliteDatabase>();
+  const promoted = new Set<NodeId>();
   const look = (parent: number | undefined, name: string, ino: number | undefined) => {
     const { database, suffix } = splitCompanion(name);
     if (parent === undefined || found.has(`${parent}/${database}`)) return;
     const isOne = suffix !== "" || ino !== undefined && held.uses?.get(ino) === "database" ||
       index.edge(parent, `${name}-wal`) || index.edge(parent, `${name}-journal`);
-    if (isOne) found.set(`${parent}/${database}`, new SqliteDatabase(options, parent, database));
+    if (isOne) found.set(`${parent}/${database}`, new SqliteDatabase(options, parent, database, promoted));
   };
   for (const node of nodes) {
     const ino = index.inoOf(node);
-    for (const { parent, name } of ino === undefined ? [] : index.namesOf(ino)) look(parent, name, ino);
+    const before = ino === undefined ? [] : index.namesOf(ino);
+    for (const { parent, name } of before) look(parent, name, ino);
     for (const { shown, name, directory } of tree.edges(node)) {
-      if (shown && !directory) look(shown.parent === ROOT ? ROOT_INO : index.inoOf(shown.parent), name, ino);
+      if (!shown || directory) continue;
+      look(shown.parent === ROOT ? ROOT_INO : index.inoOf(shown.parent), name, ino);
+      if (before.some((edge) => edge.name !== shown.name && lostName(edge.name) === shown.name)) {
+        promoted.add(node);
+      }
     }
   }
   return [...found.values()];
@@ -85,7 +91,11 @@ export class SqliteDatabase {
   /** The hot journal or WAL among them, if this replica wrote it. */
   readonly #ownHot: Suffix | undefined;
 
-  constructor(options: DatabaseOptions, parent: number, name: string) {
+  /** The conflict files that the change has given the name that they had lost. */
+  readonly #promoted: ReadonlySet<NodeId>;
+
+  constructor(options: DatabaseOptions, parent: number, name: string, promoted: ReadonlySet<NodeId>) {
+    this.#promoted = promoted;
     this.#options = options;
     this.#parent = parent;
     this.#name = name;
@@ -167,12 +177,15 @@ export class SqliteDatabase {
 
   /**
    * Whether the merge threatens this replica's hot journal or WAL. False if another replica merely continued
-   * from it.
+   * from it, or moved it together with its database, as a restore does.
    */
   #isOwnHotAtStake(): boolean {
     const suffix = this.#ownHot;
     if (suffix === undefined) return false;
     const [database, hot] = [this.#before.get("")!, this.#before.get(suffix)!];
+    const [home, beside] = [database, hot].map((ino) => this.#nameOf(ino));
+    const isTogether = home && beside?.parent === home.parent && beside.name === home.name + suffix;
+    if (isTogether && home.name !== this.#name) return false;
     if (this.#hasLost(hot, suffix)) return true;
     if (this.#shown(suffix) !== hot) return false;
     if (this.#hasLost(database, "") || this.#isMispaired(suffix)) return true;
@@ -224,7 +237,7 @@ export class SqliteDatabase {
       files.some(([suffix, ino]) => suffix !== "-shm" && this.#hasLost(ino, suffix) && this.#isOwn(ino));
     this.#detach(files, write);
     if (!isConflict) return;
-    const name = this.#conflictName(this.#name, this.#before.get("")!, this.#options.documents.author);
+    const name = this.#ownConflictName(this.#before.get("")!);
     write(() => {
       for (const [suffix, ino] of files) {
         // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
@@ -284,8 +297,26 @@ export class SqliteDatabase {
     // Claimed files keep their contents. Another replica may have written an identical version concurrently.
     if ((["", suffix] as const).every((each) => this.claimed.includes(this.#shown(each)!))) return false;
     const [database, hot] = [this.#nodeOf(this.#shown("")), this.#nodeOf(this.#shown(suffix))];
-    return database !== undefined && hot !== undefined &&
-      this.#options.documents.areConcurrent(database, hot);
+    if (database === undefined || hot === undefined) return false;
+    // A log that had lost its name met this database in an earlier merge, but not as its partner.
+    if (this.#promoted.has(hot) && !this.#promoted.has(database)) return true;
+    return this.#options.documents.areConcurrent(database, hot) || this.#isBypassed(database, hot, suffix);
+  }
+
+  /**
+   * Whether the database was written later by a replica that has another file for this log. That replica may have
+   * seen this one, but only as a conflict file.
+   */
+  #isBypassed(database: NodeId, hot: NodeId, suffix: Suffix): boolean {
+    const { tree } = this.#options;
+    const stampOf = (node: NodeId) => tree.node(node)?.content?.stamp;
+    const [later, earlier, folder] = [stampOf(database), stampOf(hot), this.#nodeOf(this.#parent)];
+    if (!later || !earlier || !folder || later.author === earlier.author || later.at < earlier.at) {
+      return false;
+    }
+    return tree.conflicts(folder).some(({ node, name, version }) =>
+      name === this.#name + suffix && !version && stampOf(node)?.author === later.author
+    );
   }
 
   /** Whether a file that had one of the names has a conflict name now. */
@@ -300,19 +331,26 @@ export class SqliteDatabase {
   }
 
   /** A free conflict name. Replicas that move the same version aside choose the same name. */
-  #conflictName(name: string, ino: number, by?: Author): string {
+  #conflictName(name: string, ino: number): string {
     const { index, documents } = this.#options;
     const { author, content } = index.node(ino)!;
-    const hash = createHash("sha256").update(content ?? "");
+    return this.#freeName(name, author as Author ?? documents.author, content ?? "");
+  }
+
+  /**
+   * A conflict name that no other replica chooses. One may be moving the same version aside just now, and its file
+   * would later take the name from this replica's, but not the log beside it.
+   */
+  #ownConflictName(database: number): string {
+    return this.#freeName(this.#name, this.#options.documents.author, `${database}`);
+  }
+
+  #freeName(name: string, by: Author, seed: Uint8Array | string): string {
+    const hash = createHash("sha256").update(seed);
     for (;;) {
       const digits = hash.update(name).copy().digest("hex").slice(0, 8);
-      const free = conflictName(
-        name,
-        by ?? author as Author ?? documents.author,
-        digits,
-        COMPANION_BYTES_MAX,
-      );
-      if (SUFFIXES.every((suffix) => !index.edge(this.#parent, free + suffix))) return free;
+      const free = conflictName(name, by, digits, COMPANION_BYTES_MAX);
+      if (SUFFIXES.every((suffix) => !this.#options.index.edge(this.#parent, free + suffix))) return free;
     }
   }
 

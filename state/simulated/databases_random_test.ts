@@ -6,6 +6,15 @@ import { Connection, DATABASE, databasesOf, simulateDatabases } from "./database
 Deno.test("an SQLite database that is used on several copies at random keeps every commit, and never has another one's log", () =>
   simulateDatabases(1, amount(4, 20)));
 
+for (
+  const [seed, promise] of [
+    [96, "a log that lost its name does not get it back beside another database"],
+    [133, "a copy that gives up the names keeps its database, while another moves the same version aside"],
+    [135, "such a database stays beside its log when it is written"],
+    [248, "a revived log does not stay beside a database whose writer had another log"],
+  ] as const
+) Deno.test(`seed ${seed}: ${promise}`, () => simulateDatabases(seed, 1));
+
 Deno.test("an old version of a log, which another copy kept as a conflict file, does not return beside the closed database", () =>
   World.with(2, ([a, b]) => {
     const commit = (connection: Connection, ...words: string[]) =>
@@ -26,6 +35,25 @@ Deno.test("an old version of a log, which another copy kept as a conflict file, 
     onA.close(false);
     meet([a, b]);
     assert.deepEqual(databasesOf(a), ["a1,b1,b2,b3,b4,b5,b6,b7,b8,", "a1,a2,a3,a4,a5,"]);
+  }, (copy) => void copy.write("db", DATABASE)));
+
+Deno.test("a snapshot from before a conflict was resolved stays restored, although another copy wrote the log", () =>
+  World.with(2, ([a, b]) => {
+    const [onA, onB] = [new Connection(a, "1,"), new Connection(b, "2,")];
+    onA.commit("a,");
+    onB.commit("b,");
+    for (let i = 0; i < 2; i++) for (const [to, from] of [[a, b], [b, a]]) to.receive(from);
+    for (const connection of [onA, onB]) connection.close(false);
+    const before = meet([a, b]);
+    const lost = a.entries().find(({ path }) => /^db\.conflict-\w+-\w+$/.test(path))!.path;
+    const winner = a.read("db").endsWith("a,") ? a : b;
+    winner.snapshot("before");
+    for (const suffix of ["", "-wal", "-shm"]) winner.mv(lost + suffix, `db${suffix}`);
+    meet([a, b]);
+    winner.log("restore", { snapshot: "before", path: "", held: [] });
+    winner.apply();
+    for (const [to, from] of [[a, b], [b, a]]) to.receive(from);
+    assert.deepEqual(meet([a, b]), before);
   }, (copy) => void copy.write("db", DATABASE)));
 
 // A mount takes its locks again only after its node is back, and the program then makes the journal hot.
