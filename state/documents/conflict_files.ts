@@ -128,8 +128,11 @@ export class ConflictFiles {
 
   #writers(names: ReadonlyMap<string, string>, folder: number, name: string, of: string) {
     const writerOf = (name: string) => {
-      const ino = this.#index.edge(folder, name)?.ino;
-      if (ino === undefined) return undefined;
+      const file = this.#index.edge(folder, name)?.ino;
+      if (file === undefined) return undefined;
+      // The latest commits of an SQLite database are in its log.
+      const log = this.#index.edge(folder, `${name}-wal`)?.ino;
+      const ino = log !== undefined && this.#index.node(log)?.size ? log : file;
       // Rows of older releases have no author.
       const { node, version } = parseFileId(this.#index.id(ino) ?? "") ?? {};
       const stamp = version ? parseVersionId(version) : node && this.#tree.node(node)?.content?.stamp;

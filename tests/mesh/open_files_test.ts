@@ -20,6 +20,8 @@ import { until } from "../slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 
+type Listed = Record<"path" | "node" | "ofNode", string>;
+
 const WAIT_MS = 60_000;
 const UNMOUNT = 'umount -l "$1"; umount -l "$2"';
 
@@ -129,12 +131,17 @@ interopTest(
     }
 
     await test.step("a conflict of a database names its node, and is resolved together with its log", async () => {
-      const conflicts: { node: string }[] = JSON.parse(
-        await a.run("conflicts", "ls", "--json"),
-      );
+      const conflicts: Listed[] = JSON.parse(await a.run("conflicts", "ls", "--json"));
       assert.ok(conflicts.every(({ node }) => node === "alpha" || node === "beta"));
       const name = versionsOf("WAL.db").find((name) => name !== "WAL.db" && existsSync(`${A}/${name}-wal`));
       assert.ok(name, `No conflict file has its log: ${readdirSync(A).join(" ")}`);
+      const writers = await Promise.all(lab.nodes.map(async (node) => {
+        const listed: Listed[] = JSON.parse(await node.run("conflicts", "ls", "--json"));
+        const { node: loser, ofNode: winner } = listed.find(({ path }) => path === `/data/${name}`)!;
+        return [loser, winner];
+      }));
+      assert.deepEqual(writers[0], writers[1]);
+      assert.deepEqual(writers[0].toSorted(), ["alpha", "beta"]);
       const rows = rowsOf(A, name);
       await a.run("conflicts", "resolve", "--keep", `/data/${name}`);
       await until("the mount shows it", () => !existsSync(`${A}/${name}-wal`), WAIT_MS);
