@@ -30,7 +30,9 @@ export async function checkDatabases(
     await checkNoJournal(files, past.path + below).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.EBUSY || action === "remove" || source.moment === undefined) throw thrown;
       // The reason ends with the name of the command.
-      const words = [past.volume, source.moment, past.path + below].map((word) => printedWord(word));
+      // That command takes no record, whose number could be mistaken for a version's.
+      const when = source.moment.startsWith("@") ? "TIME" : source.moment;
+      const words = [past.volume, when, past.path + below].map((word) => printedWord(word));
       throw new Exit("failed", visible(`${reasonOf(thrown)} ${words.join(" ")}${whereWords(where)}`));
     });
   }

@@ -80,6 +80,8 @@ Deno.test("commands in a synced folder", async (t) => {
       String.raw`printf '\x37\x7f\x06\x82%0100d' 0 | lux9 put - /data/db-wal`,
     );
     const refusal = await sh("lux9 restore /data/db empty", 1);
+    const ofLastVersion = await sh("echo bad | lux9 put - /data/db; lux9 restore /data/db", 1);
+    assert.match(ofLastVersion, /lux9 snapshot restore data TIME \/data\/db/);
     await sh(/lux9 snapshot restore.*/.exec(refusal)![0]);
     await sh("lux9 stat /data/db-wal", 1);
   });
