@@ -21,7 +21,12 @@ export interface StoredContent {
 export interface OpenWrites {
   /** Set by the file server. */
   files:
-    | { settle(inos: readonly number[]): void; inTransaction(): number[]; uses(): Map<number, FileUse> }
+    | {
+      settle(inos: readonly number[]): void;
+      inTransaction(): number[];
+      uses(): Map<number, FileUse>;
+      databases?(): string[];
+    }
     | undefined;
   /** Called at a file's first write since its last version. */
   wrote(ino: number): void;

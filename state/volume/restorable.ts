@@ -1,5 +1,6 @@
 import { NineError, S } from "../../9p/mod.ts";
-import { type IndexReader, ROOT_INO, type SnapshotRow } from "../store/mod.ts";
+import { type IndexReader, ROOT_INO, type SnapshotRow, splitCompanion } from "../store/mod.ts";
+import { isWithin } from "../../os/mod.ts";
 
 /** Throws ENOENT if the snapshot lacks the path, and ENOTDIR if a non-directory is in the way now. */
 export function checkRestorable(
@@ -18,4 +19,17 @@ export function checkRestorable(
     if ((index.node(now)!.mode & S.IFMT) === S.IFDIR) continue;
     throw new NineError("ENOTDIR", `${upTo} is not a directory now: move it away, or restore it as a whole`);
   }
+}
+
+/** A connection trusts the pages that it has cached, and would write them into the restored database. */
+export function checkNoOpenDatabase(path: readonly string[], databases: readonly string[]): void {
+  const restored = `/${path.join("/")}`;
+  const open = databases.find((each) =>
+    isWithin(each, restored) || each === splitCompanion(restored).database
+  );
+  if (open === undefined) return;
+  throw new NineError(
+    "EBUSY",
+    `The SQLite database ${open} is open, and a restore would damage it: close its programs, or restore another path`,
+  );
 }

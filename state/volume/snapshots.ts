@@ -4,7 +4,7 @@ import type { IndexReader } from "../store/mod.ts";
 import type { IndexProgress } from "./index/index_progress.ts";
 import type { ChangeGate } from "./change_gate.ts";
 import { now } from "./now.ts";
-import { checkRestorable } from "./restorable.ts";
+import { checkNoOpenDatabase, checkRestorable } from "./restorable.ts";
 
 /** The most open files that a restore operation can list. */
 const HELD_MAX = 1_000_000;
@@ -28,6 +28,8 @@ export interface SnapshotsOptions extends GatedOptions {
   collecting(): Promise<void> | undefined;
   /** Throws ENOSPC while writes wait in the log for room: a snapshot would lack them. */
   checkRoom(): void;
+  /** The paths of the SQLite databases that programs have locked. */
+  openDatabases(): string[];
 }
 
 export class Snapshots {
@@ -75,6 +77,7 @@ export class Snapshots {
       const snapshot = past.snapshot(name) ? name : `@${seq}`;
       if (past.snapshot(before)) throw new NineError("EEXIST", `The snapshot ${before} already exists`);
       checkRestorable(index(), path, { name, seq });
+      checkNoOpenDatabase(path, this.#options.openDatabases());
       const held = heldFiles();
       if (held.length > HELD_MAX) {
         throw new NineError(

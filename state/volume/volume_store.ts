@@ -166,6 +166,7 @@ export class VolumeStore {
     this.#snapshots = new Snapshots({
       ...parts,
       collecting: () => this.#collections.running,
+      openDatabases: () => openWrites.files?.databases?.() ?? [],
       checkRoom() {
         if (space.waiting.size > 0) throw diskFull(folder);
       },

@@ -129,6 +129,12 @@ export class OpenFiles {
     return uses;
   }
 
+  databases(): string[] {
+    return [...this.#open.values()].flatMap((open) =>
+      this.#useOf(open) === "database" ? [placeOf(open).path] : []
+    );
+  }
+
   hasWriter(inode: Inode): boolean {
     return this.#open.get(inode)?.descriptors.keys().some(({ writes }) => writes) ?? false;
   }

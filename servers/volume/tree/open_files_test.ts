@@ -286,6 +286,24 @@ Deno.test("open files: a log that was left behind is never shown beside a databa
     assert.deepEqual(await meet(pair), ["db = 0a", "db.conflict = b"]);
   }));
 
+Deno.test("open files: a restore does not change a database under its connection", () =>
+  withDatabase(async ({ a }) => {
+    put(a.server, a.root, "dbs", "old");
+    await a.store.snapshot("early", "me");
+    const connection = connect(a, true);
+    connection.wal.write(WAL + "a");
+    await a.store.snapshot("late", "me");
+    overwrite(a, "dbs", "new");
+    for (const [name, ...path] of [["early"], ["early", "db"], ["late", "db-wal"]]) {
+      await assert.rejects(a.store.restore(name, path, "refused", "me"), /SQLite database \/db is open/);
+    }
+    await a.store.restore("early", ["dbs"], "beside", "me");
+    assert.deepEqual(filesOf(a), ["db = 0", "db-shm = ", "db-wal = a", "dbs = old"]);
+    connection.close();
+    await a.store.restore("early", [], "closed", "me");
+    assert.deepEqual(filesOf(a), ["db = 0", "dbs = old"]);
+  }));
+
 Deno.test("open files: other files with the suffixes of SQLite are left alone", () =>
   withPair(({ server, root }) => put(server, root, "work", "0"), async (pair) => {
     put(pair.a.server, pair.a.root, "work-journal", "a");

@@ -92,6 +92,7 @@ export class Tree {
           for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
         },
         inTransaction: () => this.open.inTransaction(),
+        databases: () => this.open.databases(),
         uses: () => this.open.uses(),
       };
     }

@@ -22,6 +22,8 @@ export interface OpenFiles {
   /** The databases that are in a transaction with a rollback journal. */
   inTransaction(): number[];
   uses(): Map<number, FileUse>;
+  /** The paths of the locked SQLite databases. */
+  databases?(): string[];
 }
 
 export interface OpenWritesOptions {
