@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { pause } from "../../lib/async/pause.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
+import { EXITS } from "../exit.ts";
 import { shellWord } from "../output.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { VERSION } from "../version.ts";
@@ -33,7 +34,14 @@ const SERVERS = z.array(
 );
 const SERVER_START_MS = 30_000;
 const FOLDER_START_MS = 10_000;
+const BUSY_MS = 120_000;
 const LOOK_MS = 1000;
+
+class HostFailure extends Error {
+  constructor(message: string, readonly exitCode: number) {
+    super(message);
+  }
+}
 
 export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
   const [system, installed] = (await ssh(host, ["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
@@ -89,8 +97,7 @@ export async function init(
 
 /** A line for each subscription and share of the host's `lux9.yaml` that is not in force. */
 export async function waitingLines(host: string): Promise<string[]> {
-  const output = await ssh(host, [`${PROGRAM}/lux9 mesh status --json`]);
-  const { waiting, waitingShares } = MESH_STATUS.parse(JSON.parse(output));
+  const { waiting, waitingShares } = MESH_STATUS.parse(await askNode(host, "mesh status --json"));
   return [
     ...waiting.map(({ volume, reason }) => `Waiting to subscribe to ${volume}: ${reason}`),
     ...waitingShares.map(({ volume, reason }) => `Waiting to share ${volume}: ${reason}`),
@@ -119,7 +126,7 @@ export async function versionLines(host: string): Promise<string[]> {
 }
 
 async function statusOf(host: string): Promise<z.output<typeof STATUS>> {
-  return STATUS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 cat /status.json`])));
+  return STATUS.parse(await askNode(host, "cat /status.json"));
 }
 
 /** A new folder is in trouble until its Worker runs and its subscribed volume has arrived. */
@@ -133,9 +140,21 @@ async function settledStatus(host: string): Promise<z.output<typeof STATUS>> {
 /** Waits for the first start of each server, which `lux9 apply` does not. */
 async function startedServers(host: string): Promise<z.output<typeof SERVERS>> {
   for (const untilMs = performance.now() + SERVER_START_MS;; await pause(LOOK_MS)) {
-    const servers = SERVERS.parse(JSON.parse(await ssh(host, [`${PROGRAM}/lux9 server ls --json`])));
+    const servers = SERVERS.parse(await askNode(host, "server ls --json"));
     const isStarting = servers.some(({ state, restarts }) => state === "starting" && restarts === 0);
     if (!isStarting || performance.now() >= untilMs) return servers;
+  }
+}
+
+/** Repeats a command that only reads, since a first start can keep a slow host's node from answering in time. */
+async function askNode(host: string, command: string): Promise<unknown> {
+  for (const untilMs = performance.now() + BUSY_MS;; await pause(LOOK_MS)) {
+    try {
+      return JSON.parse(await ssh(host, [`${PROGRAM}/lux9 ${command}`]));
+    } catch (thrown) {
+      const isUnreachable = thrown instanceof HostFailure && thrown.exitCode === EXITS.unreachable.code;
+      if (!isUnreachable || performance.now() >= untilMs) throw thrown;
+    }
   }
 }
 
@@ -157,7 +176,7 @@ async function ssh(
     input?.pipeTo(child.stdin).catch(() => {}),
   ]);
   if (code === 0) return output.split(`${BEGIN}\n`).at(-1)!;
-  throw new Error(errors.trim().split(/\r?\n/).slice(-3).join(" ") || `ssh exited with ${code}`);
+  throw new HostFailure(errors.trim().split(/\r?\n/).slice(-3).join(" ") || `ssh exited with ${code}`, code);
 }
 
 async function endOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {

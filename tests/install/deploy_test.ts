@@ -46,6 +46,14 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy bob@nas --config broken.yaml`,
         "…servers: …broken…lux9 server logs broken…",
       ));
+    await t.step("a node that is too busy to answer at first is asked again", () =>
+      shows(
+        `echo 'cat /status.json' > bob/pause
+        sed -i '2i if [ "$*" = "$(cat ~/pause 2>&1)" ]; then rm ~/pause; node=$(cat ~/.local/share/lux9/lock); \\
+        kill -STOP $node; (sleep 15; kill -CONT $node) >/dev/null 2>\\&1 \\& fi' bob/.local/lib/lux9/lux9
+        lux9 deploy bob@nas; [ ! -e bob/pause ]`,
+        "nas: unchanged…",
+      ));
     await t.step("a node of an older version is named", () =>
       shows(
         `ssh bob@nas .local/bin/lux9 down
