@@ -1,37 +1,8 @@
-import { createHash } from "node:crypto";
-import { S } from "../../9p/qid.ts";
-import type { Timestamp } from "../../9p/mod.ts";
-import { type DocumentKeeper, nodeOf, type OpenFilesOptions } from "../documents/mod.ts";
-import {
-  type Companion,
-  COMPANION_BYTES_MAX,
-  COMPANIONS,
-  type HeldFiles,
-  isHot,
-  journalModeOf,
-  ROOT_INO,
-  splitCompanion,
-} from "../store/mod.ts";
-import { type Author, conflictName, creatorOf, lostName, type NodeId, ROOT } from "../tree/mod.ts";
-import type { Logged } from "../operation/mod.ts";
-import type { Applier } from "./applier.ts";
+import { COMPANIONS, journalModeOf, ROOT_INO, splitCompanion } from "../store/mod.ts";
+import { creatorOf, lostName, type NodeId, ROOT } from "../tree/mod.ts";
+import { DatabaseFiles, type DatabaseOptions, type Suffix, SUFFIXES, type Write } from "./database_files.ts";
 
 const MAGIC_BYTES = 8;
-const SUFFIXES = ["", ...COMPANIONS] as const;
-type Suffix = Companion | "";
-/** Makes one batch of the operations that `act` applies. */
-type Write = (act: () => void) => void;
-
-export interface DatabaseOptions extends OpenFilesOptions {
-  readonly documents: DocumentKeeper;
-  readonly applier: Applier;
-  readonly held: HeldFiles;
-  /** The log place to use for the operations that repair a database. */
-  readonly place: Logged;
-  readonly time: Timestamp;
-  /** Moves the names of these files to new files with the same contents. */
-  detach(inos: ReadonlySet<number>): void;
-}
 
 /** The SQLite databases that these changed nodes may belong to, according to the index before the change. */
 export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): SqliteDatabase[] {
@@ -80,8 +51,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  */
 export class SqliteDatabase {
   readonly #options: DatabaseOptions;
-  readonly #parent: number;
-  readonly #name: string;
+  readonly #files: DatabaseFiles;
   /** The files that had the names before the change. */
   readonly #before = new Map<Suffix, number>();
   readonly #nodesBefore = new Map<Suffix, NodeId | undefined>();
@@ -97,19 +67,18 @@ export class SqliteDatabase {
   constructor(options: DatabaseOptions, parent: number, name: string, promoted: ReadonlySet<NodeId>) {
     this.#promoted = promoted;
     this.#options = options;
-    this.#parent = parent;
-    this.#name = name;
+    this.#files = new DatabaseFiles(options, parent, name);
     for (const suffix of SUFFIXES) {
-      const ino = this.#shown(suffix);
+      const ino = this.#files.shown(suffix);
       if (ino !== undefined) this.#before.set(suffix, ino);
-      this.#nodesBefore.set(suffix, this.#nodeOf(ino));
+      this.#nodesBefore.set(suffix, this.#files.nodeOf(ino));
     }
     const database = this.#before.get("");
     this.#versionBefore = database && options.index.node(database)!.version;
     this.#isLocked = database !== undefined && options.held.uses?.get(database) === "database";
     this.#ownHot = database === undefined
       ? undefined
-      : this.#hot().find((suffix) => this.#isOwn(this.#shown(suffix)!));
+      : this.#files.hot().find((suffix) => this.#files.isOwn(this.#files.shown(suffix)!));
   }
 
   /** The files whose contents must survive the merge, because `repair` needs them. */
@@ -119,23 +88,27 @@ export class SqliteDatabase {
 
   /** The folder, and the files that have or had the names. */
   get files(): number[] {
-    return [this.#parent, ...this.#before.values(), ...SUFFIXES.flatMap((each) => this.#shown(each) ?? [])];
+    return [
+      this.#files.parent,
+      ...this.#before.values(),
+      ...SUFFIXES.flatMap((each) => this.#files.shown(each) ?? []),
+    ];
   }
 
   /** Call once the index shows the merged tree. */
   repair(write: Write): void {
     const { index } = this.#options;
-    if (!index.node(this.#parent)?.nlink) return;
+    if (!index.node(this.#files.parent)?.nlink) return;
     if (this.#isDisturbed() && (this.#isLocked || this.#isOwnHotAtStake())) {
       if (this.#keepsNames()) this.#takeNames(write);
       else this.#leaveNames(write);
     }
-    for (const suffix of this.#hot().filter((suffix) => this.#isMispaired(suffix))) {
-      const ino = this.#shown(suffix)!;
-      write(() => this.#move(ino, this.#conflictName(this.#name + suffix, ino)));
+    for (const suffix of this.#files.hot().filter((suffix) => this.#isMispaired(suffix))) {
+      const ino = this.#files.shown(suffix)!;
+      write(() => this.#files.move(ino, this.#files.conflictName(this.#files.name + suffix, ino)));
     }
     const useless = [...this.#begunForOldDatabase(), ...this.#uselessConflicts()];
-    if (useless.length > 0) write(() => useless.forEach((ino) => this.#remove(ino)));
+    if (useless.length > 0) write(() => useless.forEach((ino) => this.#files.remove(ino)));
   }
 
   /**
@@ -145,14 +118,14 @@ export class SqliteDatabase {
    */
   #begunForOldDatabase(): number[] {
     const { index, headOf } = this.#options;
-    const database = this.#shown("");
+    const database = this.#files.shown("");
     if (database === undefined || this.#isLocked || this.#ownHot) return [];
     const row = index.node(database)!;
     const isSame = database === this.#before.get("") && row.version === this.#versionBefore;
     if (isSame || !journalModeOf(headOf(row) ?? new Uint8Array())) return [];
     return (["-journal", "-wal"] as const).flatMap((suffix) => {
-      const ino = this.#shown(suffix);
-      if (ino === undefined || ino !== this.#before.get(suffix) || !this.#isOwn(ino)) return [];
+      const ino = this.#files.shown(suffix);
+      if (ino === undefined || ino !== this.#before.get(suffix) || !this.#files.isOwn(ino)) return [];
       return headOf(index.node(ino)!)?.subarray(0, MAGIC_BYTES).every((byte) => byte === 0) ? [ino] : [];
     });
   }
@@ -160,19 +133,20 @@ export class SqliteDatabase {
   /** Conflict copies of the -shm file, which SQLite rebuilds, and of an empty journal or WAL. */
   #uselessConflicts(): number[] {
     const { index, tree, held, headOf } = this.#options;
-    const [folder, database] = [this.#nodeOf(this.#parent), this.#shown("")];
+    const [folder, database] = [this.#files.nodeOf(this.#files.parent), this.#files.shown("")];
     if (folder === undefined || database === undefined) return [];
     const inos = tree.conflicts(folder).flatMap(({ name, shown }) => {
       const { database, suffix } = splitCompanion(name);
-      const ino = database === this.#name && suffix !== "" && index.edge(this.#parent, shown!.name)?.ino;
+      const ino = database === this.#files.name && suffix !== "" &&
+        index.edge(this.#files.parent, shown!.name)?.ino;
       return ino && !held.uses?.has(ino) && (suffix === "-shm" || index.node(ino)!.size === 0) ? [ino] : [];
     });
     return inos.length > 0 && journalModeOf(headOf(index.node(database)!) ?? new Uint8Array()) ? inos : [];
   }
 
   #isDisturbed(): boolean {
-    return this.#before.entries().some(([suffix, ino]) => this.#shown(suffix) !== ino) ||
-      this.#hot().some((suffix) => !this.#before.has(suffix));
+    return this.#before.entries().some(([suffix, ino]) => this.#files.shown(suffix) !== ino) ||
+      this.#files.hot().some((suffix) => !this.#before.has(suffix));
   }
 
   /**
@@ -183,28 +157,30 @@ export class SqliteDatabase {
     const suffix = this.#ownHot;
     if (suffix === undefined) return false;
     const [database, hot] = [this.#before.get("")!, this.#before.get(suffix)!];
-    const [home, beside] = [database, hot].map((ino) => this.#nameOf(ino));
+    const [home, beside] = [database, hot].map((ino) => this.#files.nameOf(ino));
     const isTogether = home && beside?.parent === home.parent && beside.name === home.name + suffix;
-    if (isTogether && home.name !== this.#name) return false;
+    if (isTogether && home.name !== this.#files.name) return false;
     if (this.#hasLost(hot, suffix)) return true;
-    if (this.#shown(suffix) !== hot) return false;
+    if (this.#files.shown(suffix) !== hot) return false;
     if (this.#hasLost(database, "") || this.#isMispaired(suffix)) return true;
-    const node = this.#nodeOf(this.#shown(""));
+    const node = this.#files.nodeOf(this.#files.shown(""));
     if (node !== undefined && node !== this.#nodesBefore.get("")) return true;
     const isRenamed = this.#options.index.node(database)!.nlink > 0;
-    return !isRenamed && this.#options.tree.edges(this.#nodeOf(hot)!).some(({ removed }) => removed);
+    return !isRenamed && this.#options.tree.edges(this.#files.nodeOf(hot)!).some(({ removed }) => removed);
   }
 
   #keepsNames(): boolean {
-    const isOthers = (suffix: Suffix) => this.#shown(suffix) !== this.#before.get(suffix);
-    if (this.#hot().some((suffix) => isOthers(suffix) || !this.#isOwn(this.#shown(suffix)!))) return false;
+    const isOthers = (suffix: Suffix) => this.#files.shown(suffix) !== this.#before.get(suffix);
+    if (
+      this.#files.hot().some((suffix) => isOthers(suffix) || !this.#files.isOwn(this.#files.shown(suffix)!))
+    ) return false;
     if (this.#ownHot) return true;
     // Without commits in a journal or WAL, this replica has no reason to override a newer database.
     if (isOthers("")) return false;
     // Break the tie by author, or two replicas that merely have it open would take the names from each other
     // for ever.
     return !COMPANIONS.some((suffix) => {
-      const node = isOthers(suffix) ? this.#nodeOf(this.#shown(suffix)) : undefined;
+      const node = isOthers(suffix) ? this.#files.nodeOf(this.#files.shown(suffix)) : undefined;
       return node !== undefined && node !== this.#nodesBefore.get(suffix) &&
         creatorOf(node) > this.#options.documents.author;
     });
@@ -215,14 +191,16 @@ export class SqliteDatabase {
    * and are removed.
    */
   #takeNames(write: Write): void {
-    const files = [...this.#before].filter(([suffix, ino]) => this.#shown(suffix) !== ino);
+    const files = [...this.#before].filter(([suffix, ino]) => this.#files.shown(suffix) !== ino);
     this.#detach(files, write);
     write(() => {
       for (const [suffix, ino] of files) {
-        const other = this.#shown(suffix);
-        if (other !== undefined && suffix !== "") this.#remove(other);
-        else if (other !== undefined) this.#move(other, this.#conflictName(this.#name, other));
-        this.#move(ino, this.#name + suffix);
+        const other = this.#files.shown(suffix);
+        if (other !== undefined && suffix !== "") this.#files.remove(other);
+        else if (other !== undefined) {
+          this.#files.move(other, this.#files.conflictName(this.#files.name, other));
+        }
+        this.#files.move(ino, this.#files.name + suffix);
       }
     });
   }
@@ -234,16 +212,18 @@ export class SqliteDatabase {
   #leaveNames(write: Write): void {
     const files = [...this.#before];
     const isConflict = this.#isOwnHotAtStake() ||
-      files.some(([suffix, ino]) => suffix !== "-shm" && this.#hasLost(ino, suffix) && this.#isOwn(ino));
+      files.some(([suffix, ino]) =>
+        suffix !== "-shm" && this.#hasLost(ino, suffix) && this.#files.isOwn(ino)
+      );
     this.#detach(files, write);
     if (!isConflict) return;
-    const name = this.#ownConflictName(this.#before.get("")!);
+    const name = this.#files.ownConflictName(this.#before.get("")!);
     write(() => {
       for (const [suffix, ino] of files) {
         // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
         // commit.
         const isNeeded = suffix === "-shm" ? this.#isLocked : suffix !== "-journal" || !this.#isLocked;
-        if (isNeeded) this.#move(ino, name + suffix);
+        if (isNeeded) this.#files.move(ino, name + suffix);
       }
     });
   }
@@ -256,47 +236,26 @@ export class SqliteDatabase {
   #detach(files: readonly [Suffix, number][], write: Write): void {
     const { index, detach } = this.#options;
     const doubles = files.flatMap(([suffix, ino]) =>
-      this.#isOwn(ino) &&
-        (this.#hasLost(ino, suffix) || suffix === this.#ownHot && this.#shown(suffix) === ino)
-        ? [this.#nameOf(ino)!]
+      this.#files.isOwn(ino) &&
+        (this.#hasLost(ino, suffix) || suffix === this.#ownHot && this.#files.shown(suffix) === ino)
+        ? [this.#files.nameOf(ino)!]
         : []
     );
     detach(new Set(files.map(([, ino]) => ino).filter((ino) => index.node(ino)!.nlink > 0)));
     if (doubles.length === 0) return;
     const inos = doubles.flatMap(({ parent, name }) => index.edge(parent, name)?.ino ?? []);
-    write(() => inos.forEach((ino) => this.#remove(ino)));
-  }
-
-  /** The regular file that has the name with this suffix now. */
-  #shown(suffix: Suffix): number | undefined {
-    const { index } = this.#options;
-    const ino = index.edge(this.#parent, this.#name + suffix)?.ino;
-    return ino !== undefined && (index.node(ino)!.mode & S.IFMT) === S.IFREG ? ino : undefined;
-  }
-
-  /**
-   * The suffixes of the journal and WAL, if present and hot. One whose contents are not fetched counts as
-   * hot.
-   */
-  #hot(): Suffix[] {
-    const { index, headOf } = this.#options;
-    return (["-journal", "-wal"] as const).filter((suffix) => {
-      const ino = this.#shown(suffix);
-      if (ino === undefined) return false;
-      const head = headOf(index.node(ino)!);
-      return head === undefined || isHot(head);
-    });
-  }
-
-  #isOwn(ino: number): boolean {
-    const { index, documents } = this.#options;
-    return index.node(ino)!.author === documents.author;
+    write(() => inos.forEach((ino) => this.#files.remove(ino)));
   }
 
   #isMispaired(suffix: Suffix): boolean {
     // Claimed files keep their contents. Another replica may have written an identical version concurrently.
-    if ((["", suffix] as const).every((each) => this.claimed.includes(this.#shown(each)!))) return false;
-    const [database, hot] = [this.#nodeOf(this.#shown("")), this.#nodeOf(this.#shown(suffix))];
+    if ((["", suffix] as const).every((each) => this.claimed.includes(this.#files.shown(each)!))) {
+      return false;
+    }
+    const [database, hot] = [
+      this.#files.nodeOf(this.#files.shown("")),
+      this.#files.nodeOf(this.#files.shown(suffix)),
+    ];
     if (database === undefined || hot === undefined) return false;
     // A log that had lost its name met this database in an earlier merge, but not as its partner.
     if (this.#promoted.has(hot) && !this.#promoted.has(database)) return true;
@@ -310,75 +269,23 @@ export class SqliteDatabase {
   #isBypassed(database: NodeId, hot: NodeId, suffix: Suffix): boolean {
     const { tree } = this.#options;
     const stampOf = (node: NodeId) => tree.node(node)?.content?.stamp;
-    const [later, earlier, folder] = [stampOf(database), stampOf(hot), this.#nodeOf(this.#parent)];
+    const [later, earlier, folder] = [
+      stampOf(database),
+      stampOf(hot),
+      this.#files.nodeOf(this.#files.parent),
+    ];
     if (!later || !earlier || !folder || later.author === earlier.author || later.at < earlier.at) {
       return false;
     }
     return tree.conflicts(folder).some(({ node, name, version }) =>
-      name === this.#name + suffix && !version && stampOf(node)?.author === later.author
+      name === this.#files.name + suffix && !version && stampOf(node)?.author === later.author
     );
   }
 
   /** Whether a file that had one of the names has a conflict name now. */
   #hasLost(ino: number, suffix: Suffix): boolean {
     const name = this.#options.index.edgeTo(ino)?.name;
-    return name !== undefined && name !== this.#name + suffix &&
+    return name !== undefined && name !== this.#files.name + suffix &&
       lostName(splitCompanion(name).database) !== undefined;
-  }
-
-  #nodeOf(ino: number | undefined): NodeId | undefined {
-    return nodeOf(this.#options.index, ino);
-  }
-
-  /** A free conflict name. Replicas that move the same version aside choose the same name. */
-  #conflictName(name: string, ino: number): string {
-    const { index, documents } = this.#options;
-    const { author, content } = index.node(ino)!;
-    return this.#freeName(name, author as Author ?? documents.author, content ?? "");
-  }
-
-  /**
-   * A conflict name that no other replica chooses. One may be moving the same version aside just now, and its file
-   * would later take the name from this replica's, but not the log beside it.
-   */
-  #ownConflictName(database: number): string {
-    return this.#freeName(this.#name, this.#options.documents.author, `${database}`);
-  }
-
-  #freeName(name: string, by: Author, seed: Uint8Array | string): string {
-    const hash = createHash("sha256").update(seed);
-    for (;;) {
-      const digits = hash.update(name).copy().digest("hex").slice(0, 8);
-      const free = conflictName(name, by, digits, COMPANION_BYTES_MAX);
-      if (SUFFIXES.every((suffix) => !this.#options.index.edge(this.#parent, free + suffix))) return free;
-    }
-  }
-
-  /**
-   * Renames or links a file to `toName`. Does nothing if that name is still taken, which means by a
-   * non-regular file.
-   */
-  #move(ino: number, toName: string): void {
-    const { index, applier, place, time } = this.#options;
-    const toParent = this.#parent;
-    if (index.edge(toParent, toName) !== undefined) return;
-    const from = this.#nameOf(ino);
-    const common = { ino, eid: index.nextEid(), by: index.node(ino)!.uid, time };
-    if (from === undefined) applier.apply({ kind: "link", ...common, parent: toParent, name: toName }, place);
-    else applier.apply({ kind: "rename", ...common, ...from, toParent, toName, held: true }, place);
-  }
-
-  #remove(ino: number): void {
-    const { index, applier, held, place, time } = this.#options;
-    const common = { ino, by: index.node(ino)!.uid, time, held: held.has(ino) };
-    applier.apply({ kind: "unlink", ...common, ...this.#nameOf(ino)! }, place);
-  }
-
-  /** The file's name. Of several hard links, prefers the one in the database's folder. */
-  #nameOf(ino: number): { parent: number; name: string } | undefined {
-    const names = this.#options.index.namesOf(ino);
-    const edge = names.find(({ parent, name }) => parent === this.#parent && name.startsWith(this.#name)) ??
-      names.at(0);
-    return edge && { parent: edge.parent, name: edge.name };
   }
 }
