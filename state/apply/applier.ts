@@ -13,7 +13,7 @@ import type {
   Span,
   Unlink,
 } from "../operation/mod.ts";
-import { type IndexWriter, isDirectory, newNode, type NodeRow } from "../store/mod.ts";
+import { type IndexWriter, isDirectory, isHot, newNode, type NodeRow, PAGE_BYTES_MIN } from "../store/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
 
@@ -26,6 +26,8 @@ export interface ApplierOptions {
   readonly documents: DocumentKeeper;
   /** Builds a file's new content from its last version and the writes since then, in order. */
   readonly contents: (base: NodeRow, spans: readonly Span[]) => { content: Uint8Array | null; size: number };
+  /** A file's first bytes; undefined if they are not on this replica. */
+  readonly headOf: (file: NodeRow) => Uint8Array | undefined;
   /** Whether writes may stay in the log after this error has prevented settling them. */
   readonly mayStayInLog: (thrown: unknown) => boolean;
   /** Called for damage that was found and could not be repaired. */
@@ -144,6 +146,21 @@ export class Applier {
       row.ctime = isAhead ? change.time : later(row.ctime, change.time);
     }
     this.options.documents.version(ino);
+    this.#renewJournal(row);
+  }
+
+  /**
+   * Records an SQLite database's hot rollback journal again with each version. A program on another replica may have
+   * rolled an earlier version back, and removed the journal. Only a write revives it there.
+   */
+  #renewJournal({ ino, size }: NodeRow): void {
+    if (size === 0 || size % PAGE_BYTES_MIN !== 0) return;
+    const { index, unsettled, documents, headOf } = this.options;
+    const at = index.edgeTo(ino);
+    const beside = at && index.edge(at.parent, `${at.name}-journal`);
+    const journal = beside && index.node(beside.ino);
+    if (journal?.author !== documents.author || !isHot(headOf(journal) ?? new Uint8Array())) return;
+    if (!unsettled.inos.includes(journal.ino)) documents.version(journal.ino);
   }
 
   /** Deletes an orphan once no client has it open. A file that has a name stays. */

@@ -3,10 +3,11 @@ import { S } from "../../9p/qid.ts";
 import type { Timestamp } from "../../9p/mod.ts";
 import { type DocumentKeeper, nodeOf, type OpenFilesOptions } from "../documents/mod.ts";
 import { type Companion, COMPANION_BYTES_MAX, COMPANIONS, type HeldFiles, isHot } from "../store/mod.ts";
-import { type Author, conflictName, type NodeId } from "../tree/mod.ts";
+import { type Author, conflictName, lostName, type NodeId } from "../tree/mod.ts";
 import type { Logged } from "../operation/mod.ts";
 import type { Applier } from "./applier.ts";
 
+const MAGIC_BYTES = 8;
 export const SUFFIXES = ["", ...COMPANIONS] as const;
 export type Suffix = Companion | "";
 /** Makes one batch of the operations that `act` applies. */
@@ -31,21 +32,49 @@ export class DatabaseFiles {
   shown(suffix: Suffix): number | undefined {
     const { index } = this.options;
     const ino = index.edge(this.parent, this.name + suffix)?.ino;
-    return ino !== undefined && (index.node(ino)!.mode & S.IFMT) === S.IFREG ? ino : undefined;
+    return ino !== undefined && this.isRegular(ino) ? ino : undefined;
   }
 
-  /**
-   * The suffixes of the journal and WAL, if present and hot. One whose contents are not fetched counts as
-   * hot.
-   */
+  /** The regular files that are conflict files of the name with this suffix. */
+  conflictFiles(suffix: Suffix): number[] {
+    const lost = this.name + suffix;
+    return this.options.index.namesBetween(this.parent, `${lost}.conflict-`, `${lost}.conflict.`)
+      .flatMap(({ name, ino }) => lostName(name) === lost && this.isRegular(ino) ? [ino] : []);
+  }
+
+  isRegular(ino: number): boolean {
+    return (this.options.index.node(ino)!.mode & S.IFMT) === S.IFREG;
+  }
+
+  /** The suffixes of the journal and WAL, if present and hot. */
   hot(): Suffix[] {
-    const { index, headOf } = this.options;
     return (["-journal", "-wal"] as const).filter((suffix) => {
       const ino = this.shown(suffix);
-      if (ino === undefined) return false;
-      const head = headOf(index.node(ino)!);
-      return head === undefined || isHot(head);
+      return ino !== undefined && this.isHot(ino);
     });
+  }
+
+  /** A file whose contents are not fetched counts as hot. */
+  isHot(ino: number): boolean {
+    const head = this.options.headOf(this.options.index.node(ino)!);
+    return head === undefined || isHot(head);
+  }
+
+  /** SQLite ignores a journal that is empty or begins with zeros. */
+  isBlank(ino: number): boolean {
+    const head = this.options.headOf(this.options.index.node(ino)!);
+    return head !== undefined && head.subarray(0, MAGIC_BYTES).every((byte) => byte === 0);
+  }
+
+  /** Whether a hot rollback journal is beside this database or conflict file. */
+  hasJournal(database: number): boolean {
+    const journal = this.options.index.edge(this.parent, `${this.nameOf(database)!.name}-journal`)?.ino;
+    return journal !== undefined && this.isRegular(journal) && this.isHot(journal);
+  }
+
+  haveOneAuthor(a: number, b: number): boolean {
+    const [one, other] = [a, b].map((ino) => this.options.index.node(ino)!.author);
+    return !!one && one === other;
   }
 
   isOwn(ino: number): boolean {

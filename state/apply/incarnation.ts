@@ -61,7 +61,7 @@ export class Incarnation {
     const changes = new ChangeReader(db);
     const headOf = (file: NodeRow) => contents.head(file, HEAD_BYTES);
     const applier: Applier = this.applier = new Applier({
-      ...{ index, unsettled, documents, onDamage },
+      ...{ index, unsettled, documents, headOf, onDamage },
       contents: (base, spans) => contents.settle(base, spans),
       mayStayInLog: (thrown) => options.mayStayInLog(thrown),
       restore: (operation, place) =>

@@ -1,28 +1,40 @@
+import { fileId } from "../documents/mod.ts";
 import { COMPANIONS, journalModeOf, ROOT_INO, splitCompanion } from "../store/mod.ts";
-import { creatorOf, lostName, type NodeId, ROOT } from "../tree/mod.ts";
+import { creatorOf, type EdgeRow, lostName, type NodeId, ROOT } from "../tree/mod.ts";
 import { DatabaseFiles, type DatabaseOptions, type Suffix, SUFFIXES, type Write } from "./database_files.ts";
-
-const MAGIC_BYTES = 8;
+import {
+  isRollbackConflict,
+  isSuperseded,
+  preferWholeVersion,
+  showWinnersJournal,
+} from "./rollback_journal.ts";
 
 /** The SQLite databases that these changed nodes may belong to, according to the index before the change. */
 export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): SqliteDatabase[] {
   const { index, tree, held } = options;
   const found = new Map<string, SqliteDatabase>();
   const promoted = new Set<NodeId>();
+  const add = (parent: number, name: string) =>
+    found.getOrInsertComputed(`${parent}/${name}`, () => new SqliteDatabase(options, parent, name, promoted));
   const look = (parent: number | undefined, name: string, ino: number | undefined) => {
     const { database, suffix } = splitCompanion(name);
     if (parent === undefined || found.has(`${parent}/${database}`)) return;
     const isOne = suffix !== "" || ino !== undefined && held.uses?.get(ino) === "database" ||
       index.edge(parent, `${name}-wal`) || index.edge(parent, `${name}-journal`);
-    if (isOne) found.set(`${parent}/${database}`, new SqliteDatabase(options, parent, database, promoted));
+    if (isOne) add(parent, database);
   };
   for (const node of nodes) {
     const ino = index.inoOf(node);
     const before = ino === undefined ? [] : index.namesOf(ino);
     for (const { parent, name } of before) look(parent, name, ino);
-    for (const { shown, name, directory } of tree.edges(node)) {
+    for (const row of tree.edges(node)) {
+      const { shown, name, directory } = row;
       if (!shown || directory) continue;
-      look(shown.parent === ROOT ? ROOT_INO : index.inoOf(shown.parent), name, ino);
+      const parent = shown.parent === ROOT ? ROOT_INO : index.inoOf(shown.parent);
+      look(parent, name, ino);
+      if (parent !== undefined && isRollbackConflict(options, row)) {
+        add(parent, splitCompanion(lostName(shown.name)!).database).noteConflict(row);
+      }
       if (before.some((edge) => edge.name !== shown.name && lostName(edge.name) === shown.name)) {
         promoted.add(node);
       }
@@ -48,6 +60,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  *    journal or WAL is shown there. Every replica decides this from the same tree, so at most one of
  *    them claims the names.
  * 3. No journal or WAL that this replica began is left beside a database that the merge changed.
+ * 4. Half a transaction is kept with its rollback journal, as `rollback_journal.ts` describes.
  */
 export class SqliteDatabase {
   readonly #options: DatabaseOptions;
@@ -63,6 +76,8 @@ export class SqliteDatabase {
 
   /** The conflict files that the change has given the name that they had lost. */
   readonly #promoted: ReadonlySet<NodeId>;
+  /** The ids of conflict files with contents that this replica has gone on from. */
+  readonly #superseded: string[] = [];
 
   constructor(options: DatabaseOptions, parent: number, name: string, promoted: ReadonlySet<NodeId>) {
     this.#promoted = promoted;
@@ -79,6 +94,11 @@ export class SqliteDatabase {
     this.#ownHot = database === undefined
       ? undefined
       : this.#files.hot().find((suffix) => this.#files.isOwn(this.#files.shown(suffix)!));
+  }
+
+  /** Call for each conflict file that `isRollbackConflict` accepts, before the index shows the merge. */
+  noteConflict(row: EdgeRow): void {
+    if (isSuperseded(this.#files, row)) this.#superseded.push(fileId(row.node, row.version));
   }
 
   /** The files whose contents must survive the merge, because `repair` needs them. */
@@ -99,22 +119,40 @@ export class SqliteDatabase {
   repair(write: Write): void {
     const { index } = this.#options;
     if (!index.node(this.#files.parent)?.nlink) return;
+    this.#removeSuperseded(write);
+    showWinnersJournal(this.#files, write);
+    // Giving way to a journal whose database has lost would leave half of this transaction under the name.
+    if (this.#ownHot === "-journal" && this.#files.shown("") === this.#before.get("")) {
+      this.#moveMispairedAside(write);
+    }
     if (this.#isDisturbed() && (this.#isLocked || this.#isOwnHotAtStake())) {
       if (this.#keepsNames()) this.#takeNames(write);
       else this.#leaveNames(write);
     }
+    this.#moveMispairedAside(write);
+    preferWholeVersion(this.#files, write);
+    const useless = [...this.#begunForOldDatabase(), ...this.#uselessConflicts()];
+    if (useless.length > 0) write(() => useless.forEach((ino) => this.#files.remove(ino)));
+  }
+
+  #moveMispairedAside(write: Write): void {
     for (const suffix of this.#files.hot().filter((suffix) => this.#isMispaired(suffix))) {
       const ino = this.#files.shown(suffix)!;
       write(() => this.#files.move(ino, this.#files.conflictName(this.#files.name + suffix, ino)));
     }
-    const useless = [...this.#begunForOldDatabase(), ...this.#uselessConflicts()];
-    if (useless.length > 0) write(() => useless.forEach((ino) => this.#files.remove(ino)));
+  }
+
+  #removeSuperseded(write: Write): void {
+    const { index, held } = this.#options;
+    const inos = this.#superseded.flatMap((id) => index.inoOf(id) ?? [])
+      .filter((ino) => index.node(ino)!.nlink === 1 && !held.uses?.has(ino) && !this.#files.hasJournal(ino));
+    if (inos.length > 0) write(() => inos.forEach((ino) => this.#files.remove(ino)));
   }
 
   /**
    * This replica's journal or WAL if it is not hot yet, and the merge has changed the database. Its program may be
    * waiting, without its locks, for a node that was restarted. It would go on to make the journal hot, and the next
-   * connection would apply it to the wrong database. SQLite ignores a journal that is empty or begins with zeros.
+   * connection would apply it to the wrong database.
    */
   #begunForOldDatabase(): number[] {
     const { index, headOf } = this.#options;
@@ -126,7 +164,7 @@ export class SqliteDatabase {
     return (["-journal", "-wal"] as const).flatMap((suffix) => {
       const ino = this.#files.shown(suffix);
       if (ino === undefined || ino !== this.#before.get(suffix) || !this.#files.isOwn(ino)) return [];
-      return headOf(index.node(ino)!)?.subarray(0, MAGIC_BYTES).every((byte) => byte === 0) ? [ino] : [];
+      return this.#files.isBlank(ino) ? [ino] : [];
     });
   }
 
@@ -191,7 +229,10 @@ export class SqliteDatabase {
    * and are removed.
    */
   #takeNames(write: Write): void {
-    const files = [...this.#before].filter(([suffix, ino]) => this.#files.shown(suffix) !== ino);
+    // Other replicas may be moving the journal aside just now, so it becomes a new file too.
+    const files = [...this.#before].filter(([suffix, ino]) =>
+      suffix === "-journal" && suffix === this.#ownHot || this.#files.shown(suffix) !== ino
+    );
     this.#detach(files, write);
     write(() => {
       for (const [suffix, ino] of files) {
@@ -258,7 +299,9 @@ export class SqliteDatabase {
     ];
     if (database === undefined || hot === undefined) return false;
     // A log that had lost its name met this database in an earlier merge, but not as its partner.
-    if (this.#promoted.has(hot) && !this.#promoted.has(database)) return true;
+    const isPartner = suffix === "-journal" &&
+      this.#files.haveOneAuthor(this.#files.shown("")!, this.#files.shown(suffix)!);
+    if (this.#promoted.has(hot) && !this.#promoted.has(database) && !isPartner) return true;
     return this.#options.documents.areConcurrent(database, hot) || this.#isBypassed(database, hot, suffix);
   }
 

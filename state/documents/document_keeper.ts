@@ -20,6 +20,7 @@ import {
   type Changes,
   type DocId,
   type EdgeRow,
+  type Facts,
   MergeRules,
   type NodeId,
   nodeId,
@@ -269,6 +270,16 @@ export class DocumentKeeper {
   /** Whether the last `receive` or `merge` brought together concurrent contents of these two files. */
   areConcurrent(a: NodeId, b: NodeId): boolean {
     return areConcurrent({ tree: this.tree, documents: this.#documents }, this.#arrivals, [a, b]);
+  }
+
+  /** A node's entries, with the concurrent ones that the tree does not show. */
+  factsOf(node: NodeId): Facts {
+    return this.#writer.factsOf(node);
+  }
+
+  /** See `NameWriter.passingOn`. */
+  passingNamesOn(act: () => void): void {
+    this.#writer.passingNamesOn(act);
   }
 
   /** Applies the keys that `yieldBranch` renamed, in the open transaction. Returns the affected nodes. */

@@ -7,13 +7,13 @@
  */
 import assert from "node:assert/strict";
 import { lostName } from "../tree/mod.ts";
-import { type Random, randomFrom } from "../tree/simulation.ts";
-import { type Copy, cross, meet, World } from "./copies.ts";
+import type { Random } from "../tree/simulation.ts";
+import { type Copy, cross } from "./copies.ts";
+import { meetRepairing, runSchedules } from "./schedules.ts";
 
 export const DATABASE = "SQLite format 3\0..\x02\x02";
 const LOG = "\x37\x7f\x06w";
 const SUFFIXES = ["", "-wal", "-shm"];
-const ROUNDS_MAX = 8;
 const utf8 = new TextEncoder();
 
 /** Models a program that has `db` open, and what the file server does for it. */
@@ -156,31 +156,14 @@ function run(copies: readonly Copy[], random: Random, log: (line: string) => voi
       connections.delete(copy);
     }
   }
-  for (let round = 0; new Set(copies.map(({ index }) => index.heads())).size > 1; round++) {
-    assert.ok(round < ROUNDS_MAX, "The copies go on repairing for ever");
-    for (const to of copies) for (const from of copies) if (to !== from) receive(to, from);
-  }
-  meet(copies);
+  meetRepairing(copies, checkReceived);
   const kept = databasesOf(copies[0]).map((commits) => `,${commits}`).join();
   for (const word of committed) assert.ok(kept.includes(`,${word}`), `Commit ${word} is in no database`);
   assert.ok(copies[0].find("db"), "No database has the name");
 }
 
-/** Runs schedules. For the first that fails, reports the seed and the operations. */
-export async function simulateDatabases(first: number, count: number): Promise<void> {
-  for (let seed = first; seed < first + count; seed++) {
-    const script: string[] = [];
-    const random = randomFrom(seed);
-    try {
-      await World.with(
-        2 + random(2),
-        (copies) => run(copies, random, (line) => script.push(line)),
-        (copy) => void copy.write("db", DATABASE),
-      );
-    } catch (thrown) {
-      throw new Error(`Seed ${seed}:\n${script.join("\n")}\n${(thrown as Error).message}`, { cause: thrown });
-    }
-  }
+export function simulateDatabases(first: number, count: number): Promise<void> {
+  return runSchedules(first, count, run, (copy) => void copy.write("db", DATABASE));
 }
 
 if (import.meta.main) {

@@ -215,6 +215,11 @@ export class IndexWriter {
     return this.#sql.named.iterate(pattern) as Iterable<Omit<Named, "eid">>;
   }
 
+  /** The entries of a folder whose names sort from `first` up to, but not including, `end`. */
+  namesBetween(parent: number, first: string, end: string): Pick<Named, "name" | "ino">[] {
+    return this.#sql.namesBetween.all(parent, first, end) as unknown as Pick<Named, "name" | "ino">[];
+  }
+
   namesOf(ino: number): (EdgeFound & { readonly parent: number })[] {
     return this.#sql.namesOf.all(ino) as unknown as (EdgeFound & { readonly parent: number })[];
   }
@@ -347,6 +352,7 @@ const SQL = {
   edgeTo: "SELECT parent, name FROM edge WHERE ino = ? LIMIT 1",
   namesOf: "SELECT eid, parent, name, ino, since FROM edge WHERE ino = ?",
   named: "SELECT parent, name, ino FROM edge WHERE name GLOB ?",
+  namesBetween: "SELECT name, ino FROM edge WHERE parent = ? AND name >= ? AND name < ?",
   inside: "SELECT ino FROM edge WHERE parent = ?",
   xattrs: "SELECT name, value FROM xattr WHERE ino = ?",
   addEdge: "INSERT INTO edge(eid, parent, name, ino, since, sum) VALUES(?, ?, ?, ?, ?, ?)",

@@ -89,6 +89,7 @@ export {
   HEAD_BYTES,
   isHot,
   journalModeOf,
+  PAGE_BYTES_MIN,
   splitCompanion,
 } from "./sqlite_files.ts";
 export { isPartName } from "./part_names.ts";

@@ -11,6 +11,9 @@ export const COMPANION_BYTES_MAX = "-journal".length;
 /** This many bytes at the start of a file identify its type. */
 export const HEAD_BYTES = 20;
 
+/** The size of every database is a multiple of this. */
+export const PAGE_BYTES_MIN = 512;
+
 const DATABASE_MAGIC = [...new TextEncoder().encode("SQLite format 3\0")];
 const JOURNAL_MAGIC = [0xd9, 0xd5, 0x05, 0xf9, 0x20, 0xa1, 0x63, 0xd7];
 /** The fourth byte tells the byte order of checksums. */

@@ -31,6 +31,7 @@ export {
   documentOf,
   type Documents,
   type Dot,
+  type Facts,
   isName,
   isOnlyIn,
   type Key,

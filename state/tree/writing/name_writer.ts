@@ -41,6 +41,7 @@ export class NameWriter {
   readonly #keys: KeyWriter;
   readonly #nodes: NodeWriter;
   readonly #newNode: () => NodeId;
+  #isPassingOn = false;
 
   /** `newNode` returns an unused id. */
   constructor(keys: KeyWriter, nodes: NodeWriter, newNode: () => NodeId) {
@@ -91,6 +92,16 @@ export class NameWriter {
     this.pinRevived(row.parent, time);
     for (const place of this.#placesOf(row)) this.#move(place, to, time);
     if (to.parent !== at.parent) this.touch(at.parent, time);
+  }
+
+  /** A name that `act` frees goes to the best of its rivals, which would otherwise keep their conflict names. */
+  passingOn(act: () => void): void {
+    this.#isPassingOn = true;
+    try {
+      act();
+    } finally {
+      this.#isPassingOn = false;
+    }
   }
 
   /** The row of a regular file whose only name is `at`; otherwise undefined. */
@@ -246,7 +257,7 @@ export class NameWriter {
    * miss it.
    */
   #pinConflictNames(row: EdgeRow, time: Time): void {
-    if (row.conflict || !row.shown) return;
+    if (row.conflict || !row.shown || this.#isPassingOn) return;
     for (const rival of this.#keys.index.conflicts(row.shown.parent)) {
       if (rival.version || rival.name !== row.name || !rival.shown) continue;
       const { name } = rival.shown;

@@ -4,6 +4,7 @@ import {
   directoryOf,
   type DocId,
   type Dot,
+  type Facts,
   type Key,
   type NodeId,
   packValue,
@@ -121,6 +122,15 @@ export class TreeWriter {
     if (there) this.#names.unlink(there, time);
     this.#names.rename(at, to, time);
     this.#saves?.finishBackupSave(at.node, time);
+  }
+
+  /** See `NameWriter.passingOn`. */
+  passingNamesOn(act: () => void): void {
+    this.#names.passingOn(act);
+  }
+
+  factsOf(node: NodeId): Facts {
+    return this.#keys.factsOf(node);
   }
 
   setattr(
