@@ -64,6 +64,7 @@ export async function sourceOf(
       files,
       past,
       (await onPath(path, () => versionPath(tree, path + when)))!,
+      { isNamed: true },
     );
   }
   if (present?.type === "directory") return undefined;
@@ -97,10 +98,22 @@ export async function sourceOf(
 }
 
 /** A moment also has the file's owner and times, and the journal of a database. */
-async function withMoment(files: Files, past: Past, path: string): Promise<Source> {
+async function withMoment(files: Files, past: Past, path: string, { isNamed = false } = {}): Promise<Source> {
   const version = await files.stat(path);
   const moment = await lastMoment(files, past, (info) => isSameVersion(info, version));
-  return moment === undefined ? { path } : sourceAt(past, moment);
+  if (moment !== undefined) return sourceAt(past, moment);
+  // The restore itself reports contents that cannot be read.
+  const head = await headOf(files, path).catch(() => undefined);
+  if (head && journalModeOf(head) === "rollback") {
+    const risk = `version of the SQLite database ${
+      visible(past.path)
+    } comes without its journal, and may hold half a transaction`;
+    if (!isNamed) {
+      throw new Exit("failed", `The previous ${risk}: name a time, or a version from lux9 history`);
+    }
+    warn(`This ${risk}: run PRAGMA integrity_check on it`);
+  }
+  return { path };
 }
 
 async function lastMoment(
@@ -267,11 +280,12 @@ async function warnIfNameIsTaken(files: Files, path: string, earlier: string): P
 export async function databaseOf(files: Files, root: string, below: string): Promise<string | undefined> {
   const { database, suffix } = splitCompanion(below);
   if (suffix === "") return undefined;
-  const headOf = async (path: string) => {
-    if ((await lstat(files, root + path))?.type !== "file") return undefined;
-    await using file = await files.tree.open(root + path);
-    return await file.readBytes(0, HEAD_BYTES);
-  };
-  const [head, journal] = [await headOf(database), await headOf(below)];
+  const [head, journal] = [await headOf(files, root + database), await headOf(files, root + below)];
   return head && (journalModeOf(head) || journal && isHot(journal)) ? database : undefined;
+}
+
+async function headOf(files: Files, path: string): Promise<Uint8Array | undefined> {
+  if ((await lstat(files, path))?.type !== "file") return undefined;
+  await using file = await files.tree.open(path);
+  return await file.readBytes(0, HEAD_BYTES);
 }
