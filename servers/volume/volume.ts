@@ -178,7 +178,10 @@ export function volume(
         }
         const { size } = inode;
         tree.open.checkCurrent(place, wasNamed);
-        if (!place.removed) tree.open.checkJournal(place.parent, place.name);
+        if (!place.removed) {
+          tree.open.checkJournal(place.parent, place.name);
+          tree.open.checkRollback(place);
+        }
         if (truncates) cut(tree, place, 0, {}, call);
         if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
         if (truncates && !handle.writes) tree.settle(place, call.user.name);
@@ -225,8 +228,7 @@ export function volume(
         ? undefined
         : place.inode.contents?.lend(offset, length),
     locks(place, handle, isLocked) {
-      if (isLocked) tree.open.locking(place, handle, isLocked);
-      return undefined;
+      return isLocked && tree.open.locking(place, handle, isLocked);
     },
     write(place, handle, offset, data, call) {
       const contents = place.inode.contents!;

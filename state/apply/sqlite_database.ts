@@ -261,10 +261,7 @@ export class SqliteDatabase {
     const name = this.#files.ownConflictName(this.#before.get("")!);
     write(() => {
       for (const [suffix, ino] of files) {
-        // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
-        // commit.
-        const isNeeded = suffix === "-shm" ? this.#isLocked : suffix !== "-journal" || !this.#isLocked;
-        if (isNeeded) this.#files.move(ino, name + suffix);
+        if (suffix !== "-shm" || this.#isLocked) this.#files.move(ino, name + suffix);
       }
     });
   }

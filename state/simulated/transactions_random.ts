@@ -3,7 +3,6 @@
  * middle of transactions. Run by `transactions_random_test.ts`, or by hand with `deno run -A FILE FIRST COUNT`.
  *
  * In this model, a database is its header and its commits, and a journal has the commits to roll back to, and a nonce.
- * No program is killed after its database has lost the name: see docs/reference/open-files.md.
  */
 import assert from "node:assert/strict";
 import { PAGE_BYTES_MIN } from "../store/mod.ts";
@@ -52,17 +51,21 @@ export class Transaction {
     return this.#copy.find("db") !== this.#database;
   }
 
-  commit(): void {
+  /** Returns whether it succeeded: a displaced program cannot remove its journal. */
+  commit(): boolean {
     this.#writeDatabase(`${this.word},`);
     if (this.mode === "truncate") this.#write(this.#journal, new Uint8Array());
     else if (!this.isDisplaced) this.#copy.rm("db-journal");
     this.kill();
+    return this.mode === "truncate" || !this.isDisplaced;
   }
 
   #writeDatabase(end: string): void {
     const copy = this.#copy;
     if (copy.index.node(this.#database)!.nlink === 0) {
-      copy.link(this.#database, `db.conflict-00000000-${this.word.padStart(8, "0")}`);
+      const name = `db.conflict-00000000-${this.word.padStart(8, "0")}`;
+      copy.link(this.#database, name);
+      copy.link(this.#journal, `${name}-journal`);
     }
     this.#write(this.#database, utf8.encode((DATABASE + this.#commits + end).padEnd(PAGE_BYTES_MIN)));
   }
@@ -95,8 +98,12 @@ function commitsOf(copy: Copy, path: string): string {
     assert.ok(!text.includes(HALF), `${path} has half a transaction, and no journal`);
     return text;
   }
-  const before = copy.textOf(copy.row(`${path}-journal`), JOURNAL.length).split("|")[0];
-  assert.equal(text.replace(/\w+~\d+$/, ""), before, `${path} has another database's journal`);
+  const [before, word] = copy.textOf(copy.row(`${path}-journal`), JOURNAL.length).split("|");
+  assert.equal(
+    text.replace(new RegExp(`\\b${word}(,|${HALF}\\d+)$`), ""),
+    before,
+    `${path} has another database's journal`,
+  );
   return before;
 }
 
@@ -111,8 +118,7 @@ function run(mode: JournalMode, copies: readonly Copy[], random: Random, log: (l
   const committed: string[] = [];
   const commit = (copy: Copy, transaction: Transaction) => {
     log(`${copies.indexOf(copy)} commits ${transaction.word}`);
-    transaction.commit();
-    committed.push(transaction.word);
+    if (transaction.commit()) committed.push(transaction.word);
     open.delete(copy);
   };
   const checkReceived = (to: Copy, from: Copy) => {
@@ -149,7 +155,7 @@ function run(mode: JournalMode, copies: readonly Copy[], random: Random, log: (l
     } else if (act < 7) {
       log(`${number} spills`);
       for (let left = 1 + random(8); left > 0; left--) transaction.spill();
-    } else if (act < 9 || transaction.isDisplaced) commit(copy, transaction);
+    } else if (act < 9) commit(copy, transaction);
     else {
       log(`${number} is killed`);
       transaction.kill();

@@ -82,3 +82,14 @@ test("a conflict file with a copy's last commits stays when the database is move
   b.apply();
   assert.deepEqual(meetRepairing([a, b]), before);
 });
+
+test("a writer that is killed after its database lost the name keeps its earlier commits", ([a, b]) => {
+  commit(a, "a1");
+  commit(b, "b1", "b2", "b3");
+  const [onA, onB] = [a, b].map((copy) => new Transaction(copy, "half").spill());
+  a.receive(b);
+  onA.spill().kill();
+  onB.kill();
+  meetRepairing([a, b]);
+  assert.deepEqual(databasesOf(b), ["b1,b2,b3,", "a1,"]);
+});

@@ -8,6 +8,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  utimesSync,
   writeSync,
 } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
@@ -79,6 +80,48 @@ interopTest(
       const versions: { node: string }[] = JSON.parse(await b.run("history", "--json", "/data/first"));
       assert.deepEqual(new Set(versions.map(({ node }) => node)), new Set(["alpha"]));
       [first, second].forEach((fd) => closeSync(fd));
+    });
+
+    await test.step("a long transaction locks its database on the other node, until it ends or falls silent", async () => {
+      await create("long.db", "DELETE");
+      using writer = new DatabaseSync(`${A}/long.db`);
+      using reader = new DatabaseSync(`${B}/long.db`);
+      const count = () => reader.prepare("SELECT count(*) n FROM t").get()!.n;
+      const spill = async (tag: string) => {
+        writer.exec("PRAGMA cache_size = 5; BEGIN");
+        for (let i = 0; i < 40; i++) insert(writer, tag + i);
+        // This makes versions of the unsynced writes.
+        await a.run("snapshot", "create", "data", tag);
+        await allEqual();
+      };
+      await spill("first");
+      assert.throws(count, /database is locked/);
+      assert.throws(() => openSync(`${B}/long.db-journal`, "r+"), { code: "EACCES" });
+      writer.exec("COMMIT");
+      await allEqual();
+      assert.deepEqual([count(), versionsOf("long.db")], [40, ["long.db"]]);
+      await spill("second");
+      for (const suffix of ["", "-journal"]) copyFileSync(`${A}/long.db${suffix}`, `${A}/dead.db${suffix}`);
+      writer.exec("ROLLBACK");
+      const before = Date.now() / 1000 - 61;
+      for (const suffix of ["", "-journal"]) utimesSync(`${A}/dead.db${suffix}`, before, before);
+      // Changes arrive in their order.
+      Deno.writeTextFileSync(`${A}/aged`, "x");
+      await allEqual();
+      using heir = new DatabaseSync(`${B}/dead.db`);
+      assert.equal(heir.prepare("SELECT count(*) n FROM t").get()!.n, 40);
+    });
+
+    await test.step("restore does not choose a version of a database whose journal it cannot find", async () => {
+      await create("draft.db", "DELETE");
+      {
+        using db = new DatabaseSync(`${A}/draft.db`);
+        insert(db, "row");
+      }
+      await allEqual();
+      Deno.renameSync(`${A}/draft.db`, `${A}/final.db`);
+      await assert.rejects(a.run("restore", "/data/final.db"), /may hold half a transaction: name a time/);
+      assert.deepEqual(rowsOf(A, "final.db"), ["row"]);
     });
 
     await test.step("connections with a rollback journal that commit in turn share one database", async () => {

@@ -1,8 +1,7 @@
-import { NineError, type Principal } from "../../../9p/mod.ts";
+import { type FileLocks, NineError, type Principal } from "../../../9p/mod.ts";
 import {
   COMPANIONS,
   type FileUse,
-  HEAD_BYTES,
   journalModeOf,
   lostName,
   newConflictName,
@@ -10,6 +9,7 @@ import {
 } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
 import type { Place } from "./place.ts";
+import { headOf, isInRemoteTransaction, LOCKED_REMOTELY } from "./remote_transaction.ts";
 import type { Tree } from "./tree.ts";
 
 interface Descriptor {
@@ -74,11 +74,31 @@ export class OpenFiles {
     if (open.isLocked) this.#tree.store.openWrites?.unlocked(inode.ino);
   }
 
-  /** A lock on the file is about to be taken or released. */
-  locking(place: Place, descriptor: Descriptor, isLocked: () => boolean): void {
-    if (place.inode.contents === undefined) return;
+  /** A lock on the file is about to be taken or released. Returns the answers if the engine must not grant it. */
+  locking(place: Place, descriptor: Descriptor, isLocked: () => boolean): FileLocks | undefined {
+    if (place.inode.contents === undefined) return undefined;
     this.#track(place, descriptor).isLocked = isLocked;
-    if (!isLocked()) this.#tree.store.openWrites?.unlocked(place.inode.ino);
+    if (isLocked()) return undefined;
+    this.#tree.store.openWrites?.unlocked(place.inode.ino);
+    return !place.removed && isInRemoteTransaction(this.#tree, place.parent, place.name)
+      ? LOCKED_REMOTELY
+      : undefined;
+  }
+
+  /**
+   * Call before a file is opened for writing. Stops the rollback of another replica's transaction by a program whose
+   * mount sends no locks, or that got its lock during the merge.
+   */
+  checkRollback({ parent, name }: Place): void {
+    const { database, suffix } = splitCompanion(name);
+    const inode = suffix === "-journal" && this.#tree.child(parent, database)?.inode;
+    if (!inode || !this.hasWriter(inode) || !isInRemoteTransaction(this.#tree, parent, database)) return;
+    throw new NineError(
+      "EACCES",
+      `Another node is in a transaction of ${
+        parent.pathTo(database)
+      }: try again when it has ended, or a minute after its last write`,
+    );
   }
 
   /**
@@ -112,12 +132,26 @@ export class OpenFiles {
     if (!name.endsWith("-journal") && (isRemoval || !name.endsWith("-wal"))) return;
     const { database } = splitCompanion(name);
     const isLocked = (inode: Inode | undefined) => inode && this.#open.get(inode)?.isLocked?.();
-    const hasMoved = this.#open.values().some((open) => open.isLocked?.() && hadName(open, dir, database));
-    if (!hasMoved || isLocked(this.#tree.child(dir, database)?.inode)) return;
+    const moved = [
+      ...this.#open.values().filter((open) => open.isLocked?.() && hadName(open, dir, database)),
+    ];
+    if (moved.length === 0) return;
+    const mayCommit = isRemoval && moved.some((open) => this.#hasClosedJournal(open));
+    if (!mayCommit && isLocked(this.#tree.child(dir, database)?.inode)) return;
     throw new NineError(
       "EACCES",
       `Another copy's version has taken the name ${dir.pathTo(database)}: open the database again`,
     );
+  }
+
+  /**
+   * SQLite commits by closing its journal and removing it under its old name. That must fail for a displaced
+   * database: its own journal has moved with it, and will undo the commit.
+   */
+  #hasClosedJournal(database: Open): boolean {
+    const { parent, name, removed } = placeOf(database);
+    const journal = removed ? undefined : this.#tree.child(parent, `${name}-journal`);
+    return journal !== undefined && !this.hasWriter(journal.inode);
   }
 
   uses(): Map<number, FileUse> {
@@ -188,14 +222,7 @@ export class OpenFiles {
     if (removed) return undefined;
     if (parent.children?.has(`${name}-wal`)) return "wal";
     if (parent.children?.has(`${name}-journal`)) return "rollback";
-    const head = new Uint8Array(HEAD_BYTES);
-    try {
-      inode.contents!.read(this.#tree.store, 0, head);
-    } catch (thrown) {
-      // If the header is unreadable, no program has read it either.
-      if (!(thrown instanceof NineError)) throw thrown;
-    }
-    return journalModeOf(head);
+    return journalModeOf(headOf(this.#tree, inode));
   }
 
   /**
@@ -212,10 +239,7 @@ export class OpenFiles {
     const base = isBack ? name : this.#conflictName(dir, database);
     for (const open of files) {
       const { suffix } = splitCompanion(open.former!.name);
-      // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
-      // commit.
-      const isJournal = suffix === "-journal" && stranded.length > 1;
-      if (!isJournal) this.#link(placeOf(open), dir, base + suffix, by);
+      this.#link(placeOf(open), dir, base + suffix, by);
       open.stranded = undefined;
       if (isBack) open.former = undefined;
     }

@@ -190,6 +190,24 @@ Deno.test("open files: a connection whose database lost its name cannot use or r
     current.close();
   }));
 
+Deno.test("open files: a displaced transaction keeps its journal, and cannot commit by removing another", () =>
+  withPair(({ server, root }) => put(server, root, "db", ROLLBACK), async (pair) => {
+    const { a, b } = pair;
+    const displaced = new Descriptor(a, "db").lock();
+    const journal = new Descriptor(a, "db-journal", O.RDWR, true).write("\0");
+    overwrite(b, "db", ROLLBACK + "b");
+    await meet(pair);
+    journal.write(JOURNAL, 0);
+    displaced.write(ROLLBACK + "a");
+    journal.close();
+    const current = new Descriptor(a, "db").lock();
+    assert.throws(() => remove(a, "db-journal"), { code: "EACCES" });
+    displaced.close();
+    remove(a, "db-journal");
+    current.close();
+    assert.deepEqual(await meet(pair), ["db = b", "db.conflict = a", "db.conflict-journal = journal"]);
+  }));
+
 Deno.test("open files: a reconnected client learns how other replicas changed its file", () =>
   withPair(
     ({ server, root }) => ["own", "longer", "other"].forEach((name) => put(server, root, name, "0")),
