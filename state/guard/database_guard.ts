@@ -225,7 +225,7 @@ export class DatabaseGuard implements Disposable {
     const problems: string[] = [];
     this.#header = this.#readHeader(problems);
     if (this.#header === undefined) return yield `The head of ${GUARD} is damaged`;
-    if (this.#exists(DATABASE_LOG) && this.#wal(true).isDamaged) {
+    if (this.#hasLostCommit()) {
       yield `${DATABASE_LOG} is damaged: the log of operations still has the changes that cannot be read from it`;
     }
     let suspects: number[] = [];
@@ -234,7 +234,7 @@ export class DatabaseGuard implements Disposable {
     }
     // A node that is checkpointing updates the guard a moment later.
     for (let tries = 0; tries < TRIES_MAX && suspects.length > 0; tries++) {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TRY_MS);
+      waitForWriter();
       this.#header = this.#readHeader([]) ?? this.#header;
       suspects = suspects.filter((group) => !this.#isIntact(group));
     }
@@ -246,6 +246,15 @@ export class DatabaseGuard implements Disposable {
     this.#database?.close();
     this.#guard?.close();
     this.#database = this.#guard = undefined;
+  }
+
+  /** A writer that overtakes the reading looks like damage, so only a finding that stays counts. */
+  #hasLostCommit(): boolean {
+    for (let tries = 0; this.#exists(DATABASE_LOG) && this.#wal(true).hidesCommit; tries++) {
+      if (tries === TRIES_MAX) return true;
+      waitForWriter();
+    }
+    return false;
   }
 
   /** Refuses to start an empty database beside existing packs. */
@@ -500,4 +509,8 @@ function rebuildPage(group: Uint8Array, page: number, parity: Uint8Array): Uint8
   const found = xorOf(others);
   for (let i = 0; i < PAGE_SIZE; i++) found[i] ^= parity[i];
   return found;
+}
+
+function waitForWriter(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TRY_MS);
 }

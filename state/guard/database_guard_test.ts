@@ -274,3 +274,45 @@ Deno.test("a guard torn by a power loss during a checkpoint is not damage, and t
     return Promise.resolve();
   });
 });
+
+Deno.test("damage reports a lost commit in the WAL, but no transaction that is unfinished or was rolled back", (test) =>
+  withFolder(async (folder) => {
+    await make(folder);
+    const disk = realDisk(folder);
+    using guard = new DatabaseGuard(disk);
+    using db = new DatabaseSync(`${folder}/${DATABASE}`);
+    const insert = (bytes: number) => db.exec(`INSERT INTO some VALUES(randomblob(${bytes}))`);
+    db.exec("PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = 5; CREATE TABLE some(value)");
+
+    await test.step("a short commit overwrites the start of a long rollback", () => {
+      db.exec("BEGIN");
+      for (let i = 0; i < 100; i++) insert(PAGE);
+      db.exec("ROLLBACK");
+      insert(1);
+      assert.deepEqual([...guard.damage()], []);
+    });
+
+    await test.step("a writer overtakes the check", () => {
+      db.exec("PRAGMA cache_size = 1000");
+      const open = disk.open.bind(disk);
+      let hasWritten = false;
+      disk.open = (name) => {
+        const file = open(name);
+        if (name !== DATABASE_LOG || hasWritten) return file;
+        const [pread, end] = [file.pread.bind(file), 32 + readWal(file, true).frames * (24 + PAGE)];
+        file.pread = (into, at) => {
+          const count = pread(into, at);
+          if (at === end) insert(5 * PAGE);
+          hasWritten ||= at === end;
+          return count;
+        };
+        return file;
+      };
+      assert.deepEqual([[...guard.damage()], hasWritten], [[], true]);
+    });
+
+    await test.step("a bit flips", () => {
+      change(`${folder}/${DATABASE_LOG}`, (bytes) => bytes[100] ^= 1);
+      assert.match([...guard.damage()].join(), /index.sqlite-wal is damaged/);
+    });
+  }));

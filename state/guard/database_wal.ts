@@ -24,13 +24,26 @@ export interface DatabaseWal {
   readonly found: number;
   /** Whether more frames follow a bad one. A killed process can only leave the last frame unfinished. */
   readonly isDamaged: boolean;
+  /**
+   * Whether the damage hides a commit. An open transaction has bad frames too, and so has one that was rolled back
+   * and partly overwritten.
+   */
+  readonly hidesCommit: boolean;
   /** The database's size in pages after the accepted frames, or 0 if there are none. */
   readonly size: number;
   /** The pages in the accepted frames. */
   readonly pages: ReadonlySet<number>;
 }
 
-const NONE: DatabaseWal = { salt: "", frames: 0, found: 0, isDamaged: false, size: 0, pages: new Set() };
+const NONE: DatabaseWal = {
+  salt: "",
+  frames: 0,
+  found: 0,
+  isDamaged: false,
+  hidesCommit: false,
+  size: 0,
+  pages: new Set(),
+};
 
 /**
  * Reads the WAL as SQLite does on opening. Without `checks`, every frame with the current salt counts as
@@ -39,13 +52,15 @@ const NONE: DatabaseWal = { salt: "", frames: 0, found: 0, isDamaged: false, siz
 export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
   const end = file.size();
   const header = new Uint8Array(HEADER);
-  if (file.pread(header, 0) < HEADER) return { ...NONE, isDamaged: end > 0 };
+  if (file.pread(header, 0) < HEADER) return { ...NONE, isDamaged: end > 0, hidesCommit: end > 0 };
   const view = new DataView(header.buffer);
   const magic = view.getUint32(0);
   const pageSize = view.getUint32(8);
   const isLog = (magic & ~1) === MAGIC && pageSize >= PAGE_MIN && pageSize <= PAGE_MAX;
   const sum = new WalSum((magic & 1) === 0);
-  if (!isLog || !sum.add(header.subarray(0, 24)).is(view, 24)) return { ...NONE, isDamaged: true };
+  if (!isLog || !sum.add(header.subarray(0, 24)).is(view, 24)) {
+    return { ...NONE, isDamaged: true, hidesCommit: true };
+  }
   const salt = saltAt(view, 16);
 
   const bytes = FRAME_HEADER + pageSize;
@@ -53,12 +68,13 @@ export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
   const frameView = new DataView(frame.buffer);
   const pages = new Set<number>();
   let open: number[] = [];
-  let [frames, found, bad, size] = [0, 0, 0, 0];
+  let [frames, found, bad, size, lastCommit] = [0, 0, 0, 0, 0];
   for (let at = HEADER; at + bytes <= end; at += bytes) {
     file.pread(frame, at);
     // If the next frame has the right salt, this frame's salt is damaged and the WAL goes on.
     if (saltAt(frameView, 8) !== salt && !isOf(file, at + bytes, salt)) break;
     found++;
+    if (frameView.getUint32(4) !== 0) lastCommit = found;
     if (bad > 0) continue;
     if (checks) {
       sum.add(frame.subarray(0, 8)).add(frame.subarray(FRAME_HEADER));
@@ -74,7 +90,8 @@ export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
     for (const page of open) pages.add(page);
     open = [];
   }
-  return { salt, frames, found, isDamaged: bad > 0 && bad < found, size, pages };
+  const isDamaged = bad > 0 && bad < found;
+  return { salt, frames, found, isDamaged, hidesCommit: isDamaged && lastCommit >= bad, size, pages };
 }
 
 function isOf(file: DiskFile, at: number, salt: string): boolean {
