@@ -104,7 +104,8 @@ export class Checkpoints {
     this.#bytes = this.#operations = this.#transactions = 0;
     this.#walBytes = this.#walSize();
     this.#boundWal();
-    this.keepLogFrom(first);
+    // Otherwise the database file, and the reader that held it back, may still need writes from before `first`.
+    if (this.#isComplete) this.keepLogFrom(first);
   }
 
   /** Makes the operation log keep the operations from `first` on, and all that are not checkpointed yet. */
