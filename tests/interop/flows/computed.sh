@@ -229,6 +229,11 @@ git_of_recipes() {
   git fsck --full --strict
 }
 
+# Each try makes the change anew: a failed stash may have reverted the file, and the next would then be empty.
+stash_a_change() {
+  printf 'changed\n' >f/new && mv f/new f/word && settle && git stash push -q f/word
+}
+
 # A stored file that has an output's name, in two versions, changed, put aside, and missing in a branch.
 git_of_stored_outputs() {
   recipe_folder f
@@ -248,10 +253,7 @@ git_of_stored_outputs() {
     settle
     same "$(cat f/word)-$(git status --porcelain f/word)" "${side#*:}-"
   done
-  printf 'changed\n' >f/new
-  mv f/new f/word
-  settle
-  again git stash push -q f/word
+  again stash_a_change
   settle
   same "$(cat f/word)-$(git status --porcelain f/word)" "by the other hand-"
   git stash pop -q

@@ -94,7 +94,7 @@ settle() {
 }
 
 # Where the kernel asks anew for a folder that it reaches by two ways, 9pfuse gives it another number, and a rename
-# within it is EXDEV: on a slow machine `git stash` ends by that before it has changed anything.
+# within it is EXDEV: on a slow machine `git stash` can end by that at any of its steps.
 again() {
   "$@" && return
   can fresh_names && return 1
