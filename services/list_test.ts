@@ -125,12 +125,12 @@ groups: {team: 5001}
     await assert.rejects(node.plan(team), /lux9.yaml:2:10: .*in use/);
     await assert.rejects(node.plan(`http: ["${port}"]`), /lux9.yaml:1:8: .*in use/);
   }
-  await node.apply(`${team}users: {ann: {uid: 4001, groups: [team]}}`);
+  await node.apply(`${team}users: {test-ann: {uid: 4001, groups: [team]}}`);
   await node.write("/m/file", "for the team");
   await node.client.setattr("/m/file", { mode: 0o640, gid: "gid:5001" });
-  await using ann = await Client.dial(tcp, { uname: "ann", nUname: 4001 });
+  await using ann = await Client.dial(tcp, { uname: "test-ann", nUname: 4001 });
   await ann.readFile("/m/file");
-  await node.apply(`${team}users: {ann: {uid: 4001}}`);
+  await node.apply(`${team}users: {test-ann: {uid: 4001}}`);
   await assert.rejects(ann.readFile("/m/file"), /denied/i);
 
   const renamed = `${team}users: {somebody-else: {uid: ${Deno.uid()}}}`;

@@ -8,9 +8,9 @@ import { type Bulk, CONTENT_BYTES_MAX, type Listed, openBulk } from "./mod.ts";
 
 const CONFIG = `
 mounts: [{ at: /v, volume: v }]
-users: { eve: { uid: 7003 } }
+users: { test-eve: { uid: 7003 } }
 listen: ["tcp!127.0.0.1!0,users=trust"]
-quotas: { users: { eve: { bytes: 100kB } } }
+quotas: { users: { test-eve: { bytes: 100kB } } }
 `;
 const DIRECTORY = { mode: S.IFDIR | 0o777 };
 
@@ -85,11 +85,11 @@ Deno.test("a bulk stream on a volume", async (t) => {
     await bulk.create("e", DIRECTORY);
     await bulk.create("e/private", file("secret", 0o600));
     const rules = [
-      { deny: "create", who: "eve", path: "/v/e/**/forbidden" },
-      { deny: "remove", who: "eve", path: "/v/e/**/kept" },
+      { deny: "create", who: "test-eve", path: "/v/e/**/forbidden" },
+      { deny: "remove", who: "test-eve", path: "/v/e/**/kept" },
     ];
     await node.write("/policies/p.yaml", JSON.stringify({ rules }));
-    await using eve = await Tree.dial(trusting, { uname: "eve", aname: "/v/e" });
+    await using eve = await Tree.dial(trusting, { uname: "test-eve", aname: "/v/e" });
     await using own = (await openBulk(eve.root))!;
     await Promise.all([
       own.create("a", DIRECTORY),
@@ -106,7 +106,7 @@ Deno.test("a bulk stream on a volume", async (t) => {
     assert.equal(await own.removeTree("a"), false);
     assert.deepEqual([...(await listed(bulk, "e/a")).keys()], ["e/a", "e/a/kept"]);
     const audit = (await node.read("/log/audit")).trim().split("\n").map((line) => JSON.parse(line))
-      .filter(({ user, path }) => user === "eve" && /forbidden|kept|plain/.test(path))
+      .filter(({ user, path }) => user === "test-eve" && /forbidden|kept|plain/.test(path))
       .filter(({ action }) => action !== "setattr")
       .map(({ effect, action, path }) => `${effect} ${action} ${path.slice("/v/e/a/".length)}`);
     assert.deepEqual(audit, [
@@ -139,7 +139,7 @@ Deno.test("a bulk stream on a volume", async (t) => {
   });
 
   await t.step("is not for tokens", async () => {
-    await using token = await Tree.dial(socket, { uname: delegatedUname({ user: "eve" }) });
+    await using token = await Tree.dial(socket, { uname: delegatedUname({ user: "test-eve" }) });
     assert.equal(await openBulk(token.root), undefined);
   });
 

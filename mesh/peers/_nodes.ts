@@ -6,10 +6,10 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../exports/exports.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
 import { buildTree } from "../../services/tree.ts";
-import { loadUsers } from "../../node/users/mod.ts";
+import { testUsers } from "../../node/users/_test_users.ts";
 import { type PeerTree, type PeerTrees, peerTrees } from "./peer_trees.ts";
 
-export const users = loadUsers({ users: {}, groups: {} });
+export const users = testUsers({ users: {}, groups: {} });
 export const owned = { uid: users.owner.name, gid: [...users.owner.groups][0] };
 export const call: Call = { user: users.owner, signal: new AbortController().signal };
 export const presence = (): ReturnType<PeerTree["presence"]> => ({ isThere: true, sinceMs: 0 });

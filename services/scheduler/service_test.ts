@@ -7,7 +7,7 @@ import { listeners } from "../listeners/service.ts";
 
 const CONFIG = `
 mounts: [{ at: /m, mem: {} }]
-users: { ann: { uid: 7001 }, bob: { uid: 7002 } }
+users: { test-ann: { uid: 7001 }, test-bob: { uid: 7002 } }
 `;
 const OWNER = loadUsers({ users: {}, groups: {} }).owner;
 
@@ -26,55 +26,55 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
   const contents = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
   await node.client.writeFile("/m/f", contents, 0o666);
   await node.client.writeFile("/m/out", "", 0o666);
-  await using ann = await dialAs(node, "ann");
+  await using ann = await dialAs(node, "test-ann");
   const limit = (file: string, value: string) => node.write(`/quota/users/${file}`, value);
 
   await t.step("accounts add up over connections, and are private", async () => {
-    await using again = await dialAs(node, "ann");
+    await using again = await dialAs(node, "test-ann");
     await Promise.all([ann.readFile("/m/f"), again.readFile("/m/f"), again.writeFile("/m/out", "12345")]);
-    const used = await node.json("/quota/users/ann/used.json");
+    const used = await node.json("/quota/users/test-ann/used.json");
     assert.partialDeepStrictEqual(used, { bytes: 200_005, computeMs: 0, throttledMs: 0 });
     assert.ok(used.requests >= 9);
-    assert.equal(await node.read("/quota/users/ann/bandwidth"), "used 200005\nlimit none\nper second\n");
-    await assert.rejects(ann.readFile("/quota/users/bob/used"), { errno: Errno.EACCES });
-    await assert.rejects(ann.writeFile("/quota/users/ann/priority", "high"), { errno: Errno.EACCES });
+    assert.equal(await node.read("/quota/users/test-ann/bandwidth"), "used 200005\nlimit none\nper second\n");
+    await assert.rejects(ann.readFile("/quota/users/test-bob/used"), { errno: Errno.EACCES });
+    await assert.rejects(ann.writeFile("/quota/users/test-ann/priority", "high"), { errno: Errno.EACCES });
     await assert.rejects(ann.writeFile("/proc/scheduler/ctl", "round-robin"), { errno: Errno.EACCES });
     for (
       const [file, line] of [["priority", "top"], ["requests", "0"], ["bandwidth", "1h"], ["compute", "1MB"]]
     ) {
-      await assert.rejects(limit(`ann/${file}`, line), { errno: Errno.EINVAL });
+      await assert.rejects(limit(`test-ann/${file}`, line), { errno: Errno.EINVAL });
     }
     await assert.rejects(node.write("/proc/scheduler/ctl", "fifo"), { errno: Errno.EINVAL });
   });
 
   await t.step("a limited read is short, and the file still comes whole", async () => {
-    await limit("ann/bandwidth", "90kB/s");
+    await limit("test-ann/bandwidth", "90kB/s");
     await using file = await ann.open("/m/f", O.RDONLY);
     assert.equal(await file.read(0, new Uint8Array(100_000)), 22_500);
     assert.deepEqual(await ann.readFile("/m/f"), contents);
   });
 
   await t.step("held writes keep their data and order while scheduler and class change", async () => {
-    await limit("ann/bandwidth", "1");
+    await limit("test-ann/bandwidth", "1");
     await using file = await ann.open("/m/out", O.WRONLY | O.TRUNC | O.APPEND);
     // More than a session holds, so the connection is paused too.
     const lines = Array.from({ length: 1500 }, (_, i) => `${i} ${"x".repeat(100)}\n`);
     const writes = Promise.all(lines.map((line) => file.write(0, new TextEncoder().encode(line))));
     await until(node, ({ throttled }) => throttled >= 1000);
     await node.write("/proc/scheduler/ctl", "round-robin");
-    await limit("ann/priority", "low");
+    await limit("test-ann/priority", "low");
     assert.partialDeepStrictEqual(await node.json("/proc/scheduler/status.json"), {
       scheduler: "round-robin",
     });
-    await limit("ann/bandwidth", "none");
+    await limit("test-ann/bandwidth", "none");
     await node.write("/proc/scheduler/ctl", "priority");
     await writes;
     assert.equal(await node.read("/m/out"), lines.join(""));
   });
 
   await t.step("a throttled client can flush, clunk and go, and a flushed write has no effect", async () => {
-    await limit("bob/bandwidth", "1");
-    const bob = await dialAs(node, "bob");
+    await limit("test-bob/bandwidth", "1");
+    const bob = await dialAs(node, "test-bob");
     const [file, other] = [await bob.open("/m/out", O.WRONLY | O.TRUNC), await bob.open("/m/f", O.RDONLY)];
     const aborter = new AbortController();
     const flushed = assert.rejects(file.write(0, contents, aborter.signal));
@@ -89,13 +89,13 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
     await lost;
     await until(node, ({ waiting, waitingBytes }) => waiting + waitingBytes === 0);
     assert.equal(await node.read("/m/out"), "");
-    assert.ok((await node.json("/quota/users/bob/used.json")).throttledMs > 0);
+    assert.ok((await node.json("/quota/users/test-bob/used.json")).throttledMs > 0);
   });
 
   await t.step("a borrow is renewed and released behind its user's held writes", async () => {
     await node.client.mkdir("/m/open", 0o777);
     await ann.writeFile("/m/open/f", "", 0o666);
-    for (const [user, tree] of [["ann", ann], [OWNER.name, node.client]] as const) {
+    for (const [user, tree] of [["test-ann", ann], [OWNER.name, node.client]] as const) {
       await using borrow = await tree.open("/borrows/ctl", O.RDWR);
       await using file = await tree.open("/m/out", O.WRONLY);
       const say = (line: string) =>
@@ -110,7 +110,7 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
       // Only the owner may also ask for a borrow, and read the log, past the limit.
       const again = say("shared /m/open/f\n");
       const refused = assert.rejects(again, { errno: Errno.EINVAL });
-      if (user === "ann") await until(node, ({ throttled }) => throttled === 2);
+      if (user === "test-ann") await until(node, ({ throttled }) => throttled === 2);
       else await Promise.all([refused, tree.readFile("/log/errors")]);
       await limit(`${user}/bandwidth`, "none");
       await Promise.all([held, refused]);
@@ -159,5 +159,5 @@ Deno.test("scheduler: lux9.yaml declares classes and limits, and overrides store
   await node.apply("");
   assert.equal(await node.read("/quota/users/srv:kv/priority"), "low\n");
   assert.throws(() => node.parse("quotas: {volumes: {data: {priority: low}}}"), /priority/);
-  assert.throws(() => node.parse("quotas: {users: {ann: {requests: 0}}}"), /above 0/);
+  assert.throws(() => node.parse("quotas: {users: {test-ann: {requests: 0}}}"), /above 0/);
 });

@@ -4,7 +4,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/exports/exports.ts";
 import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
-import { loadUsers } from "../../node/users/mod.ts";
+import { testUsers } from "../../node/users/_test_users.ts";
 
 /** A node in this process, with the users ann and bob (staff), eve, none, and the peer node:beta. */
 export interface RuledNode extends AsyncDisposable {
@@ -35,7 +35,7 @@ export async function ruledNode(
     "lux9.yaml",
     SERVICE_KEYS,
   );
-  const users = loadUsers(config);
+  const users = testUsers(config);
   const tree = stack.adopt(
     await buildTree({ home, users, config }),
     (tree) => tree.close(),
