@@ -1,6 +1,15 @@
 import { parseSize } from "../../lib/amounts.ts";
 import { c } from "../../os/libc/mod.ts";
-import { Cgroup, type Limits, RLIMIT, type Steps, words } from "../../lib/supervisor/confine/for_sandbox.ts";
+import {
+  Cgroup,
+  Launch,
+  type Limits,
+  RLIMIT,
+  Steps,
+  threadsOfOthersMax,
+  words,
+} from "../../lib/supervisor/confine/for_sandbox.ts";
+import { CLONE_NEWUSER } from "./filter.ts";
 
 /** Bubblewrap's two processes, which do not count for the user's limit. */
 const OWN_PROCESSES = 2;
@@ -17,6 +26,7 @@ export class SandboxLimits {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #looking = Promise.resolve();
   #isOver = false;
+  #isRlimitExact = false;
 
   static async around(pid: number, name: string, limits: Limits): Promise<SandboxLimits> {
     if (Object.values(limits).every((limit) => limit === undefined)) {
@@ -33,22 +43,25 @@ export class SandboxLimits {
     for (const limit of cgroup?.enforced ?? []) delete this.#rest[limit];
   }
 
-  /** For the launcher in its new user namespace: since Linux 5.14, RLIMIT_NPROC counts only the threads in there. */
-  addSteps(steps: Steps): void {
+  /** For the launcher in its new user namespace. */
+  async addSteps(steps: Steps): Promise<void> {
     const { processes, cpu } = this.#rest;
     if (processes !== undefined) {
       const now = new BigUint64Array(2);
       c.getrlimit(RLIMIT.NPROC, now);
-      const most = Math.min(processes + OWN_PROCESSES, Number(now[0]));
+      // The kernel does not hold root to RLIMIT_NPROC.
+      this.#isRlimitExact = Deno.uid() !== 0 && await countsThreadsPerNamespace();
+      const others = this.#isRlimitExact ? 0 : await threadsOfOthersMax();
+      const most = Math.min(processes + OWN_PROCESSES + others, Number(now[0]));
       steps.add("Limit processes", "prlimit64", 0, RLIMIT.NPROC, words(8, most, most), 0);
     }
     if (cpu !== undefined) steps.add("Lower the priority", "setpriority", 0, 0, NICE_MAX);
   }
 
-  /** Calls `kill` when the processes in the folder `proc` exceed a limit. The kernel does not hold root to RLIMIT_NPROC. */
+  /** Calls `kill` when the processes in the folder `proc` exceed a limit that the kernel does not enforce. */
   watch(proc: string, kill: () => void): void {
     const { memory, processes } = this.#rest;
-    if (this.#isOver || memory === undefined && (processes === undefined || Deno.uid() !== 0)) return;
+    if (this.#isOver || memory === undefined && (processes === undefined || this.#isRlimitExact)) return;
     const look = async () => {
       const { bytes, threads } = await usageIn(proc);
       if (memory !== undefined && bytes > parseSize(memory)) this.#reached = "memory";
@@ -68,6 +81,23 @@ export class SandboxLimits {
     await this.#cgroup?.remove();
     return reached && `The command reached its limit on ${reached} (${this.#limits[reached]})`;
   }
+}
+
+/**
+ * Since Linux 5.14, RLIMIT_NPROC counts only the threads in a user namespace. Before, it counts all of the user's, and a small limit
+ * would stop bubblewrap itself. So a launcher tries to start a second thread under a limit of two.
+ */
+async function countsThreadsPerNamespace(): Promise<boolean> {
+  const CLONE_VM_SIGHAND_THREAD = 0x10900;
+  const steps = new Steps();
+  steps.add("Make a user namespace", "unshare", CLONE_NEWUSER);
+  steps.add("Limit processes", "prlimit64", 0, RLIMIT.NPROC, words(8, 2, 2), 0);
+  steps.add("Start a thread", "clone", CLONE_VM_SIGHAND_THREAD);
+  steps.add("Exit", "exit_group", 0);
+  using launch = await Launch.start(new Map());
+  launch.send(steps);
+  const end = await launch.exited;
+  return "code" in end && end.code === 0;
 }
 
 /** Without the first process, which is bubblewrap's. */

@@ -3,16 +3,18 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { parseSize } from "../../lib/amounts.ts";
 import { within } from "../../lib/async/pause.ts";
-import { c, MFD, OPEN, SEEK_SET } from "../../os/libc/mod.ts";
+import { c, MFD, OPEN, POLLIN, SEEK_SET } from "../../os/libc/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
   aboveChannel,
   checked,
+  hasOpenat2,
+  hasPidfd,
   Launch,
   launcherDescriptor,
   type Limits,
   readable,
-  type Steps,
+  Steps,
 } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { type Bind, checkBinds } from "./bind.ts";
 import { findBubblewrap, withAdvice } from "./bubblewrap.ts";
@@ -21,7 +23,7 @@ import { furnish } from "./furnish.ts";
 import { layoutArguments, type Mount } from "./layout.ts";
 import { SandboxLimits } from "./limits.ts";
 import { ServedMount, type ServingOptions } from "./served_mount.ts";
-import { addBubblewrap, addStage, FD, namespaceSteps, programSteps, STAGE } from "./steps.ts";
+import { addBubblewrap, addNamespace, addStage, FD, programSteps, STAGE } from "./steps.ts";
 
 export interface SandboxOptions extends ServingOptions {
   /** For its cgroup. */
@@ -68,6 +70,8 @@ export interface Ending {
 }
 
 const NAMESPACES = ["user", "pid", "ipc", "uts", "cgroup-try"].map((kind) => `--unshare-${kind}`);
+const NO_OPENAT2 =
+  ". Recent builds of bubblewrap need the system call openat2 of Linux 5.6, which is missing or refused here";
 const EMPTY = "empty";
 /** A process outside can keep a mount, by a descriptor that it was sent. */
 const UNMOUNT_MS_MAX = 5000;
@@ -80,6 +84,13 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   const { command, binds, hasNetwork = false, hasTerminal = false, limits = {} } = options;
   checkBinds(binds);
   checkCommand(command);
+  if (!hasPidfd()) {
+    throw new NineError(
+      "EOPNOTSUPP",
+      "A sandbox needs Linux 5.3 or later, for the system call pidfd_open. This kernel lacks it, or a container's " +
+        "seccomp filter refuses it. To use the tree without a sandbox, run lux9 mount",
+    );
+  }
   const bubblewrap = findBubblewrap();
   const furnishing = await furnish(options.env ?? {}, binds.map(({ target }) => target), hasNetwork);
 
@@ -126,7 +137,9 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   unlessStarted.defer(() => launch.signal("SIGKILL"));
   const limiter = await SandboxLimits.around(launch.pid, options.name, limits);
   unlessStarted.defer(() => void launch.exited.then(() => limiter.end()));
-  const outside = namespaceSteps();
+  const outside = new Steps();
+  await launch.addClosingInherited(outside);
+  addNamespace(outside);
   addStage(outside, {
     bytes: limits.memory === undefined ? undefined : parseSize(limits.memory),
     folders: [EMPTY, ...furnishing.folders],
@@ -134,7 +147,7 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
     trees: mounts.filter(({ isOfMachine }) => !isOfMachine)
       .map((mount) => ({ ...mount, name: mount.source.slice(STAGE.length + 1) })),
   });
-  limiter.addSteps(outside);
+  await limiter.addSteps(outside);
   addBubblewrap(outside, bubblewrap);
   launch.send(outside);
   launch.send(inside);
@@ -144,7 +157,9 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
     if (fd !== undefined) return fd;
     throw new NineError(
       "EIO",
-      `The sandbox could not be made: ${textOf(complaints) || "bubblewrap was killed"}`,
+      `The sandbox could not be made: ${textOf(complaints) || "bubblewrap was killed"}${
+        hasOpenat2() ? "" : NO_OPENAT2
+      }`,
     );
   };
   for (const tree of trees) tree.serve(await receive(outside));
@@ -194,6 +209,8 @@ function running(
 
 /** Signals the process of a pidfd, or with the sign -1 its group. Does nothing once it is gone. */
 function send(signal: Deno.Signal, pidfd: number, sign: 1 | -1): void {
+  // Before Linux 5.5, fdinfo still shows the pid of a process that has ended, although another may have it by now.
+  if (c.poll(Int32Array.of(pidfd, POLLIN), 1, 0) > 0) return;
   const pid = Number(/^Pid:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/self/fdinfo/${pidfd}`))?.[1]);
   if (pid > 1) c.kill(sign * pid, numberOf(signal));
 }

@@ -4,8 +4,8 @@
  * environment or its terminal's signals.
  */
 import { Buffer } from "node:buffer";
-import { AT, F_SETFD, OPEN } from "../../os/libc/mod.ts";
-import { addSending, CHANNEL, Steps } from "../../lib/supervisor/confine/for_sandbox.ts";
+import { AT, c, F_SETFD, OPEN } from "../../os/libc/mod.ts";
+import { addSending, CHANNEL, checked, Steps } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { CLONE_NEWUSER } from "./filter.ts";
 
 /** The descriptors of both launchers. The program's three streams begin at `stdio`. */
@@ -14,7 +14,12 @@ export const FD = { stdio: 3, arguments: 6, filter: 7, launcher: 8, free: 9 } as
 export const STAGE = "/sys";
 
 const CLONE_NEWNS = 0x20000;
-const [MS_RDONLY, MS_NOSUID_NODEV, MOUNT_ATTR_RDONLY] = [1, 6, 1];
+const MS_RDONLY = 1;
+const MS_NOSUID_NODEV = 6;
+const MS_NOEXEC = 8;
+const MS_REMOUNT = 0x20;
+const MS_BIND = 0x1000;
+const MS_REC = 0x4000;
 const O_WRONLY = 1;
 const TIOCSCTTY = 0x540e;
 const MAKE_NAMESPACE = "Make a user namespace";
@@ -30,19 +35,27 @@ export interface Stage {
 }
 
 /** The first steps outside. Each failure means that the machine forbids user namespaces. */
-export function namespaceSteps(): Steps {
-  const steps = new Steps();
-  steps.add("Close inherited descriptors, which needs Linux 5.9", "close_range", FD.free, CHANNEL - 1, 0);
-  steps.add("Close inherited descriptors", "close_range", CHANNEL + 1, 0xffffffff, 0);
+export function addNamespace(steps: Steps): void {
   steps.add(MAKE_NAMESPACE, "unshare", CLONE_NEWUSER | CLONE_NEWNS);
   const [uid, gid] = [Deno.uid(), Deno.gid()];
   const maps = { setgroups: "deny", uid_map: `${uid} ${uid} 1`, gid_map: `${gid} ${gid} 1` };
   for (const [file, text] of Object.entries(maps)) {
     addWriting(steps, MAKE_NAMESPACE, `/proc/self/${file}`, text);
   }
-  // Root owns /dev/null, and needs no capability to change its mode. Devices work on a read-only mount.
-  if (uid === 0) steps.attempt("mount_setattr", AT.FDCWD, "/dev", 0, attributes(MOUNT_ATTR_RDONLY), 32);
-  return steps;
+  if (uid === 0) addReadOnlyDevices(steps);
+}
+
+/** Root owns /dev/null, and needs no capability to change its mode. Devices work on a read-only mount. */
+function addReadOnlyDevices(steps: Steps): void {
+  const purpose = "Make /dev read-only";
+  const statfs = new BigUint64Array(15);
+  using opened = new DisposableStack();
+  const fd = checked(c.open(Buffer.from("/dev\0"), OPEN.PATH | OPEN.CLOEXEC, 0), purpose);
+  checked(c.fstatfs(opened.adopt(fd, c.close), statfs), purpose);
+  // A user namespace may not clear these flags, so the remount repeats them. f_flags has the same bits as mount(2).
+  const locked = Number(statfs[10]) & (MS_NOSUID_NODEV | MS_NOEXEC);
+  steps.add(purpose, "mount", "/dev", "/dev", 0, MS_BIND | MS_REC, 0);
+  steps.add(purpose, "mount", 0, "/dev", 0, MS_REMOUNT | MS_BIND | MS_RDONLY | locked, 0);
 }
 
 export function addStage(steps: Steps, { bytes, folders, texts, trees }: Stage): void {
@@ -87,7 +100,7 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
   const steps = new Steps();
   // Bubblewrap has closed the descriptors below `FD.free` that it has read. They are filled, so that the next one is known.
   for (const fd of [FD.arguments, FD.filter]) steps.add("Fill a descriptor", "dup3", 0, fd, 0);
-  steps.add("Close descriptors", "close_range", FD.free, CHANNEL - 1, 0);
+  addClosing(steps, FD.free);
   for (const pid of [1, 2]) {
     steps.add("Open a pidfd", "pidfd_open", pid, 0);
     addHandingOver(steps);
@@ -95,7 +108,7 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
   steps.add("Open /proc", "openat", AT.FDCWD, "/proc", OPEN.PATH, 0);
   addHandingOver(steps);
   for (const fd of [0, 1, 2]) steps.add("Pass a standard stream", "dup3", FD.stdio + fd, fd, 0);
-  steps.add("Close descriptors", "close_range", FD.stdio, CHANNEL - 1, 0);
+  addClosing(steps, FD.stdio);
   steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
   if (umask !== undefined) steps.add("Set the umask", "umask", umask);
   steps.add("Start a session", "setsid");
@@ -134,7 +147,7 @@ function addHandingOver(steps: Steps): void {
   steps.add("Close a descriptor", "close", FD.free);
 }
 
-/** `struct mount_attr`, which sets these flags. */
-function attributes(set: number): Uint8Array {
-  return new Uint8Array(BigUint64Array.of(BigInt(set), 0n, 0n, 0n).buffer);
+/** Closes the open descriptors from `first` up to the channel. */
+function addClosing(steps: Steps, first: number): void {
+  for (let fd = first; fd < CHANNEL; fd++) steps.attempt("close", fd);
 }

@@ -4,6 +4,7 @@ import type { Config } from "./schema/config.ts";
 /** With the keys of services that give rights. */
 type WithRights = Config & {
   readonly translatorsFrom?: readonly string[];
+  readonly withoutLandlock?: readonly string[];
   readonly devices?: object;
   readonly links?: readonly { file: string; trusted?: boolean }[];
 };
@@ -37,6 +38,7 @@ const RIGHTS: Readonly<Record<string, (config: WithRights) => string[]>> = {
   listen: ({ listen }) => listen,
   http: ({ http = [] }) => http,
   devices: ({ devices = {} }) => Object.keys(devices),
+  withoutLandlock: ({ withoutLandlock = [] }) => [...withoutLandlock],
   links: ({ links = [] }) => links.flatMap(({ file, trusted }) => trusted ? [file] : []),
   servers: ({ servers = {} }) =>
     Object.entries(servers).flatMap(([name, { grants: { tree = [], ...grants } = {}, openTo }]) => {

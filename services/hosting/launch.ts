@@ -56,7 +56,15 @@ export async function launchOf(
     : undefined;
   const grants = { ...machineGrants(entry, home), ...driver?.grants };
   const attach = { ...claimOf(owner, entry, principals), aname: entry.aname };
-  const process = { name, home, ownNames: declared.home, stateFolder: state, limits: entry.limits, grants };
+  const process = {
+    name,
+    home,
+    ownNames: declared.home,
+    stateFolder: state,
+    limits: entry.limits,
+    grants,
+    withoutLandlock: entry.withoutLandlock,
+  };
   const launch = { attach, version: version?.digest, onReady: version?.pin, watch: driver?.watch };
   if (entry.exec) {
     const at = codeIndex(entry.exec);

@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { Subscribers } from "../../os/mod.ts";
 import { type Config, KEYS, wantedServers } from "../../node/config/mod.ts";
 import type { HostedServers } from "./mod.ts";
@@ -5,8 +6,12 @@ import { declareService, PART } from "../../node/service/declaration.ts";
 import { driverServers, netServer } from "./part_servers.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { DEVICES } from "./devices/settings.ts";
+import { listChanges } from "../../node/service/changes.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
+
+/** The servers that may run on a kernel without Landlock, by their names in /proc. A name may be listed before its server is added. */
+const WITHOUT_LANDLOCK = z.array(z.string().min(1).max(100)).max(1024).optional();
 
 /** File servers in processes of their own, and `/servers.ctl`, which commands them. The service `mounts` mounts them, also in `/srv`. */
 export const servers = declareService({
@@ -18,7 +23,7 @@ export const servers = declareService({
     dev: PART,
     net: PART,
   },
-  keys: { servers: KEYS.servers, devices: DEVICES },
+  keys: { servers: KEYS.servers, devices: DEVICES, withoutLandlock: WITHOUT_LANDLOCK },
   home: ["servers", "secrets"],
   servers: (config) => [...driverServers(config), ...netServer(config)],
   async start(node) {
@@ -72,7 +77,10 @@ export const servers = declareService({
         );
         return troubles.length > 0 ? { serverTrouble: troubles.join("; ") } : {};
       },
-      verify: async (next) => isUsed(next) ? (await loaded()).verify(next) : [],
+      verify: async (next) => [
+        ...listChanges("withoutLandlock", node.config.withoutLandlock ?? [], next.withoutLandlock ?? []),
+        ...isUsed(next) ? await (await loaded()).verify(next) : [],
+      ],
       apply,
       stop: () => hosted?.stop(),
     };

@@ -1,15 +1,20 @@
 /** Limits by cgroups of version 2: see the kernel's admin-guide/cgroup-v2. */
 import { Buffer } from "node:buffer";
+import { constants } from "node:os";
 import { basename, dirname } from "node:path";
 import { parseSize } from "../../amounts.ts";
 import { c } from "../../../os/libc/mod.ts";
 import type { Limits } from "./schema.ts";
+import { unless } from "../../../os/mod.ts";
+import { pause } from "../../async/pause.ts";
 
 const ROOT = "/sys/fs/cgroup";
 /** A cgroup with controllers for its children may have no processes, so the node moves into this child. */
 const LEAF = "node";
 const CONTROLLERS = { memory: "memory", processes: "pids", cpu: "cpu" } as const;
 const CPU_PERIOD_US = 100_000;
+const KILL_ROUNDS_MAX = 20;
+const KILL_ROUND_MS = 10;
 
 let delegation: Promise<{ folder: string; controllers: string[] } | undefined> | undefined;
 
@@ -60,8 +65,20 @@ export class Cgroup {
 
   /** Children of an unconfined server may still be in it. Then it stays until the node's next start. */
   async remove(): Promise<void> {
-    await write(`${this.#folder}/cgroup.kill`, 1).catch(() => {});
+    await write(`${this.#folder}/cgroup.kill`, 1).catch(() => this.#killEach());
     await Deno.remove(this.#folder).catch(() => {});
+  }
+
+  /** Linux before 5.14 has no cgroup.kill. A process may fork between the listing and the signal, so this takes several rounds. */
+  async #killEach(): Promise<void> {
+    for (let round = 0; round < KILL_ROUNDS_MAX; round++) {
+      const listed = await unless(["ENOENT"], Deno.readTextFile(`${this.#folder}/cgroup.procs`));
+      // A process of another pid namespace is listed as 0.
+      const pids = listed?.match(/^[1-9]\d*$/gm);
+      if (!pids) return;
+      for (const pid of pids) c.kill(Number(pid), constants.signals.SIGKILL);
+      await pause(KILL_ROUND_MS);
+    }
   }
 }
 

@@ -7,7 +7,7 @@ import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
 import { type Confinement, type Fences, fencesOf } from "./fences.ts";
 import { checkGrants, checkRules } from "./grants.ts";
-import { addLandlock, landlockAbi, type PathRule, SINCE } from "./landlock.ts";
+import { addLandlock, landlockAbi, type PathRule } from "./landlock.ts";
 import { aboveChannel, addSending, Launch } from "./launch.ts";
 import { CHANNEL, Steps, words } from "./launcher.ts";
 import { Limiter, statusOf } from "./limiter.ts";
@@ -15,6 +15,7 @@ import { existingRules, pathRule } from "./paths.ts";
 import { findProgram, systemRules } from "./program.ts";
 import type { Grants, Limits } from "./schema.ts";
 import { ARGUMENT, seccompFilter } from "./seccomp.ts";
+import { canBroker, FILTER_FLAG, hasFilterFlags, SECCOMP_SET_MODE_FILTER } from "./probes.ts";
 
 export interface ConfinedOptions {
   readonly name: string;
@@ -36,6 +37,8 @@ export interface ConfinedOptions {
   readonly ownNames?: readonly string[];
   readonly grants?: Grants;
   readonly limits?: Limits;
+  /** The owner allows it to run on a kernel without Landlock, where only its other fences remain. */
+  readonly withoutLandlock?: boolean;
   /** Uses no more of Landlock than an older kernel has. For tests. */
   readonly landlockAbiMax?: number;
 }
@@ -90,13 +93,8 @@ export function whyUnconfinable(landlockAbiMax = Infinity): string | undefined {
 async function planOf(options: ConfinedOptions): Promise<Plan> {
   const { grants = {}, stateFolder } = options;
   const abi = Math.min(landlockAbi(), options.landlockAbiMax ?? Infinity);
-  if (abi === 0 && !grants.unconfined) {
-    throw new NineError(
-      "EOPNOTSUPP",
-      "This kernel has no Landlock, so a server could use all your files. Boot Linux 5.13 or later with landlock in " +
-        "lsm=, or give a server that you trust `grants: {unconfined: true}` in lux9.yaml",
-    );
-  }
+  const hasBroker = stateFolder !== undefined && canBroker();
+  if (!grants.unconfined) checkKernel(options, abi);
   const [program, system, granted, code, state, cache, home] = await Promise.all([
     findProgram(options.command[0]),
     systemRules(grants),
@@ -122,8 +120,30 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     grants,
     capabilities,
     hasState: state !== undefined,
-    hasBroker: state !== undefined,
+    hasBroker,
   };
+}
+
+/** Throws if the kernel lacks a fence that the owner has not waived, or cannot give the process its addresses. */
+function checkKernel({ name, grants = {}, withoutLandlock }: ConfinedOptions, landlockAbi: number): void {
+  if (hasAddresses(grants) && !canBroker()) {
+    throw new NineError(
+      "EOPNOTSUPP",
+      `The server ${name} uses the network, and the node needs the seccomp notifications of Linux 5.9 to check its ` +
+        "connections. This kernel lacks them: boot a newer one",
+    );
+  }
+  if (landlockAbi === 0 && !withoutLandlock) {
+    throw new NineError(
+      "EOPNOTSUPP",
+      `This kernel has no Landlock, so the server ${name} could use all your files. Boot Linux 5.13 or later with ` +
+        `landlock in lsm=. Or, if you trust this server, add \`withoutLandlock: [${name}]\` to lux9.yaml and run lux9 apply`,
+    );
+  }
+}
+
+function hasAddresses({ connect, listen, network }: Grants): boolean {
+  return Boolean(connect?.length || listen?.length || network);
 }
 
 async function start(
@@ -138,15 +158,7 @@ async function start(
   try {
     const steps = new Steps();
     const free = [...Array(CHANNEL + 3).keys()].filter((fd) => fd !== CHANNEL && !descriptors.has(fd));
-    for (const fd of free) {
-      steps.add(
-        "Close inherited descriptors, which needs Linux 5.9",
-        "close_range",
-        fd,
-        fd > CHANNEL ? 0xffffffff : fd,
-        0,
-      );
-    }
+    await launch.addClosingInherited(steps);
     steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
     const { stateFolder = "/" } = options;
     steps.add(`Enter ${stateFolder}`, "chdir", stateFolder);
@@ -194,7 +206,7 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     return { named: path, path, isFolder: false, use: "read" };
   });
   steps.add("Forbid new privileges", "prctl", ARGUMENT.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  addLandlock(steps, landlockAbi, [...plan.rules, ...ofItself], free);
+  if (landlockAbi > 0) addLandlock(steps, landlockAbi, [...plan.rules, ...ofItself], free);
   addCapabilities(steps, plan.capabilities);
   const filter = seccompFilter({
     pid: launch.pid,
@@ -202,15 +214,21 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     hasFolders,
     writesFolders: Boolean(grants.write?.length),
     hasDevices: Boolean(grants.devices?.length),
-    hasAddresses: Boolean(grants.connect?.length || grants.listen?.length || grants.network),
+    hasAddresses: hasAddresses(grants),
     hasUdp: grants.network && hasBroker,
     hasBroker,
   });
-  const [SET_MODE_FILTER, NEW_LISTENER, WAIT_KILLABLE_RECV] = [1, 1 << 3, 1 << 5];
-  // With the second flag, a signal cannot make the server repeat a call that the broker has made. It came with ABI 2, in Linux 5.19.
-  const flags = hasBroker ? NEW_LISTENER | (landlockAbi >= SINCE.refer ? WAIT_KILLABLE_RECV : 0) : 0;
+  // With the second flag, a signal cannot make the server repeat a call that the broker has made.
+  const killable = FILTER_FLAG.NEW_LISTENER | FILTER_FLAG.WAIT_KILLABLE_RECV;
+  const listening = hasFilterFlags(killable) ? killable : FILTER_FLAG.NEW_LISTENER;
   const program = words(8, filter.length / 8, steps.place(filter));
-  steps.add("Install the seccomp filter", "seccomp", SET_MODE_FILTER, flags, program);
+  steps.add(
+    "Install the seccomp filter",
+    "seccomp",
+    SECCOMP_SET_MODE_FILTER,
+    hasBroker ? listening : 0,
+    program,
+  );
   // The listener is closed on exec, so the server cannot answer itself.
   if (hasBroker) addSending(steps, free[0]);
 }

@@ -32,10 +32,10 @@ Deno.test("a confined process tells how it ended, or why it cannot start, and le
   await until("no more descriptors than before", () => descriptors() <= before);
 });
 
-Deno.test("without Landlock, only a server that is granted everything starts", async () => {
+Deno.test("without Landlock, a server is refused, and starts if it is granted everything", async () => {
   using here = place();
   const options = { ...here.options, command: ["true"], landlockAbiMax: 0 };
-  await assert.rejects(startConfined(options), /no Landlock.*unconfined: true/);
+  await assert.rejects(startConfined(options), /no Landlock.*withoutLandlock: /);
   const { fences, exited } = await startConfined({ ...options, grants: { unconfined: true } });
   assert.deepEqual([fences.landlockAbi, fences.fences.files.holds, await exited], [
     0,

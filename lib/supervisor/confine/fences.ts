@@ -48,6 +48,7 @@ export function fencesOf(
       [
         `ABI ${landlockAbi}: its code${hasState ? " and state folder" : ""}`,
         ...listed("read", "write", "devices", "readDisks", "writeDisks"),
+        ...landlockAbi < SINCE.refer ? ["moving a file to another folder needs Linux 5.19"] : [],
       ].join("; "),
     ),
     attributes: hasBroker
@@ -78,6 +79,13 @@ export function fencesOf(
   if (grants.unconfined) {
     for (const name of Object.keys(confining)) {
       confining[name] = { holds: "no", by: [], detail: "granted: unconfined" };
+    }
+  } else if (landlockAbi === 0) {
+    // Native code that can write the user's files can make another program act for it.
+    for (const [name, fence] of Object.entries(confining)) {
+      confining[name] = ["files", "attributes", "names"].includes(name)
+        ? { holds: "no", by: [], detail: "this kernel has no Landlock" }
+        : { ...fence, holds: "partly" };
     }
   }
   return { ...confining, inherited: yes(["node"], "no descriptor, variable or terminal of the node") };

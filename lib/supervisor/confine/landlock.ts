@@ -74,7 +74,7 @@ export function addLandlock(
     const rights = RIGHTS[use] & files & (isFolder ? ~0 : OF_FILES);
     // struct landlock_path_beneath_attr, whose rights have 64 bits.
     const rule = words(4, rights, 0, opened);
-    steps.add(`Open ${path}`, "openat2", AT.FDCWD, path, how, 24);
+    steps.add(`Open ${path} with openat2`, "openat2", AT.FDCWD, path, how, 24);
     steps.add(`Grant ${path}`, "landlock_add_rule", ruleset, RULE_PATH_BENEATH, rule, 0);
     steps.add(`Close ${path}`, "close", opened);
   }

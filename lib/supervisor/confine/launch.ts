@@ -12,11 +12,12 @@ import {
   OPEN,
   SOCK_SEQPACKET,
 } from "../../../os/libc/mod.ts";
-import { Errno, NineError } from "../../../os/mod.ts";
+import { Errno, NineError, unless } from "../../../os/mod.ts";
 import { checked, socketPair } from "./descriptors.ts";
 import { readable } from "../../io/readable.ts";
 import { CHANNEL, launcherFile, type Steps, words } from "./launcher.ts";
-import { numberOf } from "./syscalls.ts";
+import { DESCRIPTOR_MAX, hasCloseRange } from "./probes.ts";
+import { reap } from "./reap.ts";
 
 const [MFD_CLOEXEC, MFD_EXEC] = [0x01, 0x10];
 const [F_SETOWN, F_SETSIG, O_ASYNC] = [8, 10, 0o20000];
@@ -31,6 +32,7 @@ export class Launch implements Disposable {
   /** How it ended, once it is reaped. */
   readonly exited: Promise<{ code: number } | { signal: string }>;
   readonly #channel: number;
+  readonly #passed: ReadonlySet<number>;
   /** Closed when it is reaped. */
   readonly #held: number[];
   #isReaped = false;
@@ -51,13 +53,6 @@ export class Launch implements Disposable {
 
     const withChannel = new Map(descriptors).set(CHANNEL, always.adopt(aboveChannel(far), c.close));
     const pid = await spawn(withChannel, isChildOfThisThread);
-    const pidfd = c.syscall(numberOf("pidfd_open")!, pid, 0, 0);
-    if (pidfd < 0) {
-      const error = failure(errno(), "Watch a process with pidfd_open");
-      c.kill(pid, constants.signals.SIGKILL);
-      await c.waitidInThread(1, pid, new Uint8Array(128), 4);
-      throw error;
-    }
     // When one end of this pipe closes, the kernel kills the process group. Only the node has the ends, so the process dies with the
     // node. A parent-death signal would fire when the spawning thread ends, and the process could undo it.
     for (const fd of lifeline) {
@@ -66,20 +61,19 @@ export class Launch implements Disposable {
       c.fcntl(fd, F_SETFL, O_ASYNC);
     }
     opened.move();
-    return new Launch(pid, channel, pidfd, lifeline);
+    return new Launch(pid, channel, new Set(descriptors.keys()), lifeline);
   }
 
-  private constructor(pid: number, channel: number, pidfd: number, lifeline: Int32Array) {
+  private constructor(pid: number, channel: number, passed: ReadonlySet<number>, lifeline: Int32Array) {
     this.pid = pid;
     this.#channel = channel;
-    this.#held = [pidfd, ...lifeline];
-    this.exited = readable(pidfd).then(() => {
-      const status = new Int32Array(1);
-      c.waitpid(pid, status, 0);
+    this.#passed = passed;
+    this.#held = [...lifeline];
+    this.exited = reap(pid).then((status) => {
       this.#isReaped = true;
       for (const fd of this.#held) c.close(fd);
-      const signal = status[0] & 0x7f;
-      if (signal === 0) return { code: status[0] >> 8 & 0xff };
+      const signal = status & 0x7f;
+      if (signal === 0) return { code: status >> 8 & 0xff };
       const name = Object.entries(constants.signals).find(([, number]) => number === signal)?.[0];
       return { signal: name ?? `signal ${signal}` };
     });
@@ -100,7 +94,26 @@ export class Launch implements Disposable {
 
   /** Each launcher that has the channel reads one list. */
   send({ bytes }: Steps): void {
-    checked(c.send(this.#channel, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL), "Instruct the launcher");
+    const sent = c.send(this.#channel, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL);
+    // A step of an earlier list has failed, and the launcher has exited. `next` still reads its report, which has the cause.
+    if (sent < 0 && (errno() === Errno.EPIPE || errno() === Errno.ECONNRESET)) return;
+    checked(sent, "Instruct the launcher");
+  }
+
+  /** Adds steps that close all descriptors of the launcher, except for `CHANNEL` and those that `start` passed to it. */
+  async addClosingInherited(steps: Steps): Promise<void> {
+    for (let fd = 0; fd < CHANNEL; fd++) if (!this.#passed.has(fd)) steps.attempt("close", fd);
+    if (hasCloseRange()) {
+      return steps.add("Close inherited descriptors", "close_range", CHANNEL + 1, DESCRIPTOR_MAX, 0);
+    }
+    // The launcher opens nothing before it has its steps. But its exec may not have closed the descriptors with O_CLOEXEC yet.
+    const folder = `/proc/${this.pid}/fdinfo`;
+    for await (const { name } of Deno.readDir(folder)) {
+      if (Number(name) <= CHANNEL) continue;
+      const info = await unless(["ENOENT"], Deno.readTextFile(`${folder}/${name}`));
+      const flags = info?.match(/^flags:\s+(\d+)/m)?.[1];
+      if (flags !== undefined && !(parseInt(flags, 8) & OPEN.CLOEXEC)) steps.attempt("close", Number(name));
+    }
   }
 
   /** The next descriptor that a step sends; undefined once the channel is closed. Throws the failure of a step. */

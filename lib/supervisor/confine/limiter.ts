@@ -49,8 +49,7 @@ export class Limiter {
     };
     if (memory !== undefined) lower("Limit memory", RLIMIT.DATA, parseSize(memory) + UNTOUCHED_BYTES);
     if (processes !== undefined) {
-      const threads = Number(/\/(\d+)/.exec(await Deno.readTextFile("/proc/loadavg"))![1]);
-      lower("Limit processes", RLIMIT.NPROC, threads + OTHER_THREADS + processes);
+      lower("Limit processes", RLIMIT.NPROC, await threadsOfOthersMax() + processes);
     }
     if (cpu !== undefined) steps.add("Lower the priority", "setpriority", 0, 0, NICE_MAX);
   }
@@ -103,6 +102,11 @@ export class Limiter {
     else return;
     this.#launch.signal("SIGKILL");
   }
+}
+
+/** The room that RLIMIT_NPROC must leave for the user's other programs. */
+export async function threadsOfOthersMax(): Promise<number> {
+  return Number(/\/(\d+)/.exec(await Deno.readTextFile("/proc/loadavg"))![1]) + OTHER_THREADS;
 }
 
 /** The numbers in /proc/PID/status by their names; 0 once the process has ended. */

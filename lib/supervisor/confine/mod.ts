@@ -8,4 +8,6 @@ export { type Confined, type ConfinedOptions, startConfined, whyUnconfinable } f
 export { socketPair } from "./descriptors.ts";
 export { type Fence, type Fences, fencesText } from "./fences.ts";
 export { checkGrants } from "./grants.ts";
+export { landlockAbi, SINCE as LANDLOCK_SINCE } from "./landlock.ts";
+export { canBroker } from "./probes.ts";
 export type { Grants, Limits } from "./schema.ts";

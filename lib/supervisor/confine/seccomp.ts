@@ -164,7 +164,10 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
   // owner may set through any descriptor: 'f', 'X', 'v', and 0x94 of Btrfs.
   const ofDevices = when(1, [0x8900, 0x6600, 0x5800, 0x7600, 0x9400], REFUSE, ALLOW, 0xff00);
   return {
-    ...Object.fromEntries(BROKERED.map((call) => [call, brokered])),
+    // Without Landlock the process can replace any file, so guarding the attributes would gain nothing.
+    ...Object.fromEntries(BROKERED.map((call) => [call, landlockAbi === 0 ? ALLOW : brokered])),
+    connect: brokered,
+    bind: brokered,
     ...(truncates ? {} : { truncate: ALLOW }),
     // Its own files need no other owner. As root, SQLite tries at every start of Deno, which would start the broker's Worker.
     ...(writesFolders ? {} : { chown: REFUSE, lchown: REFUSE, fchown: REFUSE, fchownat: REFUSE }),

@@ -65,7 +65,6 @@ export const NAMED = {
   mkdirat: [258, 34],
   unshare: [272, 97],
   mount: [165, 40],
-  mount_setattr: [442, 442],
   add_key: [248, 217],
   request_key: [249, 218],
   keyctl: [250, 219],

@@ -9,10 +9,15 @@ export type WantedServer = Omit<ServerEntry, "builtin"> & {
   readonly main?: string;
   /** Where it shows a part of the machine, as `/net` or `/dev/meter`. */
   readonly part?: string;
+  /** The key `withoutLandlock` names it. */
+  readonly withoutLandlock?: boolean;
 };
 
 /** All servers that run in processes of their own, by name. */
-export function wantedServers(config: Config, partServers: PartServers): Map<string, WantedServer> {
+export function wantedServers(
+  config: Config & { readonly withoutLandlock?: readonly string[] },
+  partServers: PartServers,
+): Map<string, WantedServer> {
   const wanted = new Map<string, WantedServer>([
     ...Object.entries(config.servers ?? {}),
     ...partServers(config),
@@ -20,6 +25,10 @@ export function wantedServers(config: Config, partServers: PartServers): Map<str
   for (const [mount, name] of isolatedMounts(config)) {
     if ("mem" in mount) wanted.set(name, { builtin: "mem", options: mount.mem });
     if ("host" in mount) wanted.set(name, { builtin: "host", grants: { write: [mount.host] } });
+  }
+  for (const name of config.withoutLandlock ?? []) {
+    const server = wanted.get(name);
+    if (server) wanted.set(name, { ...server, withoutLandlock: true });
   }
   return wanted;
 }
