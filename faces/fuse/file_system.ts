@@ -21,6 +21,7 @@ import { Moves } from "./moves.ts";
 import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
 import { AttributeNames } from "./attribute_names.ts";
+import type { KernelFeatures } from "./kernel/features.ts";
 
 /** A file server with every operation, as a remote tree and a direct session are. */
 export type Server =
@@ -41,8 +42,8 @@ export class FileSystem {
   readonly cache: KernelCache;
   readonly lengths: Lengths;
   readonly attributeNames: AttributeNames;
-  /** Whether the kernel maps files that bypass the page cache, as it does since Linux 6.6. */
-  mapsDirectFiles = false;
+  /** Set by INIT, which is the first request. */
+  kernel!: KernelFeatures;
   readonly locks: Locks;
   readonly moves = new Moves(this);
   readonly owners: Owners;

@@ -4,6 +4,7 @@
  * @module
  */
 export { IO_BYTES_MAX } from "./kernel/abi.ts";
+export { type KernelFeatures, readFeatures } from "./kernel/features.ts";
 export { mountDevice, type MountPoint } from "./kernel/mount.ts";
 export { Owners } from "./owners.ts";
 export { FuseSession, type SessionOptions } from "./session.ts";

@@ -16,6 +16,7 @@ import { fileOperations } from "./operations/files.ts";
 import { lockOperations } from "./operations/locks.ts";
 import { nameOperations } from "./operations/names.ts";
 import type { Owners } from "./owners.ts";
+import { featuresOf } from "./kernel/features.ts";
 
 export interface SessionOptions {
   /** The tree, with every operation. A remote one, which waits for its server and reconnects, or a direct session. */
@@ -45,8 +46,6 @@ const CHANGE_MS_MAX = 5000;
 const BACKGROUND_MAX = 64;
 /** The kernel refuses a reply with a higher errno, and its program would wait for ever. */
 const ERRNO_MAX = 511;
-/** The version of the protocol that brought FUSE_DIRECT_IO_ALLOW_MMAP. */
-const DIRECT_MMAP_MINOR = 39;
 /** All other requests count as changes. */
 const READING: ReadonlySet<number> = new Set([
   Opcode.LOOKUP,
@@ -275,8 +274,9 @@ export class FuseSession implements Receiver {
 }
 
 function init(request: Request, fs: FileSystem): Reply {
-  const { minor, max_readahead, flags } = request.take(abi.init_in);
-  fs.mapsDirectFiles = minor >= DIRECT_MMAP_MINOR;
+  const offer = request.take(abi.init_in);
+  const { max_readahead, flags } = offer;
+  fs.kernel = featuresOf(offer);
   return (out) =>
     out.put(abi.init_out, {
       major: Fuse.KERNEL_VERSION,

@@ -13,7 +13,7 @@ export const abi = {
     pid: "u32",
   }, 4),
   out_header: new Struct({ len: "u32", error: "i32", unique: "u64" }),
-  init_in: new Struct({ major: "u32", minor: "u32", max_readahead: "u32", flags: "u32" }, 48),
+  init_in: new Struct({ major: "u32", minor: "u32", max_readahead: "u32", flags: "u32", flags2: "u32" }, 44),
   init_out: new Struct({
     major: "u32",
     minor: "u32",

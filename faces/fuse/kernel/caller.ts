@@ -1,14 +1,16 @@
 /** The program behind a request, as far as /proc shows it. */
+import { cachedInodeNumber } from "../../../os/libc/mod.ts";
 
 /** Empty for a thread that has ended, or is in another PID namespace. */
 export function programOf(tid: number): string {
   return read(`/proc/${tid}/comm`).trim();
 }
 
-/** Whether the thread's standard output has this inode number. Before Linux 5.14 any file may. */
+/** Whether the thread's standard output has this inode number. */
 export function isOutputOf(tid: number, ino: number | bigint): boolean {
   const info = read(`/proc/${tid}/fdinfo/1`);
-  return info !== "" && (/^ino:\s*(\d+)$/m.exec(info)?.[1] ?? `${ino}`) === `${ino}`;
+  const found = /^ino:\s*(\d+)$/m.exec(info)?.[1] ?? cachedInodeNumber(`/proc/${tid}/fd/1`);
+  return `${found}` === `${ino}`;
 }
 
 /** The kernel function in which the thread sleeps; "0" while it runs, or if that is not shown. */

@@ -25,7 +25,7 @@ import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { RecentOpens } from "../lag/recent_opens.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
-import { checkSameResult, isSnapshot, prepareMadeUp } from "./made_up.ts";
+import { checkSameResult, isSnapshot, needsPageCache, prepareMadeUp } from "./made_up.ts";
 import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
 import { NewContents } from "../lag/new_contents.ts";
 
@@ -67,7 +67,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
     }
     const isUnchanged = cache.revalidate(file.inode, attr);
-    if (isStored && file.flags === O.RDONLY && fs.mapsDirectFiles) {
+    // Without KEEP_CACHE, since the inode may have pages of an earlier result.
+    if (needsPageCache(fs, file)) return (out) => out.put(abi.open_out, { fh: files.add(file) });
+    if (isStored && file.flags === O.RDONLY && fs.kernel.mapsDirectFiles) {
       file.isDirect = file.isVolatile = keepsChanging(file.inode, isUnchanged);
     }
     const open_flags = (isUnchanged && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
@@ -267,7 +269,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         : await orAborted(file.twin(request), request.signal);
       const dir = inode.dentries.at(-1)?.dir;
       if (dir && request.seen) dir.isDurable ??= await isDurable(dir, request);
-      if (write_flags & Fuse.WRITE_KILL_SUIDGID) await dropSetid(file, request);
+      const dropsSetid = fs.kernel.marksSetidWrites
+        ? (write_flags & Fuse.WRITE_KILL_SUIDGID) !== 0
+        : file.isDirect && !isMapped && request.header.uid !== 0;
+      if (dropsSetid) await dropSetid(file, request);
       if (dir?.isDurable) file.syncsAtClose = true;
       inode.writes++;
       inode.pagesOf = undefined;

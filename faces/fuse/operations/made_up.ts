@@ -52,9 +52,20 @@ export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, 
   // Both were looked up before either was open. The next lookup gives this result an inode of its own.
   if (other && other !== whole.qid.version) throw stale();
   file.fixed = { attr: whole, connections };
-  if (whole.mode & 0o222 || file.inode.lengthMin < whole.size) {
+  if (whole.mode & 0o222 || file.inode.lengthMin < whole.size || needsPageCache(fs, file)) {
     await fs.device.grow(file.inode.id, whole.size);
   }
+}
+
+/**
+ * Before Linux 6.6, a file can have a shared mapping only if its reads go through the page cache. That is safe for a read-only result,
+ * which has an inode of its own while it is open. It is not for a view or a control file, whose readers may see different texts. An
+ * empty result cannot be mapped anyway, and its read must reach the node to report a failed run.
+ */
+export function needsPageCache({ kernel }: FileSystem, { fixed }: OpenFile): boolean {
+  if (kernel.mapsDirectFiles || !fixed) return false;
+  const { qid, mode, size } = fixed.attr;
+  return qid.version !== 0 && !(mode & 0o222) && size > 0;
 }
 
 /** After a read. On a new connection an output is opened again, and is another one if its inputs have changed. */

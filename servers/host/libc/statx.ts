@@ -33,9 +33,9 @@ export const stat = {
   get blksize(): number {
     return word[1];
   },
-  /** STATX_ATTR_MOUNT_ROOT, since Linux 5.8. */
-  get isMountRoot(): boolean {
-    return (word[2] & 0x2000) !== 0;
+  /** STATX_ATTR_MOUNT_ROOT, or undefined before Linux 5.8, where stx_attributes_mask lacks it. */
+  get isMountRoot(): boolean | undefined {
+    return word[14] & 0x2000 ? (word[2] & 0x2000) !== 0 : undefined;
   },
   get nlink(): number {
     return word[4];

@@ -27,6 +27,7 @@ import { pathOfBytes } from "../../../../9p/name_bytes.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { closeFd, lastEntry, LocalFile, NETWORK_MAGICS, opened, timesOf } from "./local_file.ts";
+import { MountFinder } from "./mount_finder.ts";
 import { serialOf } from "./serial_number.ts";
 
 const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC];
@@ -67,6 +68,8 @@ export class Disk implements Disposable {
   readonly #fsid: string | undefined;
   /** The root, and the directories that lead to the last one used. */
   readonly #open: OpenDirectory[];
+  /** Only before Linux 5.8. */
+  readonly #mounts: MountFinder | undefined;
 
   constructor(readonly root: string) {
     const fd = opened(c.open(cPath(root), DIRECTORY, 0), `Open ${root}`);
@@ -76,6 +79,7 @@ export class Disk implements Disposable {
       closeFd(fd);
       throw error;
     }
+    if (stat.isMountRoot === undefined) this.#mounts = new MountFinder(fd);
     const type = Number(statfs[0] & 0xffff_ffffn);
     this.keepsNames = LOCAL_MAGICS.includes(type);
     this.isShared = SHARED_MAGICS.includes(type);
@@ -105,7 +109,7 @@ export class Disk implements Disposable {
         throw changedMeanwhile(path);
       }
       opened(fd, `Open ${path}`);
-      if (!statFd(fd) || this.#isMount()) {
+      if (!statFd(fd) || this.#isMount() || this.#mounts?.isOnOtherMount(fd)) {
         closeFd(fd);
         throw changedMeanwhile(path);
       }
@@ -141,7 +145,8 @@ export class Disk implements Disposable {
       throw failure(errno(), `Look at ${path}`);
     }
     const entry = lastEntry();
-    return this.#isMount() ? { ...entry, kind: "mount" } : entry;
+    const isMount = this.#isMount() || this.#mounts?.isMountPoint(this.directory(dir), name);
+    return isMount ? { ...entry, kind: "mount" } : entry;
   }
 
   /** Like `stat`, for a path whose directory may be gone too. */
@@ -264,7 +269,8 @@ export class Disk implements Disposable {
     const failed = () => new NineError("EIO", `The disk of ${this.root} failed to write`);
     if (paths.size > FSYNCS_MAX && !this.isShared) {
       if (await c.syncfsInThread(root) !== 0) throw failed();
-      return;
+      // Before Linux 5.8, syncfs(2) reports no failed writes. fsync does, and has little left to write now.
+      if (this.#mounts === undefined) return;
     }
     // Syncs that run together share the commits of the file system's journal.
     for (let rest = [...paths]; rest.length > 0; rest = rest.slice(FSYNCS_AT_ONCE)) {

@@ -1,25 +1,32 @@
 /** Finds the writers of a file in /proc, where a lease cannot. The fields are those of proc_pid_fdinfo(5). */
+import { cachedInodeNumber } from "../../../../os/libc/mod.ts";
 
 const ACCESS_MODE = 3;
 /** A listing is used again for so many times as long as it took, so that many files do not cost one each. */
 const REUSE = 4;
 
-let last: { readonly files: ReadonlySet<string>; readonly untilMs: number } | undefined;
+let last:
+  | { readonly mount: string; readonly inodes: ReadonlySet<string>; readonly untilMs: number }
+  | undefined;
 
 /** Whether a process that this one may look at has the file open for writing, through the same mount. */
 export function hasLocalWriter(fd: number): boolean {
+  const own = infoOf("self", `${fd}`);
+  if (own === undefined) return false;
+  const { mount } = own;
   const startMs = performance.now();
-  if (last === undefined || startMs > last.untilMs) {
-    const files = new Set<string>();
+  if (last?.mount !== mount || startMs > last.untilMs) {
+    const inodes = new Set<string>();
     for (const pid of namesIn("/proc").filter((name) => /^\d+$/.test(name))) {
       for (const name of namesIn(`/proc/${pid}/fdinfo`)) {
-        const info = infoOf(`/proc/${pid}/fdinfo/${name}`);
-        if (info?.writes) files.add(info.file);
+        const info = infoOf(pid, name);
+        const inode = info?.writes && info.mount === mount ? info.inode() : undefined;
+        if (inode !== undefined) inodes.add(inode);
       }
     }
-    last = { files, untilMs: performance.now() + REUSE * (performance.now() - startMs) };
+    last = { mount, inodes, untilMs: performance.now() + REUSE * (performance.now() - startMs) };
   }
-  return last.files.has(infoOf(`/proc/self/fdinfo/${fd}`)?.file ?? "");
+  return last.inodes.has(own.inode() ?? "");
 }
 
 function namesIn(dir: string): string[] {
@@ -31,11 +38,20 @@ function namesIn(dir: string): string[] {
   }
 }
 
-/** Undefined if the descriptor is closed by now, and before Linux 5.14, which added `ino`. */
-function infoOf(path: string): { file: string; writes: boolean } | undefined {
+/** Undefined if the descriptor is closed by now. */
+function infoOf(
+  pid: string,
+  fd: string,
+): { mount: string; writes: boolean; inode(): string | undefined } | undefined {
   try {
-    const [, flags, file] = /^flags:\s+(\d+)\n(mnt_id:.*\nino:.*)/m.exec(Deno.readTextFileSync(path)) ?? [];
-    return file === undefined ? undefined : { file, writes: (parseInt(flags, 8) & ACCESS_MODE) !== 0 };
+    const text = Deno.readTextFileSync(`/proc/${pid}/fdinfo/${fd}`);
+    const [, flags, mount, inode] = /^flags:\s+(\d+)\nmnt_id:\s+(\d+)(?:\nino:\s+(\d+))?/m.exec(text) ?? [];
+    if (mount === undefined) return undefined;
+    return {
+      mount,
+      writes: (parseInt(flags, 8) & ACCESS_MODE) !== 0,
+      inode: () => inode ?? cachedInodeNumber(`/proc/${pid}/fd/${fd}`)?.toString(),
+    };
   } catch {
     return undefined;
   }
