@@ -1,7 +1,10 @@
+import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
+
 /** Whether a TCP connection to `port` comes from a process of that user on this machine, by proc_net(5). */
 export async function isFromUser(peer: Deno.NetAddr, port: number, uid: number): Promise<boolean> {
   const host = peer.hostname.replace(/^::ffff:/, "");
-  if (!Deno.networkInterfaces().some(({ address }) => address === host)) return false;
+  const isLoopback = host === "127.0.0.1" || host === "::1";
+  if (!isLoopback && !networkInterfaces().some(({ address }) => address === host)) return false;
   const tables = await Promise.all(
     ["tcp", "tcp6"].map((name) => Deno.readTextFile(`/proc/net/${name}`).catch(() => "")),
   );

@@ -1,5 +1,6 @@
 /** The addresses by which other machines reach this one. */
 import { exists } from "../../os/mod.ts";
+import { networkInterfaces } from "./network_interfaces.ts";
 
 const ROUTES = "/proc/net/route";
 
@@ -25,7 +26,7 @@ export function isLoopback(host: string): boolean {
 /** An IPv4 address, preferably of the interface with the default route. */
 export function localAddress(isWanted: (address: string) => boolean = () => true): string | undefined {
   const routed = /^(\S+)\t00000000\t/m.exec(exists(ROUTES) ? Deno.readTextFileSync(ROUTES) : "")?.[1];
-  const own = Deno.networkInterfaces().filter(({ name, family, address }) =>
+  const own = networkInterfaces().filter(({ name, family, address }) =>
     family === "IPv4" && !/^(lo$|docker|br-|virbr|podman|veth)/.test(name) && isWanted(address)
   );
   return (own.find(({ name }) => name === routed) ?? own[0])?.address;

@@ -1,4 +1,5 @@
 import { formatAddress } from "../../9p/mod.ts";
+import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 
 const WILDCARDS = new Set(["0.0.0.0", "::"]);
 
@@ -6,7 +7,7 @@ const WILDCARDS = new Set(["0.0.0.0", "::"]);
 export function addressesOf(
   host: string,
   port: number,
-  interfaces: readonly Deno.NetworkInterfaceInfo[] = Deno.networkInterfaces(),
+  interfaces: readonly Deno.NetworkInterfaceInfo[] = networkInterfaces(),
 ): string[] {
   const hosts = WILDCARDS.has(host) ? interfaces.filter(isShared).map(({ address }) => address) : [host];
   const v4 = hosts.filter((address) => !isIPv6(address));

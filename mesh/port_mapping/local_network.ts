@@ -1,9 +1,10 @@
 import { BlockList, isIPv4 } from "node:net";
+import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 
 /** This machine's IPv4 addresses in the same subnet as `host`. Loopback and link-local networks have no router. */
 export function addressesBeside(
   host: string,
-  interfaces: readonly Deno.NetworkInterfaceInfo[] = Deno.networkInterfaces(),
+  interfaces: readonly Deno.NetworkInterfaceInfo[] = networkInterfaces(),
 ): string[] {
   if (!isIPv4(host) || /^(?:0|127|169\.254)\./.test(host)) return [];
   return interfaces.filter(({ family, address, cidr }) => {

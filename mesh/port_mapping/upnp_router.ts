@@ -5,6 +5,7 @@ import { z } from "zod";
 import { reasonOf } from "../../os/mod.ts";
 import type { LeasingRouter } from "./lease.ts";
 import type { Endpoint } from "./messages.ts";
+import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 
 /** A node that is killed leaves its mapping for this long. */
 export const LEASE_MS = 3_600_000;
@@ -37,7 +38,7 @@ export class UpnpRouter implements LeasingRouter {
     const library: { Device: new (found: unknown) => Device } = await import(
       new URL("upnp/device.js", import.meta.resolve("@achingbrain/nat-port-mapper")).href
     );
-    const sockets = Deno.networkInterfaces().filter(({ address }) =>
+    const sockets = networkInterfaces().filter(({ address }) =>
       isIPv4(address) && !/^(?:127|169\.254)\./.test(address)
     )
       .map(({ address }) => ({ type: "udp4" as const, bind: { address, port: 1900 } }));

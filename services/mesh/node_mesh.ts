@@ -39,6 +39,7 @@ import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import { inNoMesh } from "./mesh_access.ts";
 import { allowedIn, deniedIn } from "./export_edits.ts";
+import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 
 /** The services that the mesh needs. */
 export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
@@ -166,7 +167,13 @@ export class NodeMesh {
     await this.#mesh?.close();
   }
 
+  /** A member that listens must be able to list its addresses. This throws before a membership is stored. */
+  #checkOwnAddresses(): void {
+    if (this.#node.config.mesh?.listen?.length !== 0) networkInterfaces();
+  }
+
   async #found(line: ControlLine): Promise<void> {
+    this.#checkOwnAddresses();
     const { home } = this.#node;
     await this.#closeIfExpelled();
     const tpm = await pinOf(this.#node.config.mesh);
@@ -177,6 +184,7 @@ export class NodeMesh {
   }
 
   async #join(line: ControlLine): Promise<void> {
+    this.#checkOwnAddresses();
     const { home } = this.#node;
     const invitation = parseInvitation(line.at(0), Math.floor(Date.now() / 1000));
     await this.#closeIfExpelled();

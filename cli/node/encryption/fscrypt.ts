@@ -13,6 +13,7 @@ const FS_IOC = {
   ADD_ENCRYPTION_KEY: 0xc0506617,
   REMOVE_ENCRYPTION_KEY: 0xc0406618,
 } as const;
+const REQUIREMENT = "which needs Linux 5.4 or later, and ext4 or f2fs";
 const ENOKEY = 126;
 /** The start of fscrypt_policy_v2: version 2, AES-256-XTS for contents, AES-256-CTS for names, padded to 32 bytes. */
 const POLICY = [2, 1, 4, 3, 0, 0, 0, 0];
@@ -27,6 +28,8 @@ export const fscrypt: Method = {
     const number = ioctl(folder, "GET_ENCRYPTION_POLICY_EX", policyArgument());
     if (number === Errno.ENODATA) return undefined;
     if (number === 0) return `${folder} is on fscrypt already, and fscrypt folders do not nest`;
+    // A kernel that lacks the ioctl and a file system that lacks encryption give the same error.
+    if (number === Errno.ENOTTY) return `The file system of ${folder} has no fscrypt, ${REQUIREMENT}`;
     return `The file system of ${folder} has no fscrypt (for ext4: sudo tune2fs -O encrypt DEVICE)`;
   },
 
@@ -39,6 +42,12 @@ export const fscrypt: Method = {
   unlock(container, master) {
     const wanted = identifierOf(container);
     if (!wanted) {
+      if (ioctl(container, "GET_ENCRYPTION_POLICY_EX", policyArgument()) === Errno.ENOTTY) {
+        throw new Exit(
+          "failed",
+          `${container} was encrypted with fscrypt, ${REQUIREMENT}. Such folders cannot be copied`,
+        );
+      }
       throw new Exit("failed", `${container}/open is not encrypted: fscrypt folders cannot be copied`);
     }
     const added = addKey(container, master);

@@ -5,6 +5,7 @@ import { reasonOf } from "../../../os/mod.ts";
 import type { Post } from "../messages.ts";
 import type { Components } from "./components.ts";
 import { keyOf } from "./peer_ids.ts";
+import { networkInterfaces } from "../../../lib/io/network_interfaces.ts";
 
 /** The service of libp2p's specification. */
 const QUERY = { questions: [{ name: "_p2p._udp.local", type: "PTR" }] };
@@ -40,6 +41,8 @@ export class LocalDiscovery {
   }
 
   static async start(components: Components, port: number | undefined, post: Post): Promise<LocalDiscovery> {
+    // The package lists the interfaces in a callback, where a failure would not name its cause.
+    networkInterfaces();
     const { mdns } = await import("@libp2p/mdns");
     const service = mdns({ port, interval: 2 ** 31 - 1 })(components) as Service;
     const discovery = new LocalDiscovery(service, post);
