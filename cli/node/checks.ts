@@ -5,7 +5,6 @@ import { exists, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../../translators/engine/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { whyUnconfinable } from "../../lib/supervisor/confine/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../../translators/sdk/mod.ts";
 import { containerOf, isLocked } from "../home_container.ts";
 import { Exit } from "../exit.ts";
@@ -18,6 +17,7 @@ import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
 import { addressOf, reach, type Where } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";
+import { type Requirement, REQUIREMENTS } from "./requirements.ts";
 
 /** One line of `lux9 doctor`. */
 export interface Check {
@@ -62,7 +62,7 @@ export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
   fuse,
   mounting,
   wasmtime,
-  confinement,
+  ...REQUIREMENTS.map((one) => () => requirement(one)),
   ...Object.values(LANGUAGES).filter(({ tools }) => tools.length > 0).map((language) => () =>
     tools(language)
   ),
@@ -148,7 +148,10 @@ async function disk(where: Where): Promise<Check> {
   const { statfs } = await import("node:fs/promises");
   let folder = homePath(where.home);
   while (folder !== "/" && !exists(folder)) folder = dirname(folder);
-  const { bavail, bsize } = await statfs(folder);
+  const { bavail, blocks, bsize } = await statfs(folder);
+  if (blocks === 0) {
+    return ok("disk", `the file system of ${folder} reports no size, so its free space is unknown`);
+  }
   const free = bavail * bsize;
   const found = `${bytesText(free)} free in ${folder}`;
   if (free >= DISK_BYTES_LOW) return ok("disk", found);
@@ -192,15 +195,10 @@ async function wasmtime(): Promise<Check> {
   }
 }
 
-function confinement(): Check {
-  const name = "confinement";
-  const reason = whyUnconfinable();
-  if (reason === undefined) {
-    return ok(name, "Landlock and seccomp hold servers, js and installed translators");
-  }
-  const advice =
-    "Servers do not start, and only wasmtime holds js and installed translators: see docs/design/isolation.md";
-  return warning(name, reason, advice);
+async function requirement({ name, feature, needs, otherwise, probe }: Requirement): Promise<Check> {
+  const reason = await Promise.try(probe).catch(reasonOf);
+  if (reason === undefined) return ok(name, feature);
+  return warning(name, reason, `Affected: ${feature}. Needs ${needs}. ${otherwise}`);
 }
 
 /** The compilers for writing translators. No other command needs them. */

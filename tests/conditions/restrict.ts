@@ -17,6 +17,7 @@ const CALLS = {
   clone: [56, 220],
   clone3: [435, 435],
   close_range: [436, 436],
+  faccessat2: [439, 439],
   fcntl: [72, 25],
   getsockopt: [55, 209],
   ioctl: [16, 29],
@@ -83,10 +84,12 @@ const NEWER_ARGUMENTS: readonly (readonly [number, Rule])[] = [
 const CONDITIONS = {
   "linux-4.18": olderKernel(418, 334),
   "linux-5.4": olderKernel(504, 435),
+  // close_range came with Linux 5.9, although its number is lower.
+  "linux-5.8": [fail("close_range", ENOSYS), ...olderKernel(508, 439)],
   "linux-5.10": olderKernel(510, 440),
-  // The filters of older container managers answer EPERM, not ENOSYS, to calls that they do not know. clone3 is the exception
-  // here, because a current glibc could start no thread otherwise.
-  "old-container": [fail("clone3", ENOSYS), failCallsAbove(334, EPERM)],
+  // The filters of older container managers answer EPERM, not ENOSYS, to calls that they do not know. Two calls are exceptions
+  // here, because with a current glibc no thread could start otherwise, and `test -r` would fail in every shell.
+  "old-container": [fail("clone3", ENOSYS), fail("faccessat2", ENOSYS), failCallsAbove(334, EPERM)],
   "no-landlock": [
     fail("landlock_create_ruleset", ENOSYS),
     fail("landlock_add_rule", ENOSYS),

@@ -46,6 +46,24 @@ class MadeUp(unittest.TestCase):
             with mmap.mmap(fd, 0, mmap.MAP_PRIVATE, mmap.PROT_READ) as pages:
                 self.assertEqual((sent(fd), pages[:], os.pread(fd, 99999, 0)), (text, text, text))
 
+    def test_each_result_has_a_shared_mapping_of_its_own(self):
+        Path("sorted.fn").write_text("from: input\npipe: sort\n")
+        mappings = []
+        for text in b"a long line\n" * 999, b"short\n", b"other\n", b"longer again\n" * 999:
+            Path("input").write_bytes(text)
+            mappings.append((mmap.mmap(os.open("sorted", os.O_RDONLY), 0, mmap.MAP_SHARED, mmap.PROT_READ), text))
+        for pages, text in mappings:
+            with pages:
+                self.assertEqual(pages[:], text)
+
+    def test_concurrent_readers_get_the_whole_of_each_new_result(self):
+        Path("sorted.fn").write_text("from: input\npipe: sort\n")
+        with ThreadPoolExecutor(4) as threads:
+            for turn, lines in enumerate([900, 3, 3, 0, 5000, 1]):
+                text = b"turn %d\n" % turn * lines
+                Path("input").write_bytes(text)
+                self.assertEqual(set(threads.map(Path.read_bytes, [Path("sorted")] * 8)), {text})
+
     def test_each_reader_of_a_control_file_gets_its_own_text(self):
         def read(_):
             with open(MOUNT / "status.json", "rb", buffering=0) as file:
