@@ -3,7 +3,8 @@
  *
  * @module
  */
-export { errnoOfPhrase, phraseOf } from "./phrases.ts";
+export { errnoOfPhrase } from "./errno_of_phrase.ts";
+export { phraseOf } from "./phrases.ts";
 export { Errno, type ErrnoName, errnoName } from "../os/mod.ts";
 export { errnoOf, NineError, reasonOf, withoutStack } from "../os/mod.ts";
 export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";

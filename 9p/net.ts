@@ -57,5 +57,5 @@ function codeOf(thrown: unknown): ErrnoName {
   }
   if (thrown instanceof Deno.errors.TimedOut) return "ETIMEDOUT";
   // Deno gives a bare Error where a name has no address.
-  return /lookup|resolve/i.test(reasonOf(thrown)) ? "EHOSTUNREACH" : "EIO";
+  return /^(failed to lookup address|no resolved address)/i.test(reasonOf(thrown)) ? "EHOSTUNREACH" : "EIO";
 }

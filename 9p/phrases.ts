@@ -1,10 +1,6 @@
 /**
- * The one phrase that each errno has in an Rerror.
- *
- * 9P2000 carries errors as text. 9pfuse looks for substrings in it (the first in its table that matches wins),
- * Linux looks the whole text up in a table of exact phrases (net/9p/error.c). A phrase here is chosen so that both
- * arrive at the right number. Where one of them has no way to say it, tests/conformance/phrases_test.ts lists what
- * it says instead.
+ * Linux's phrase for each errno. Messages and 9P2000.u use it, and so does 9P2000 unless error_text.ts has another.
+ * tests/conformance/phrases_test.ts lists the errnos that Linux or 9pfuse cannot read from any text.
  */
 import { Errno } from "../os/mod.ts";
 
@@ -12,10 +8,10 @@ import { Errno } from "../os/mod.ts";
 const FALLBACK = "Input/output error";
 
 /**
- * The one text that an Rerror has for an errno: never a name or a number in it (rule R47). Linux answers with
+ * A phrase never has a name or a number in it (rule R47). Linux answers with
  * ESERVERFAULT and a line in its log for a text it does not know, so every one of these is in its table.
  */
-const PHRASES: Partial<Record<number, string>> = {
+export const PHRASES: Partial<Record<number, string>> = {
   [Errno.EPERM]: "Operation not permitted",
   [Errno.ENOENT]: "No such file or directory",
   [Errno.EINTR]: "Interrupted system call",
@@ -68,43 +64,7 @@ const PHRASES: Partial<Record<number, string>> = {
   [Errno.EDQUOT]: "Disk quota exceeded",
 };
 
-/** The text of an Rerror for that errno. */
+/** The phrase for that errno, which is valid as the text of an Rerror. */
 export function phraseOf(errno: number): string {
   return PHRASES[errno] ?? FALLBACK;
-}
-
-const BY_PHRASE = new Map<string, number>();
-for (const [errno, phrase] of Object.entries(PHRASES)) {
-  if (!BY_PHRASE.has(phrase!)) BY_PHRASE.set(phrase!, Number(errno));
-}
-
-/** Words in the Rerror texts of other servers, for a client that has no number; the first that is contained wins. */
-const WORDS: readonly [string, number][] = [
-  ["permission", Errno.EACCES],
-  ["permitted", Errno.EPERM],
-  ["not empty", Errno.ENOTEMPTY],
-  ["already exists", Errno.EEXIST],
-  ["exists", Errno.EEXIST],
-  ["not found", Errno.ENOENT],
-  ["does not exist", Errno.ENOENT],
-  ["no such", Errno.ENOENT],
-  ["not a directory", Errno.ENOTDIR],
-  ["is a directory", Errno.EISDIR],
-  ["read-only", Errno.EROFS],
-  ["read only", Errno.EROFS],
-  ["fid", Errno.EBADF],
-  ["in use", Errno.EBUSY],
-  ["busy", Errno.EBUSY],
-  ["interrupt", Errno.EINTR],
-  ["space", Errno.ENOSPC],
-  ["illegal", Errno.EINVAL],
-  ["bad", Errno.EINVAL],
-];
-
-/** The errno that an Rerror text means. */
-export function errnoOfPhrase(phrase: string): number {
-  const exact = BY_PHRASE.get(phrase);
-  if (exact !== undefined) return exact;
-  const lower = phrase.toLowerCase();
-  return WORDS.find(([word]) => lower.includes(word))?.[1] ?? Errno.EIO;
 }

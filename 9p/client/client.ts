@@ -1,7 +1,8 @@
 import { Errno, NineError, withoutStack } from "../../os/mod.ts";
 import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
-import { errnoOfPhrase, phraseOf } from "../phrases.ts";
+import { errnoOfPhrase } from "../errno_of_phrase.ts";
+import { phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/transport/connection.ts";
 import { type Codec, codecOf, IOHDRSZ, NOTAG, PAGED_VERSION, typeName } from "../wire/codec.ts";

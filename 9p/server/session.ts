@@ -1,6 +1,7 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/pages/page.ts";
+import { errorText, plan9ErrorText } from "../error_text.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
@@ -75,6 +76,8 @@ export class Session {
   readonly id = ++Session.#count;
   dialect: Dialect | undefined;
   msize: number;
+  /** Whether the client is Plan 9's kernel. Undefined until its first Tattach. */
+  isPlan9: boolean | undefined;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
   /** Bytes that fids hold which stand for an extended attribute. */
@@ -262,7 +265,12 @@ export class Session {
       });
     }
     if (this.dialect === "9P2000.L") replyLerror(request, errno, thrown);
-    else request.reply("Rerror", { ename: phraseOf(errno), errno });
+    else request.reply("Rerror", { ename: this.#errorText(errno, request), errno });
+  }
+
+  #errorText(errno: number, request: Request): string {
+    if (this.dialect !== "9P2000") return phraseOf(errno);
+    return this.isPlan9 ? plan9ErrorText(errno, request.name) : errorText(errno);
   }
 
   /** The fid of that number, or EBADF. The request acts as its user from now on. */

@@ -98,4 +98,9 @@ export const LINUX_PHRASES: Readonly<Record<string, string>> = {
   "Connection refused": "ECONNREFUSED",
   "No route to host": "EHOSTUNREACH",
   "Disk quota exceeded": "EDQUOT",
+  "file does not exist": "ENOENT",
+  "permission denied": "EACCES",
+  "file already exists": "EEXIST",
+  "not a directory": "ENOTDIR",
+  "i/o error": "EIO",
 };

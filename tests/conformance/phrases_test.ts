@@ -1,7 +1,9 @@
 /** R47: the phrase of every errno, as the two clients read it that see nothing else. */
 import assert from "node:assert/strict";
 import { Errno } from "../../os/mod.ts";
-import { errnoOfPhrase, phraseOf } from "../../9p/phrases.ts";
+import { errnoOfPhrase } from "../../9p/errno_of_phrase.ts";
+import { errorText } from "../../9p/error_text.ts";
+import { phraseOf } from "../../9p/phrases.ts";
 import { LINUX_PHRASES, readBy9pfuse } from "./phrases.ts";
 
 /** Where 9pfuse has no word for an errno: what it makes of the phrase instead. ERANGE is its "no idea". */
@@ -46,9 +48,9 @@ const GAPS_OF_LINUX: Record<string, string> = {
   ESTALE: "ENOENT",
 };
 
-Deno.test("phraseOf gives a text that Linux and 9pfuse read as the errno, but for the known gaps", () => {
+Deno.test("errorText gives a text that Linux and 9pfuse read as the errno, but for the known gaps", () => {
   for (const [name, errno] of Object.entries(Errno)) {
-    const phrase = phraseOf(errno);
+    const phrase = errorText(errno);
     assert.equal(LINUX_PHRASES[phrase], GAPS_OF_LINUX[name] ?? name, `Linux, ${name}: ${phrase}`);
     assert.equal(readBy9pfuse(phrase), GAPS_OF_9PFUSE[name] ?? name, `9pfuse, ${name}: ${phrase}`);
   }
@@ -62,10 +64,11 @@ Deno.test("phraseOf gives plain words, also for an errno that has no name", () =
   assert.equal(phraseOf(999), phraseOf(Errno.EIO));
 });
 
-Deno.test("errnoOfPhrase takes its own phrases back, and other servers' by their words", () => {
+Deno.test("errnoOfPhrase takes its own phrases back, and other servers' too", () => {
   for (const [name, errno] of Object.entries(Errno)) {
     const wanted = GAPS_OF_LINUX[name] ?? name;
     assert.equal(errnoOfPhrase(phraseOf(errno)), Errno[wanted as keyof typeof Errno], name);
+    assert.equal(errnoOfPhrase(errorText(errno)), Errno[wanted as keyof typeof Errno], name);
   }
   const words: [string, keyof typeof Errno][] = [
     ["file does not exist", "ENOENT"],

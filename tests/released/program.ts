@@ -7,6 +7,8 @@ import { mustRun, run, which } from "../interop/command.ts";
 export const MESH_RELEASE = "c273337";
 /** The first release with libp2p, plain folders and vaults. */
 export const VAULT_RELEASE = "16372cea";
+/** Version 0.2.0, the first release with buckets and cache limits. */
+export const BUCKET_RELEASE = "7e362c35";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -1,4 +1,4 @@
-import { errnoOfPhrase } from "../../9p/phrases.ts";
+import { errnoOfPhrase } from "../../9p/errno_of_phrase.ts";
 import { NONUNAME } from "../../9p/principal.ts";
 import type { Dialect } from "../../9p/wire/field.ts";
 import { Errno, type ErrnoName } from "../../os/mod.ts";

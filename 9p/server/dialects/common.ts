@@ -1,4 +1,5 @@
 /** The requests that all dialects share. */
+import { isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import { codecOf, IOHDRSZ, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
@@ -49,6 +50,7 @@ export const common: Handlers<
       throw new NineError("EINVAL", `msize ${msize}: the smallest that a message fits into is ${MSIZE_MIN}`);
     }
     session.reset();
+    session.isPlan9 = undefined;
     session.msize = Math.min(msize, session.engine.msizeMax);
     session.dialect = dialectFor(version);
     const agreed = version === PAGED_VERSION && session.outlet.pages ? version : session.dialect;
@@ -65,6 +67,7 @@ export const common: Handlers<
   },
 
   Tattach(session, { fid, afid, uname, aname, nUname }, request) {
+    session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
     session.checkFree(fid);
     if (afid !== NOFID) {
       throw new NineError(

@@ -126,7 +126,7 @@ export class S3 {
           "",
         );
         const text = `${this.settings.endpoint} cannot be reached: ${reason}`;
-        if (/certificate/i.test(reason)) {
+        if (/invalid peer certificate/i.test(reason)) {
           throw new NineError("EACCES", `${text}. The system's authorities must have signed its certificate`);
         }
         if (thrown instanceof DOMException) silences++;
