@@ -5,8 +5,14 @@ import type { Page, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
-/** The largest request of a listing. */
+/** The largest request of a listing. Any stat of 9P2000 fits into it. */
 const PAGE_BYTES = 64 * 1024;
+/** Room for an entry of 9P2000.L whose name has 255 characters of three bytes. */
+const DIRENT_BYTES_MAX = 1024;
+
+/** The names that each listing under way has given. Names beyond the bound are not checked for repeats. */
+const listedNames = new WeakMap<RemoteFile, Set<string>>();
+const LISTED_NAMES_MAX = 100_000;
 
 /** All entries of an open directory, from its start. */
 export async function* list(dir: RemoteFile, signal?: AbortSignal): AsyncGenerator<RemoteEntry> {
@@ -24,7 +30,12 @@ export async function* list(dir: RemoteFile, signal?: AbortSignal): AsyncGenerat
  * for a name that no file can have: callers may safely use the names in paths.
  */
 export async function readPage(dir: RemoteFile, at: U64, bytes: number, signal?: AbortSignal): Promise<Page> {
-  const page = await verbsOf(dir.client).list(dir.fid, at, Math.min(bytes, dir.iounit), signal);
+  const { client } = dir;
+  // Many servers answer with no bytes if the next entry does not fit, which looks like the end. So each request has room
+  // for any entry, whatever the directory's iounit is: Plan 9's ramfs leaves that unset, and it is then as small as 128.
+  const entryBytesMax = client.dialect === "9P2000.L" ? DIRENT_BYTES_MAX : PAGE_BYTES;
+  const count = Math.max(Math.min(bytes, dir.iounit), entryBytesMax);
+  const page = await verbsOf(client).list(dir.fid, at, Math.min(count, client.iounit), signal);
   if (!page.isEnd && page.next === at) {
     throw new NineError("EPROTO", `The server's listing does not advance past ${at}`);
   }
@@ -38,5 +49,19 @@ export async function readPage(dir: RemoteFile, at: U64, bytes: number, signal?:
       );
     }
   }
-  return page;
+  return client.dialect === "9P2000" ? withoutRepeats(dir, at, page) : page;
+}
+
+/** A union directory of Plan 9 lists a name once for each member that has it. A walk finds only the first. */
+function withoutRepeats(dir: RemoteFile, at: U64, page: Page): Page {
+  if (at === 0) listedNames.set(dir, new Set());
+  const names = listedNames.get(dir);
+  if (!names) return page;
+  const entries = page.entries.filter(({ name }) => {
+    if (names.has(name)) return false;
+    if (names.size < LISTED_NAMES_MAX) names.add(name);
+    return true;
+  });
+  if (page.isEnd) listedNames.delete(dir);
+  return { ...page, entries };
 }

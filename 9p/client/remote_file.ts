@@ -72,7 +72,16 @@ export class RemoteFile implements AsyncDisposable {
   }
   /** Makes a regular file in this directory; this fid becomes the open file. */
   async create(name: string, what: NewFile, flags: number, signal?: AbortSignal): Promise<this> {
+    if (this.client.dialect === "9P2000") await this.#checkMissing(name, signal);
     return this.#became(flags, await verbsOf(this.client).create(this.fid, name, what, flags, signal));
+  }
+  /** open(5) has Tcreate fail for an existing name, but Plan 9's exportfs empties that file instead. */
+  async #checkMissing(name: string, signal?: AbortSignal): Promise<void> {
+    // A server may report a missing name in words that we do not know, which read as EIO.
+    const found = await unless(["ENOENT", "EIO"], this.walk([name], signal));
+    if (!found) return;
+    await found.close(signal);
+    throw new NineError("EEXIST", "File exists");
   }
   #became(flags: number, { qid, iounit }: Opened): this {
     const most = this.client.iounit;
@@ -83,7 +92,9 @@ export class RemoteFile implements AsyncDisposable {
 
   /** Makes a directory, symbolic link, device, fifo or socket in this directory. */
   make(name: string, what: NewFile, signal?: AbortSignal): Promise<void> {
-    return this.#withSpare(signal, (fid) => verbsOf(this.client).make(fid, name, what, signal));
+    const make = (): Promise<void> =>
+      this.#withSpare(signal, (fid) => verbsOf(this.client).make(fid, name, what, signal));
+    return this.client.dialect === "9P2000" ? this.#checkMissing(name, signal).then(make) : make();
   }
   /** Gives `file` another name, in this directory. */
   link(file: RemoteFile, name: string, signal?: AbortSignal): Promise<void> {

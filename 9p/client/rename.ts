@@ -1,9 +1,10 @@
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { RemoteFile } from "./remote_file.ts";
+import { replaceByWstat } from "./replace_by_wstat.ts";
 
 /**
- * Moves a name, replacing what is there where the server does so: by Trenameat, by Trename where the server lacks that,
+ * Moves a name, replacing what is there: by Trenameat, by Trename where the server lacks that,
  * and in 9P2000 and .u by a wstat of the name, which cannot leave the directory (EXDEV).
  */
 export async function rename(
@@ -29,18 +30,24 @@ export async function rename(
     );
   }
   await using file = await from.walk([oldName], signal);
-  await verbs.renameHere(file.fid, to.fid, newName, signal);
+  await move(file, to, newName, signal);
 }
 
 /**
  * Moves the file behind a fid, whatever its name is by now. 9P2000 and .u cannot leave the directory that the file is
- * in, and see nothing of `dir`: the caller knows that it is the same.
+ * in: the caller knows that `dir` is that directory. With `noReplace`, a server's refusal to replace a file stands.
  */
 export async function move(
   file: RemoteFile,
   dir: RemoteFile,
   name: string,
   signal?: AbortSignal,
+  noReplace = false,
 ): Promise<void> {
-  await verbsOf(file.client).renameHere(file.fid, dir.fid, name, signal);
+  try {
+    await verbsOf(file.client).renameHere(file.fid, dir.fid, name, signal);
+  } catch (thrown) {
+    if (noReplace || file.client.dialect !== "9P2000" || errnoOf(thrown) !== Errno.EEXIST) throw thrown;
+    await replaceByWstat(file, dir, name, signal);
+  }
 }

@@ -53,7 +53,8 @@ export async function afterChange(
   { seen, signal }: CachingCall,
 ): Promise<Walked | undefined> {
   const { client } = dir.file;
-  if (!seen || !client.isReady) return void await change;
+  // In the other dialects a change can take several requests, so nothing can be sent behind it.
+  if (!seen || !client.isReady || client.dialect !== "9P2000.L") return void await change;
   const { overtaken } = client;
   const walking = name === undefined ? undefined : walkWithAttr(dir.file, name, signal).catch(nothing);
   const asking = dir.file.getattr(signal).catch(nothing);

@@ -149,16 +149,14 @@ export class OpenFiles {
   }
 
   /**
-   * Servers on 9fans.net/go/plan9/srv9p do not rewind a directory at offset 0, against read(5). So in 9P2000, a second listing that
-   * does not begin as the first did is read again through a new fid.
+   * In 9P2000 and .u, a second listing is read through a new fid. read(5) lets a client rewind a directory at offset 0, but
+   * Plan 9's exportfs refuses that, and servers on 9fans.net/go/plan9/srv9p go on where they were.
    */
   list(handle: Handle, cookie: U64, max: number, signal: AbortSignal): Promise<Entry[]> {
     return this.use(handle, signal, async () => {
-      const first = cookie === 0 ? handle.listing?.entries[0] : undefined;
-      const entries = await listFrom(handle, cookie, max, signal);
-      if (first === undefined || first.name === entries[0]?.name || handle.place.isDetached) return entries;
-      await this.#reopenDirectory(handle, signal);
-      return await listFrom(handle, 0, max, signal);
+      const rewinds = cookie === 0 && handle.listing !== undefined && handle.listedIn === handle.life;
+      if (rewinds && !handle.place.isDetached) await this.#reopenDirectory(handle, signal);
+      return await listFrom(handle, cookie, max, signal);
     });
   }
 

@@ -300,7 +300,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
                 `The server speaks ${dialect}, which renames within a directory only`,
               );
             }
-            await afterChange(move(file, to, name, call.signal), { place: dir, file: to }, undefined, call);
+            const moving = move(file, to, name, call.signal, noReplace);
+            await afterChange(moving, { place: dir, file: to }, undefined, call);
           }),
       );
       known!.move(place, dir, name);

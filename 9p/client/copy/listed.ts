@@ -13,6 +13,7 @@ export interface Listed {
 /** A directory on the way to another. */
 interface Above {
   readonly id: U64;
+  readonly path: string;
   readonly above: Above | undefined;
 }
 
@@ -40,14 +41,14 @@ export async function listTree(
       if (depth > DEPTH_MAX) {
         throw new NineError("ENAMETOOLONG", `The tree is deeper than ${DEPTH_MAX} directories`);
       }
+      if (await leadsBack(side, above, signal)) throw loop();
       for await (const { name, isDirectory, id } of side.entries(join(root, below), signal)) {
         // A name that a server lists twice is copied once: the second could lead through the first.
         if (names.has(name)) continue;
         names.add(name);
         if (!isDirectory) continue;
         const path = `${below}/${name}`;
-        if (isAbove(id, above)) found.set(path, { names: [], failure: { thrown: loop() } });
-        else inside.push(list(path, depth + 1, { id, above }));
+        inside.push(list(path, depth + 1, { id, path: join(root, path), above }));
       }
       found.set(below, { names: [...names] });
       onListed(below);
@@ -59,7 +60,7 @@ export async function listTree(
     await Promise.all(inside);
   }
 
-  await list("", 0, { id, above: undefined });
+  await list("", 0, { id, path: root, above: undefined });
   return found;
 }
 
@@ -68,8 +69,14 @@ export function join(path: string, below: string): string {
   return path.endsWith("/") && below !== "" ? path + below.slice(1) : path + below;
 }
 
-function isAbove(id: U64, above: Above | undefined): boolean {
-  for (let at = above; at; at = at.above) if (at.id === id) return true;
+async function leadsBack(side: CopySide, dir: Above, signal?: AbortSignal): Promise<boolean> {
+  for (let at = dir.above; at; at = at.above) {
+    if (at.id !== dir.id) continue;
+    // Plan 9's exportfs lists files of different servers with equal qids. Only its stat tells them apart.
+    const inner = await side.stat(dir.path, false, signal);
+    const outer = await side.stat(at.path, false, signal);
+    if (inner?.id === outer?.id) return true;
+  }
   return false;
 }
 
