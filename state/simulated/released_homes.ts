@@ -53,11 +53,25 @@ export function withKilledMeshHome(act: (home: string) => Promise<void>): Promis
 }
 
 /**
- * A folder as the released commit 16372cea left it at /srv/used: the `home` of a paused node with kv, a queue and a registry's server,
+ * A folder as a release left it at /srv/used: the `home` of a paused node with kv, a queue and a registry's server,
  * the synced folder `plans`, the vault `usb` with its `paper-key`, and `user` with a linked dotfile. The servers' caches are left out.
+ *
+ * That of 7e362c35 also has the volume `photos` with a cache limit. Its `cover` is pinned, and its `film` is only in the vault
+ * s3://tests/used, whose objects are in `bucket`. The node will look for that vault at `endpoint`. The filler `rights.reserve` is left out.
  */
-export function withUsedHome(act: (folder: string) => Promise<void>): Promise<void> {
-  return withUnpacked("used_home_of_16372cea", act);
+export function withUsedHome(
+  release: "16372cea" | "7e362c35",
+  endpoint: string,
+  act: (folder: string) => Promise<void>,
+): Promise<void> {
+  return withUnpacked(`used_home_of_${release}`, (folder) => {
+    if (release === "7e362c35") {
+      const path = `${folder}/home/vaults/buckets`;
+      const [bucket] = JSON.parse(Deno.readTextFileSync(path));
+      Deno.writeTextFileSync(path, JSON.stringify([{ ...bucket, endpoint }]));
+    }
+    return act(folder);
+  });
 }
 
 async function withUnpacked(name: string, act: (folder: string) => Promise<void>): Promise<void> {

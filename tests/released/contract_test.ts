@@ -5,9 +5,10 @@ import { packedBy } from "../../node/releases/program/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { FORMAT } from "../../state/store/mod.ts";
+import { amount } from "../amount.ts";
 import { mustRun } from "../interop/command.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
-import { releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import { BUCKET_RELEASE, launchCommandOf, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 
 const read = (path: string) => Deno.readTextFileSync(`${PROGRAM_ROOT}/${path}`);
 
@@ -27,15 +28,20 @@ Deno.test("the version and the storage format can be read as text", () => {
   assert.equal(/^export const FORMAT = (\d+);$/m.exec(read("state/store/schema.ts"))?.[1], String(FORMAT));
 });
 
-Deno.test("16372cea can use this tree", async (t) => {
-  const missing = await releaseMissing(VAULT_RELEASE);
+// The later release asks for the same paths, so it is checked only with `--all`.
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE].slice(0, amount(1, 2))) {
+  Deno.test(`${release} can use this tree`, (t) => checkContract(t, release));
+}
+
+async function checkContract(t: Deno.TestContext, release: string): Promise<void> {
+  const missing = await releaseMissing(release);
   if (missing) return console.log(`SKIP ${t.name}: ${missing}`);
   await inFolder(async (folder) => {
-    const launcher = await unpackRelease(VAULT_RELEASE, folder);
+    const launcher = await unpackRelease(release, folder);
     const old = new URL(".", pathToFileURL(Deno.realPathSync(launcher)));
 
     await t.step("its keeper starts it with and without a shell", async () => {
-      const { programOf } = await import(`${old}releases/versions/program.ts`);
+      const programOf = await launchCommandOf(release, launcher);
       for (const hasShell of [true, false]) {
         const { command, args, env } = programOf(PROGRAM_ROOT, hasShell);
         assert.equal(await mustRun(command, [...args, "--version"], { env }), `${VERSION}\n`);
@@ -64,4 +70,4 @@ Deno.test("16372cea can use this tree", async (t) => {
       },
     );
   });
-});
+}

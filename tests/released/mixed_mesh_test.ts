@@ -1,26 +1,48 @@
-/** A node of today and one of each release with a mesh, each with its own commands. */
+/** A node of today and nodes of two releases, each with its own commands. */
 import assert from "node:assert/strict";
+import { amount } from "../amount.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { LAUNCHER } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";
-import { MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import { BUCKET_RELEASE, MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 
 const WAIT_MS = 30_000;
-const missing = await releaseMissing(MESH_RELEASE) ?? await releaseMissing(VAULT_RELEASE) ??
-  await networkMissing();
 
-interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, missing, async (test) => {
+interface Mix {
+  readonly oldRelease: string;
+  readonly lastRelease: string;
+  /** The storage format of `lastRelease`. */
+  readonly format: number;
+}
+
+/** The first always runs, and the others only with `--all`. */
+const MIXES: readonly Mix[] = [
+  { oldRelease: VAULT_RELEASE, lastRelease: BUCKET_RELEASE, format: 8 },
+  { oldRelease: MESH_RELEASE, lastRelease: VAULT_RELEASE, format: 7 },
+];
+
+for (const mix of MIXES.slice(0, amount(1, MIXES.length))) {
+  const missing = await releaseMissing(mix.oldRelease) ?? await releaseMissing(mix.lastRelease) ??
+    await networkMissing();
+  interopTest(
+    `nodes of ${mix.oldRelease} and ${mix.lastRelease} in today's mesh`,
+    missing,
+    (test) => checkMesh(test, mix),
+  );
+}
+
+async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, format }: Mix): Promise<void> {
   await using lab = await Lab.start(["today"]);
   await lab.network.add("old");
   const today = lab.node("today");
-  const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
+  const old = await lab.add("old", { launcher: await unpackRelease(oldRelease, lab.network.folder) });
   await today.run("mesh", "init", "lab", "--name", "today");
   await old.run("join", (await today.run("invite")).trim(), "--name", "old");
   await lab.network.add("last");
-  const last = await lab.add("last", { launcher: await unpackRelease(VAULT_RELEASE, lab.network.folder) });
+  const last = await lab.add("last", { launcher: await unpackRelease(lastRelease, lab.network.folder) });
   await last.run("join", (await today.run("invite")).trim(), "--name", "last");
   const pairs = [[today, old], [old, last], [last, today]];
 
@@ -72,7 +94,7 @@ interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, mis
     }
   });
 
-  await test.step(`a folder and a vault of ${VAULT_RELEASE} go on in an update on trial, and after its rollback`, async () => {
+  await test.step(`a folder and a vault of ${lastRelease} go on in an update on trial, and after its rollback`, async () => {
     const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
     await Deno.mkdir(folder);
     for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
@@ -86,7 +108,7 @@ interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, mis
       // The release has to understand the base that the trial made for a large file.
       await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
       last.launcher = launcher;
-      await last.start(["env", "LUX9_HELD_FORMAT=7"]);
+      await last.start(["env", `LUX9_HELD_FORMAT=${format}`]);
       await last.run("folder", "scan", folder);
       assert.equal(
         await last.run("ls", "/vol/last/plans"),
@@ -111,7 +133,7 @@ interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, mis
       for (const volume of ["today", "old"]) await node.run("volume", "verify", volume);
     }
   });
-});
+}
 
 /** Adds four names: a folder with a small file, a large one, and a log that grew by appends. */
 async function fill(node: LabNode, volume: string, folder: string): Promise<void> {

@@ -1,6 +1,8 @@
 /** A released version of Lux9, unpacked from the repository's history. */
 import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { LaunchCommand } from "../../node/releases/versions/launch_command.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 
 /** The first release with a mesh. */
@@ -35,4 +37,14 @@ export async function unpackRelease(commit: string, folder: string): Promise<str
     await mustRun("sh", ["-ec", UNPACK, ROOT, commit, place], { timeoutMs: 300_000 });
   }
   return `${place}/lux9`;
+}
+
+/** The function by which the keeper of an unpacked release starts the program in a folder. */
+export async function launchCommandOf(
+  commit: string,
+  launcher: string,
+): Promise<(folder: string, hasShell: boolean) => LaunchCommand> {
+  const root = dirname(launcher);
+  if (commit === VAULT_RELEASE) return (await import(`${root}/releases/versions/program.ts`)).programOf;
+  return (await import(`${root}/node/releases/versions/launch_command.ts`)).launchCommand;
 }

@@ -1,44 +1,61 @@
 import assert from "node:assert/strict";
 import { withUsedHome } from "../../state/simulated/released_homes.ts";
+import { freePort } from "../../tools/test/free_port.ts";
 import { ok } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
+import { BUCKET_RELEASE, VAULT_RELEASE } from "./program.ts";
 
 const NUMBERS = Array.from({ length: 30_000 }, (_, i) => `${i + 1}\n`).join("");
 
-Deno.test("the data of 16372cea opens whole", (t) =>
-  withUsedHome(async (folder) => {
-    await t.step("a new node restores its vault with the paper key", async () => {
-      await using node = await TestNode.start({ data: "volume" });
-      const lux9 = (...words: string[]) => ok("--home", node.home, ...words);
-      await lux9("vault", "restore", `${folder}/usb`, "--as", "again", "--key", `${folder}/paper-key`);
-      const files = ["later.txt", "plans/garden.md", "plans/numbers"].map((name) => `/vol/again/${name}`);
-      assert.equal(await lux9("cat", ...files), `later\ntwo\n${NUMBERS}`);
-    });
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE] as const) {
+  Deno.test(`the data of ${release} opens whole`, (t) =>
+    withUsedHome(release, `http://127.0.0.1:${freePort()}`, (folder) => checkUsedHome(t, release, folder)));
+}
 
-    await using node = await TestNode.start({
-      home: `${folder}/home`,
-      data: "volume",
-      env: { HOME: `${folder}/user` },
-    });
+async function checkUsedHome(t: Deno.TestContext, release: string, folder: string): Promise<void> {
+  await t.step("a new node restores its vault with the paper key", async () => {
+    await using node = await TestNode.start({ data: "volume" });
     const lux9 = (...words: string[]) => ok("--home", node.home, ...words);
+    await lux9("vault", "restore", `${folder}/usb`, "--as", "again", "--key", `${folder}/paper-key`);
+    const files = ["later.txt", "plans/garden.md", "plans/numbers"].map((name) => `/vol/again/${name}`);
+    assert.equal(await lux9("cat", ...files), `later\ntwo\n${NUMBERS}`);
+  });
 
-    await t.step("kv, the queue and the registry's server have their state", async () => {
-      const files = ["/kv/keys/alice", "/queue/jobs/drain", "/hello/greeting"];
-      assert.equal(await lux9("cat", ...files), "70\nurgent\nfirst\nhello\n");
-      assert.match(await lux9("cat", "/kv/log"), /^1 .*alice\n2 .*alice\n$/);
-    });
+  await using node = await TestNode.start({
+    home: `${folder}/home`,
+    data: "volume",
+    env: { HOME: `${folder}/user` },
+  });
+  const lux9 = (...words: string[]) => ok("--home", node.home, ...words);
 
-    await t.step("the volumes keep their files while the folder's and the vault's disk is away", async () => {
-      assert.match(await lux9("folder", "ls"), /\/srv\/used\/plans .*missing/);
-      assert.match(await lux9("vault", "ls"), /data +\/srv\/used\/usb/);
-      const files = [
-        "/snap/data/then/plans/gone.md",
-        "/vol/dotfiles/.bashrc",
-        "/agreed/role",
-        "/data/plans/numbers",
-      ];
-      assert.equal(await lux9("cat", ...files), `gone\nalias l=ls\nleader\n${NUMBERS}`);
-      await lux9("volume", "verify", "data");
-      await lux9("audit", "verify");
+  await t.step("kv, the queue and the registry's server have their state", async () => {
+    const files = ["/kv/keys/alice", "/queue/jobs/drain", "/hello/greeting"];
+    assert.equal(await lux9("cat", ...files), "70\nurgent\nfirst\nhello\n");
+    assert.match(await lux9("cat", "/kv/log"), /^1 .*alice\n2 .*alice\n$/);
+  });
+
+  await t.step("the volumes keep their files while the folder's and the vault's disk is away", async () => {
+    assert.match(await lux9("folder", "ls"), /\/srv\/used\/plans .*missing/);
+    assert.match(await lux9("vault", "ls"), /data +\/srv\/used\/usb/);
+    const files = [
+      "/snap/data/then/plans/gone.md",
+      "/vol/dotfiles/.bashrc",
+      "/agreed/role",
+      "/data/plans/numbers",
+    ];
+    assert.equal(await lux9("cat", ...files), `gone\nalias l=ls\nleader\n${NUMBERS}`);
+    await lux9("volume", "verify", "data");
+    await lux9("audit", "verify");
+  });
+
+  if (release === VAULT_RELEASE) return;
+  await t.step("a volume keeps its cache limit and its pinned file while its bucket is away", async () => {
+    const { vault, bytesMax, pins } = JSON.parse(await lux9("volume", "cache", "photos", "--json"));
+    assert.deepEqual({ vault, bytesMax, pins }, {
+      vault: "s3://tests/used",
+      bytesMax: 8_000_000,
+      pins: ["/cover"],
     });
-  }));
+    assert.equal(await lux9("cat", "/vol/photos/cover"), "".padEnd(1000, "cover\n"));
+  });
+}

@@ -1,32 +1,50 @@
-/** Release 16372cea publishes today's bundle, updates itself to it, and finds it again at its next start. Under its keeper, a later crash loop goes back. */
+/** Each release with updates publishes today's bundle, updates itself to it, and finds it again at its next start. Under the keeper of 16372cea, a later crash loop goes back. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { VERSION } from "../../cli/version.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun, run, which } from "../interop/command.ts";
-import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
+import {
+  BUCKET_RELEASE,
+  launchCommandOf,
+  releaseMissing,
+  unpackRelease,
+  VAULT_RELEASE,
+} from "../released/program.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { statusWhen } from "./updates.ts";
 
 const timeoutMs = 400_000;
 const UNSHARE = ["--map-root-user", "--net", "--mount", "sh", "-ec"];
 
-async function whyNot(): Promise<string | undefined> {
+async function whyNot(release: string): Promise<string | undefined> {
   if (!which("npm")) return "needs npm";
   if (Deno.uid() !== 0 || !which("unshare") || (await run("unshare", [...UNSHARE, "true"])).code !== 0) {
     return "needs root and namespaces, to hide /bin/sh";
   }
-  return await releaseMissing(VAULT_RELEASE);
+  return await releaseMissing(release);
 }
 
-Deno.test("16372cea updates itself to today's bundle", async (t) => {
-  const missing = await whyNot();
+for (const [release, version] of [[VAULT_RELEASE, "0.1.0"], [BUCKET_RELEASE, "0.2.0"]]) {
+  Deno.test(`${release} updates itself to today's bundle`, (t) => checkUpdate(t, release, version));
+}
+
+async function checkUpdate(t: Deno.TestContext, release: string, oldVersion: string): Promise<void> {
+  const missing = await whyNot(release);
   if (missing) return console.log(`SKIP ${t.name}: ${missing}`);
   await inFolder(async (folder) => {
-    const old = await unpackRelease(VAULT_RELEASE, folder);
-    const { programOf } = await import(`${dirname(old)}/releases/versions/program.ts`);
+    const old = await unpackRelease(release, folder);
+    const programOf = await launchCommandOf(release, old);
     const bundle = (await mustRun(LAUNCHER, ["task", "bundle", folder], { timeoutMs })).trim();
     await mustRun("tar", ["-xzf", bundle, "-C", folder], { timeoutMs });
+    let published = bundle;
+    let newVersion: string = VERSION;
+    // An update needs a greater version, which this tree lacks until its number is raised.
+    if (newVersion === oldVersion) {
+      published = `${folder}/lux9`;
+      newVersion = "90.0.0";
+      Deno.writeTextFileSync(`${published}/cli/version.ts`, `export const VERSION = "${newVersion}";\n`);
+    }
 
     for (const hasShell of [true, false]) {
       await t.step(hasShell ? "with a shell" : "without a shell", async () => {
@@ -50,22 +68,22 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
         );
         {
           await using _node = start();
-          await runs("0.1.0");
+          await runs(oldVersion);
           await lux9("put", old, "/data/file");
           await lux9("release", "init", "--root-key", `${home}.key`);
-          await lux9("release", "publish", bundle);
-          await lux9("update", "roll", VERSION, "--wait");
-          await runs(VERSION);
+          await lux9("release", "publish", published);
+          await lux9("update", "roll", newVersion, "--wait");
+          await runs(newVersion);
         }
         await using nodes = new AsyncDisposableStack();
         let keeper = nodes.use(start());
-        await runs(VERSION);
+        await runs(newVersion);
         assert.equal(await lux9("cat", "/data/file"), Deno.readTextFileSync(old));
         const [sum] = (await mustRun("sha256sum", [old])).split(" ");
         assert.ok((await lux9("cat", "/x/sha256/data/file")).startsWith(sum));
-        if (!hasShell) return;
+        if (!hasShell || release !== VAULT_RELEASE) return;
 
-        assert.match(await lux9("status"), new RegExp(`install ${VERSION} by hand`));
+        assert.match(await lux9("status"), new RegExp(`install ${newVersion} by hand`));
         Deno.writeTextFileSync(`${folder}/lux9/cli/version.ts`, 'export const VERSION = "91.0.0";\n');
         await lux9("release", "publish", `${folder}/lux9`);
         await lux9("update", "roll", "91.0.0", "--wait");
@@ -79,9 +97,9 @@ Deno.test("16372cea updates itself to today's bundle", async (t) => {
         }
         assert.equal((await keeper.status).code, 1);
         nodes.use(start());
-        await runs(VERSION);
+        await runs(newVersion);
         await lux9("ls", "/later");
       });
     }
   });
-});
+}

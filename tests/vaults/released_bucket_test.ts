@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { S3 } from "../../services/vaults/bucket/mod.ts";
+import { withUsedHome } from "../../state/simulated/released_homes.ts";
+import { ok } from "../scenarios/lux9_command.ts";
+import { TestNode } from "../scenarios/node.ts";
+import { skipUnless } from "../scenarios/skip.ts";
+import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
+import { BUCKET_RELEASE } from "../released/program.ts";
+
+const NAME = `a volume of ${BUCKET_RELEASE} with a cache limit goes on with its bucket`;
+const BUCKET = "s3://tests/used";
+
+Deno.test(NAME, { ignore: !skipUnless(NAME, S3_SERVER) }, async () => {
+  await using server = await S3Server.start();
+  await withUsedHome(BUCKET_RELEASE, server.endpoint, async (folder) => {
+    await upload(`${folder}/bucket`, server.endpoint);
+    await using node = await TestNode.start({
+      home: `${folder}/home`,
+      data: "volume",
+      env: { HOME: `${folder}/user` },
+    });
+    const lux9 = (...words: string[]): Promise<string> => ok("--home", node.home, ...words);
+    const film = "film\0".repeat(14_000);
+    assert.equal(await lux9("cat", "/vol/photos/film"), film);
+
+    await lux9("cp", "/data/later.txt", "/vol/photos/later.txt");
+    await lux9("vault", "sync", "photos");
+    await lux9("vault", "restore", BUCKET, "--as", "again", "--key", `${folder}/paper-key`);
+    assert.equal(await lux9("cat", "/vol/again/film", "/vol/again/later.txt"), `${film}later\n`);
+  });
+});
+
+async function upload(folder: string, endpoint: string): Promise<void> {
+  const s3 = new S3({ bucket: BUCKET, endpoint, keys: KEYS, writer: "test" });
+  for (const key of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
+    const path = `${folder}/${key}`;
+    if (Deno.statSync(path).isFile) await s3.put(key, Deno.readFileSync(path), new AbortController().signal);
+  }
+}
