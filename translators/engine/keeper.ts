@@ -4,14 +4,18 @@
  */
 import { Clockwork } from "./protocol/clockwork.ts";
 import { errnoOf, reasonOf, type WorkerScope } from "../../os/mod.ts";
-import { checkLibrary, type Native, newEngine, openLibrary, selfTest } from "../wasmtime/mod.ts";
+import { checkLibrary, type Native, newEngine, openLibrary } from "../wasmtime/mod.ts";
 import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
+import { requireWorkingLibrary } from "./library_trial.ts";
 
 const scope = self as unknown as WorkerScope<KeeperStart, FromKeeper>;
 
-scope.onmessage = ({ data }) => {
+scope.onmessage = async ({ data }) => {
   try {
-    if (data.engines === undefined) checkLibrary(data.library);
+    if (data.engines === undefined) {
+      checkLibrary(data.library);
+      await requireWorkingLibrary(data.library, data.folder);
+    }
     const native = openLibrary(data.library).symbols;
     const engines = data.engines ?? makeEngines(native, data.storesMax);
     const [plain, metered] = engines.map((address) => Deno.UnsafePointer.create(address));
@@ -28,7 +32,6 @@ scope.onmessage = ({ data }) => {
 
 /** For the rest of the process: a Worker that could not be stopped may be inside one until then. */
 function makeEngines(native: Native, storesMax: number): Engines {
-  selfTest(native);
   const [plain, metered] = [false, true].map((metered) =>
     newEngine(native, { metered }, storesMax).consume()
   );

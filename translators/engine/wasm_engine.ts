@@ -3,7 +3,7 @@ import { callersOf } from "./pool/callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";
 import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
-import { findLibrary, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
+import { findLibrary, MEMORY_BYTES_MAX, runsThatFit, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
 import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
 import { ModuleStore, type Pin } from "./modules/module_store.ts";
 import { Pool } from "./pool/pool.ts";
@@ -11,6 +11,7 @@ import { Processes } from "./process/processes.ts";
 import { Scripts } from "./modules/scripts.ts";
 import { GALLERY, galleryFolder } from "../gallery/mod.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
+import { type Capacity, capacityOf } from "./capacity.ts";
 
 export interface WasmEngineOptions {
   /** Where compiled modules are kept. Made if missing, mode 0700. */
@@ -68,6 +69,7 @@ export class WasmEngine {
   readonly #options: WasmEngineOptions;
   readonly #store: ModuleStore;
   readonly #scripts: Scripts;
+  readonly #capacity: Capacity = capacityOf();
   #starting: Promise<Started> | undefined;
   #started: Started | undefined;
   #unavailable: RunFailure | undefined;
@@ -77,7 +79,6 @@ export class WasmEngine {
 
   constructor(options: WasmEngineOptions) {
     this.#options = options;
-    const cores = navigator.hardwareConcurrency;
     const moduleBytesMax = options.moduleBytesMax ?? 64 * 1024 ** 2;
     this.#scripts = new Scripts(moduleBytesMax);
     this.#store = new ModuleStore({
@@ -86,7 +87,7 @@ export class WasmEngine {
       moduleBytesMax,
       landlockAbiMax: options.landlockAbiMax,
       compileMsMax: options.compileMsMax ?? 60_000,
-      processesMax: Math.max(1, Math.floor(cores / 2)),
+      processesMax: this.#capacity.compilersMax,
       onDrop: (key, address) => this.#started?.pool.drop(key, address),
     });
   }
@@ -141,6 +142,7 @@ export class WasmEngine {
   async #run(asked: RunRequest): Promise<RunResult> {
     try {
       check(asked);
+      if (asked.limits.memoryBytes > this.#capacity.runBytesMax) return await this.#runWithLessMemory(asked);
       const isTrusted = (this.#options.trusts ?? isTrustedBuiltIn)(asked.module);
       const request = isTrusted ? asked : await this.#scripts.resolve(asked);
       const { pool, library } = this.#started ?? await this.#start();
@@ -173,6 +175,16 @@ export class WasmEngine {
     }
   }
 
+  /** Runs a module whose manifest allows more memory than this machine can give. Most inputs need far less. */
+  async #runWithLessMemory(asked: RunRequest): Promise<RunResult> {
+    const limits = { ...asked.limits, memoryBytes: this.#capacity.runBytesMax };
+    const result = await this.#run({ ...asked, limits });
+    if (result.failure?.reason !== "memory") return result;
+    const advice =
+      "That limit is half of this machine's memory: use a smaller input, or add memory or swap space";
+    return { ...result, failure: failure("memory", `${result.failure.error.message}. ${advice}`) };
+  }
+
   #failureOf(error: unknown): RunFailure {
     if (error instanceof EngineError) return failure(error.reason, error.message);
     if (this.#unavailable !== undefined) return this.#unavailable;
@@ -203,8 +215,8 @@ export class WasmEngine {
       const memory = new SharedArrayBuffer(CLOCKWORK_BYTES);
       const { callerQueueMax, queueMax, terms, workerProgram, folder, landlockAbiMax, processProgram } =
         this.#options;
-      const workersMax = this.#options.workersMax ?? Math.max(1, navigator.hardwareConcurrency - 1);
-      const engines = await startKeeper(library, memory);
+      const workersMax = this.#options.workersMax ?? runsThatFit(this.#capacity.runsMax);
+      const engines = await startKeeper(library, folder, memory);
       const clockwork = new Clockwork(memory);
       const pool = new Pool({
         library,
@@ -230,7 +242,7 @@ function isTrustedBuiltIn(module: ModuleSource): boolean {
 }
 
 /** The keeper's isolate lives as long as the clockwork is not ended. */
-function startKeeper(library: string, clockwork: SharedArrayBuffer): Promise<Engines> {
+function startKeeper(library: string, folder: string, clockwork: SharedArrayBuffer): Promise<Engines> {
   const { promise, resolve, reject } = Promise.withResolvers<Engines>();
   const keeper = startWorker(new URL("./keeper.ts", import.meta.url), "wasm clock");
   keeper.onmessage = ({ data }: MessageEvent<FromKeeper>) => {
@@ -243,7 +255,13 @@ function startKeeper(library: string, clockwork: SharedArrayBuffer): Promise<Eng
     reject(new NineError("EIO", `The isolate that keeps the engines died: ${event.message}`));
   };
   const known = engines.get(library);
-  const start: KeeperStart = { library, clockwork, ...(known && { engines: known }), storesMax: STORES_MAX };
+  const start: KeeperStart = {
+    library,
+    folder,
+    clockwork,
+    ...(known && { engines: known }),
+    storesMax: STORES_MAX,
+  };
   keeper.postMessage(start);
   return promise;
 }

@@ -11,7 +11,14 @@ export { checkLibrary, findLibrary, openLibrary, WASMTIME_HOW, WASMTIME_VERSION 
 export { compileModule, moduleOf, serializeModule } from "./module.ts";
 export { selfTest } from "./native_check.ts";
 export { Owned, type Pointer } from "./owned.ts";
-export { fingerprint, MEMORY_BYTES_MAX, newEngine, TABLE_ELEMENTS_MAX, TABLES_MAX } from "./settings.ts";
+export {
+  fingerprint,
+  MEMORY_BYTES_MAX,
+  newEngine,
+  runsThatFit,
+  TABLE_ELEMENTS_MAX,
+  TABLES_MAX,
+} from "./settings.ts";
 export type { Library, Native } from "./symbols.ts";
 export { takeErrorText } from "./vector.ts";
 export { wasmOf } from "./wat.ts";

@@ -1,6 +1,7 @@
 import { Owned } from "./owned.ts";
 import type { Native } from "./symbols.ts";
 import { WASMTIME_VERSION } from "./library.ts";
+import { canReserve } from "./can_reserve.ts";
 
 /** 64 KiB below 4 GiB, so that the size of a memory fits a u32. */
 export const MEMORY_BYTES_MAX = 2 ** 32 - 2 ** 16;
@@ -10,6 +11,11 @@ export const TABLES_MAX = 4;
 const STACK_BYTES_MAX = 256 * 1024;
 /** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
 const RESIDENT_BYTES = 2 * 1024 * 1024;
+/** Wasmtime reserves 4 GiB and guard pages for each memory, so that compiled code needs no bounds checks. */
+const MEMORY_SLOT_BYTES = 2 ** 32 + 64 * 1024 * 1024;
+const TABLE_SLOT_BYTES = TABLE_ELEMENTS_MAX * 8;
+/** A pool is used only if it would fit this many times. There are two engines, and V8 reserves addresses for each Worker too. */
+const POOL_HEADROOM = 4;
 
 /** How a module is compiled: `metered` counts fuel, which costs time (docs/design/decisions/09-fuel.md). */
 export interface Settings {
@@ -24,7 +30,9 @@ export function fingerprint({ metered }: Settings): string {
 /**
  * An engine. Results must not depend on the machine or on chance: no threads, NaNs canonical, relaxed SIMD as its
  * specification's deterministic profile has it. What WASI commands do not use is off: it would be one more thing to bound.
- * Address space is set aside for `storesMax` stores at one time.
+ *
+ * Where the address space allows it, a pool is reserved for `storesMax` stores at one time. Elsewhere, as on a Raspberry Pi 4,
+ * each run maps its own memory, which takes a little longer. The compiled code is the same for both.
  */
 export function newEngine(
   native: Native,
@@ -50,9 +58,25 @@ export function newEngine(
   native.wasmtime_config_wasm_multi_memory_set(c, false);
   native.wasmtime_config_wasm_memory64_set(c, false);
   native.wasmtime_config_memory_may_move_set(c, false);
-  using pooling = newPooling(native, storesMax);
-  native.wasmtime_pooling_allocation_strategy_set(c, pooling.ptr());
+  if (hasRoomForPool(storesMax)) {
+    using pooling = newPooling(native, storesMax);
+    native.wasmtime_pooling_allocation_strategy_set(c, pooling.ptr());
+  }
   return new Owned("engine", native.wasm_engine_new_with_config(config.consume()), native.wasm_engine_delete);
+}
+
+/** Wasmtime's C API cannot report that a pool does not fit: it aborts the process. */
+function hasRoomForPool(storesMax: number): boolean {
+  const slots = storesMax * POOL_HEADROOM;
+  return canReserve(slots * MEMORY_SLOT_BYTES, "inaccessible") &&
+    canReserve(slots * TABLES_MAX * TABLE_SLOT_BYTES, "writable");
+}
+
+/** How many of `wanted` concurrent runs fit into half of the free address space. At least one is always tried. */
+export function runsThatFit(wanted: number): number {
+  let runs = wanted;
+  while (runs > 1 && !canReserve(2 * runs * MEMORY_SLOT_BYTES, "inaccessible")) runs = Math.ceil(runs / 2);
+  return runs;
 }
 
 /** Slots that stay mapped make a fresh instance cheap, and Workers do not fight over the kernel's memory map. */

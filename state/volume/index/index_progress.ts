@@ -1,7 +1,7 @@
-import process from "node:process";
 import { Errno, type NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
+import { usableMemoryBytes } from "../../../lib/usable_memory.ts";
 
 /**
  * Backpressure: changes wait above this many unapplied operations or bytes of log. An operation takes about
@@ -127,9 +127,4 @@ export class IndexProgress {
     this.#whenApplied = [];
     for (const wake of waiting) wake();
   }
-}
-
-/** The machine's memory, or the limit of the process's control group. Without a limit, that is 0 or huge. */
-function usableMemoryBytes(): number {
-  return Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity);
 }

@@ -8,9 +8,10 @@ import type { PipelineOutput } from "../pipeline_output.ts";
 import { MemberOutput } from "./member_output.ts";
 import { Tree } from "./tree.ts";
 import { recover } from "../../../lib/async/later.ts";
+import { usableMemoryBytes } from "../../../lib/usable_memory.ts";
 
 /** Memory of all parsed listings. The one that was used last stays in any case. */
-const MEMORY_BYTES_MAX = 512 * 1024 * 1024;
+const MEMORY_BYTES_MAX = Math.min(512 * 1024 * 1024, usableMemoryBytes() / 8);
 const LISTINGS_MAX = 1000;
 /** A listing is dropped after one to two such periods without use. It can be parsed again from the cache. */
 const IDLE_MS = 30_000;

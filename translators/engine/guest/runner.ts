@@ -365,6 +365,13 @@ function trapFailure({ code, message }: Left): NonNullable<Outcome["failure"]> {
     case "out of fuel":
       return { reason: "fuel", detail: message };
     case undefined:
+      // The machine is at fault here, not the module's limit.
+      if (/^mmap failed/.test(message)) {
+        return {
+          reason: "engine",
+          detail: `The node has too little address space for this run (ulimit -v): ${message}`,
+        };
+      }
       if (/memory/.test(message)) return { reason: "memory", detail: message };
       if (/table/.test(message)) return { reason: "table", detail: message };
       return { reason: "link", detail: message };

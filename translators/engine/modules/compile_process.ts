@@ -97,7 +97,10 @@ function isBinary(wasm: Uint8Array): boolean {
 
 function limitMyself({ cpuSeconds, dataBytes }: CompileOrder): void {
   const limit = (resource: number, value: number) => {
-    const both = new Uint8Array(new BigUint64Array([BigInt(value), BigInt(value)]).buffer);
+    const both = new BigUint64Array(2);
+    c.getrlimit(resource, both);
+    // The node may run under a lower limit already, which only root could raise.
+    both.fill(both[1] < value ? both[1] : BigInt(value));
     if (c.setrlimit(resource, both) !== 0) {
       throw new Error(`setrlimit of resource ${resource} failed`);
     }

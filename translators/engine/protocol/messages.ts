@@ -71,6 +71,8 @@ export interface Outcome {
 /** The main isolate to the keeper of the engines, and back. */
 export interface KeeperStart {
   library: string;
+  /** The folder of compiled modules. */
+  folder: string;
   /** Words of `Clockwork`. */
   clockwork: SharedArrayBuffer;
   /** Those that the process has already, else how many stores new ones are to have room for. */
