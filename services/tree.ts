@@ -4,7 +4,7 @@ import { splitLines, splitWords } from "../lib/text/words.ts";
 import { ctl, type CtlFile } from "../servers/ctl/mod.ts";
 import { AuditLog } from "../node/audit/mod.ts";
 import { Configuration } from "../node/config/mod.ts";
-import { auditFolder } from "../node/home/mod.ts";
+import { auditFolder, treeName } from "../node/home/mod.ts";
 import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
@@ -38,7 +38,12 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const call: Call = { user: owner, signal: new AbortController().signal };
   const servers = new FileServers(users);
   const audit = new AuditLog(auditFolder(options.home), options.config.audit);
-  const namespace = new Namespace(owned, (server) => servers.close(server), nameOf(options.home), audit);
+  const namespace = new Namespace(
+    owned,
+    (server) => servers.close(server),
+    await treeName(options.home),
+    audit,
+  );
   const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
   const paths = new TopPaths(DECLARED.paths);
   const policies = new NodePolicies(namespace, audit, owner, (name) => paths.isControl(name));
@@ -109,10 +114,4 @@ function control(services: RunningServices, { policies, audit }: ServiceContext)
       throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${usages.join("; ")}`);
     },
   };
-}
-
-/** A name that is unique to this home, as long as it is not moved. */
-function nameOf(home: string): string {
-  const { dev, ino, birthtime } = Deno.statSync(home);
-  return `${dev} ${ino} ${birthtime?.getTime()} `;
 }

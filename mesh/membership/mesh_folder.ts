@@ -6,7 +6,7 @@ import { newSecretKey, type Operation } from "../member/mod.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
-import { fileIdentity } from "../../state/guard/mod.ts";
+import { fileIdentity, hasIdentity } from "../../state/guard/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 
 /** The member's secret key, PKCS#8 as PEM. It stays the same as long as the node is in the mesh. */
@@ -65,9 +65,7 @@ export class MeshFolder {
   get copiedAs(): "files" | "disk" | undefined {
     const [file, machine] = new TextDecoder().decode(this.#read(PLACE)).split("\n");
     if (machine === undefined) return undefined;
-    // Without birth times the identity has a device number, which a reboot may change.
-    const stable = (identity: string) => identity.replace(/ on \d+$/, "");
-    if (stable(file) !== stable(fileIdentity(join(this.path, KEY)))) return "files";
+    if (!hasIdentity(join(this.path, KEY), file)) return "files";
     return machine === "" || machine === machineHash() ? undefined : "disk";
   }
 

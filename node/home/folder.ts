@@ -3,7 +3,7 @@ import { exists, joinPath } from "../../os/mod.ts";
 /** The names in a home that no service declares: the node's core writes them, or only commands do. */
 // deno-fmt-ignore
 export const NAMES_WITHOUT_SERVICE: readonly string[] = [
-  "lock", "lux9.log", "lux9.log.1", "ask", "images", "in-place", "mcp", "workspaces",
+  "lock", "lux9.log", "lux9.log.1", "ask", "images", "in-place", "mcp", "tree.d", "workspaces",
 ];
 
 /** The unix socket of the node with that home; its folder is for the owner only. */

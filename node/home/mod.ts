@@ -26,3 +26,4 @@ export {
   volumeFolder,
   volumesIn,
 } from "./volume_folders.ts";
+export { treeName } from "./tree_name.ts";

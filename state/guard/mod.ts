@@ -6,4 +6,4 @@
 export { DatabaseGuard } from "./database_guard.ts";
 export { readWal } from "./database_wal.ts";
 export { BALLAST, DATABASE, DATABASE_LOG, GUARD, LOG, PACKS } from "./layout.ts";
-export { fileIdentity } from "./file_identity.ts";
+export { fileIdentity, hasIdentity } from "./file_identity.ts";

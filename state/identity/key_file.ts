@@ -14,14 +14,14 @@ import {
 import { dirname } from "node:path";
 import { realDisk } from "../disk/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { fileIdentity } from "../guard/mod.ts";
+import { fileIdentity, hasIdentity } from "../guard/mod.ts";
 import { KEY_BYTES, newCopyKey } from "../record/mod.ts";
 
 /**
  * The file holds the key and the file's own place (inode and birth time). A copied file has another place, so
  * two homes never share a key.
  */
-const FILE_BYTES_MAX = KEY_BYTES + 64;
+const FILE_BYTES_MAX = KEY_BYTES + 128;
 
 /**
  * The 32 secret bytes of the key that a home's replicas sign with. Creates a new key if the file is missing
@@ -41,7 +41,7 @@ function foundAt(file: string): Uint8Array | "none" | "foreign" {
     if (stat.size > FILE_BYTES_MAX) return "foreign";
     const bytes = readFileSync(file);
     const place = bytes.subarray(KEY_BYTES).toString();
-    return place === fileIdentity(file) ? new Uint8Array(bytes.subarray(0, KEY_BYTES)) : "foreign";
+    return hasIdentity(file, place) ? new Uint8Array(bytes.subarray(0, KEY_BYTES)) : "foreign";
   } catch (thrown) {
     if (errnoOf(thrown) === Errno.ENOENT) return "none";
     throw new NineError(

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
-import type { DatabaseGuard } from "../guard/mod.ts";
+import { DATABASE, type DatabaseGuard, fileIdentity, hasIdentity } from "../guard/mod.ts";
 import { copyKey, newCopyKey } from "../record/mod.ts";
 import { type IndexWriter, Journal } from "../store/mod.ts";
 import { authorOf } from "../tree/mod.ts";
@@ -25,12 +25,14 @@ export interface NewIncarnationOptions {
  * Starts a new incarnation if needed, since two stores must never write as the same author. A copied volume
  * gets a new author and a new key at its first start. A volume that lost writes gets a new author and keeps
  * its key: peers may have more of the old author's records than its journal, and a later exchange brings
- * them. `place` identifies the database file, and differs in a copy.
+ * them. The stored `place` identifies the database file, and differs in a copy.
  */
-export function startNewIncarnation(options: NewIncarnationOptions, place: string): void {
+export function startNewIncarnation(options: NewIncarnationOptions): void {
   const { index, guard, surroundings, applied } = options;
+  const database = `${options.folder}/${DATABASE}`;
+  const place = fileIdentity(database);
   const before = index.meta("place");
-  const isCopy = before !== undefined && before !== place;
+  const isCopy = before !== undefined && !hasIdentity(database, String(before));
   const { hasLost } = guard;
   if (before === place && !hasLost) return;
   // The volumes of a copied home may all be opened at once.

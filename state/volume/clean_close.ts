@@ -1,5 +1,5 @@
 import type { Disk } from "../disk/mod.ts";
-import { DATABASE, DatabaseGuard, fileIdentity } from "../guard/mod.ts";
+import { DATABASE, DatabaseGuard, hasIdentity } from "../guard/mod.ts";
 import { databaseStateOf } from "../store/mod.ts";
 import { frozenIndex } from "./index/frozen_index.ts";
 
@@ -29,7 +29,7 @@ export function appliedAtCleanClose(disk: Disk, folder: string): number | undefi
 /** The database's last operation, unless a Worker has work to do first. `from` is the name to open it by. */
 export function appliedIfSettled(path: string, from = path): number | undefined {
   const state = databaseStateOf(from);
-  return state && !state.isAnyLeft && state.place === fileIdentity(path) ? state.applied : undefined;
+  return state && !state.isAnyLeft && hasIdentity(path, state.place) ? state.applied : undefined;
 }
 
 /**

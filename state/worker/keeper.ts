@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { type Disk, diskFull } from "../disk/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { DATABASE, type DatabaseGuard, fileIdentity, LOG } from "../guard/mod.ts";
+import { DATABASE, type DatabaseGuard, LOG } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import {
   ChunkRowsWriter,
@@ -122,7 +122,6 @@ export class Keeper implements Disposable {
         folder,
         keyFile: options.keyFile,
       },
-      fileIdentity(`${folder}/${DATABASE}`),
     );
     const chunks = this.#chunks = new ChunkRowsWriter(this.#db);
     this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);

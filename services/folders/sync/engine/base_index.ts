@@ -158,6 +158,18 @@ export class BaseIndex implements Disposable {
     this.#write("DELETE FROM bases");
   }
 
+  /** Changes every id of the tree's side, also where it begins a stamp. */
+  xorTreeIds(difference: bigint): void {
+    // SQLite has no operator for XOR.
+    const id = "((tree_id | ?1) - (tree_id & ?1))";
+    const stamp =
+      `iif(tree_stamp LIKE tree_id || ' %', ${id} || substr(tree_stamp, length(tree_id) + 1), tree_stamp)`;
+    this.#write(
+      `UPDATE bases SET tree_id = ${id}, tree_stamp = ${stamp} WHERE tree_id != ''`,
+      String(difference),
+    );
+  }
+
   move(from: string, to: string): void {
     this.forget(to);
     this.#write(

@@ -8,6 +8,7 @@ import type { FolderSpec } from "../types.ts";
 import { BaseIndex } from "./base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "./send_notes.ts";
+import { followRenumbering } from "./renumber.ts";
 
 const SLICE_MS = 10;
 
@@ -61,6 +62,7 @@ export class Sides {
       if (index.meta("folder") !== undefined && !await this.#isSame(disk, index)) needsScan = true;
       noteSigns(disk, index);
     }
+    await followRenumbering(index, tree, identity);
     if (index.meta("tree") !== identity) {
       // Without bases, each side gets the other's files.
       index.forgetAll();
