@@ -25,6 +25,11 @@ export function newAuthority(names: readonly string[]): Authority {
   return { ...root, permitted, cert: rootCertificate(root, permitted, ROOT_DAYS) };
 }
 
+/** The same authority with a certificate that is valid from now. Its name and key stay, so clients that trust it go on doing so. */
+export function renewAuthority(authority: Authority): Authority {
+  return { ...authority, cert: rootCertificate(authority, authority.permitted, ROOT_DAYS) };
+}
+
 /** A new key and its certificate. EINVAL for a name that clients would refuse from this authority. */
 export function issue(authority: Authority, names: readonly string[]): CertifiedKey {
   const foreign = names.find((name) => !isPermitted(name, authority.permitted));

@@ -4,5 +4,12 @@
  * @module
  */
 export { AcmeError, orderCertificate } from "./acme.ts";
-export { type Authority, fingerprintOf, isPermitted, issue, newAuthority } from "./authority.ts";
-export { type CertifiedKey, newKey, renewalMs } from "./x509.ts";
+export {
+  type Authority,
+  fingerprintOf,
+  isPermitted,
+  issue,
+  newAuthority,
+  renewAuthority,
+} from "./authority.ts";
+export { type CertifiedKey, isOutOfDate, newKey, renewalMs } from "./x509.ts";

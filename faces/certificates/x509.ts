@@ -23,6 +23,8 @@ interface Party {
 }
 
 const DAY_MS = 86_400_000;
+/** A clock that says less has not been set, as on a board without a battery. */
+const EARLIEST_MS = Date.UTC(2026, 0);
 const oid = (hex: string) => tlv(0x06, Buffer.from(hex, "hex"));
 const TRUE = tlv(0x01, Buffer.of(0xff));
 const ECDSA_SHA256 = sequence(oid("2a8648ce3d040302"));
@@ -92,9 +94,16 @@ export function renewalMs(cert: string): number {
   return Math.floor((Date.parse(validFrom) + 2 * Date.parse(validTo)) / 3);
 }
 
+/** Whether a certificate has expired, or was made under a clock that was ahead. A clock that is not set judges nothing. */
+export function isOutOfDate(cert: string): boolean {
+  const { validFrom, validTo } = new X509Certificate(cert);
+  const nowMs = Date.now();
+  return nowMs >= EARLIEST_MS && (nowMs < Date.parse(validFrom) || nowMs > Date.parse(validTo));
+}
+
 function certificate(subject: Party, issuer: Party, days: number, extensions: readonly Buffer[]): string {
   // A client's clock may be behind.
-  const startMs = Date.now() - DAY_MS;
+  const startMs = Math.max(Date.now(), EARLIEST_MS) - DAY_MS;
   const body = sequence(
     tlv(0xa0, tlv(0x02, Buffer.of(2))),
     tlv(0x02, Buffer.of(1), randomBytes(15)),

@@ -24,7 +24,7 @@ export type Change = "modify" | "replace" | "bind";
 
 const TIMEOUT_SECONDS_DEFAULT = 600;
 /** Explorer and Office ask for this much. A client that dies blocks others no longer. */
-const TIMEOUT_SECONDS_MAX = 3600;
+export const TIMEOUT_SECONDS_MAX = 3600;
 
 export function covers(lock: Lock, path: string): boolean {
   return lock.deep ? isWithin(path, lock.path) : path === lock.path;

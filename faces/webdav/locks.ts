@@ -4,7 +4,15 @@ import { isLive, type Tokens } from "../access/mod.ts";
 import type { Caller } from "../http/mod.ts";
 import { locked } from "./answers.ts";
 import { FileLock } from "./file_lock.ts";
-import { type Change, conflicts, covers, type Lock, protects, shownPath } from "./lock_rules.ts";
+import {
+  type Change,
+  conflicts,
+  covers,
+  type Lock,
+  protects,
+  shownPath,
+  TIMEOUT_SECONDS_MAX,
+} from "./lock_rules.ts";
 
 /** davfs2 holds one for each file that it has yet to upload. */
 const LOCKS_PER_USER_MAX = 10_000;
@@ -106,6 +114,8 @@ export class Locks {
       const live = new Set(this.tokens.list().filter((token) => isLive(token, now)).map(({ id }) => id));
       for (const { lock } of this.#held.values()) {
         if (lock.expires <= now || !live.has(lock.tokenId)) this.remove(lock);
+        // A lock that was taken before the clock was set back could otherwise last for years.
+        else if (lock.expires > now + TIMEOUT_SECONDS_MAX * 1000) this.refresh(lock, TIMEOUT_SECONDS_MAX);
       }
     } catch {
       // The process is out of descriptors. The next sweep tries again.

@@ -239,8 +239,9 @@ export class Descriptors {
 
   #startSweep(): ReturnType<typeof setInterval> {
     return setInterval(() => {
-      const before = Date.now() - IDLE_MS;
-      for (const place of [...this.#cached]) if (place.usedMs < before) this.release(place);
+      const now = Date.now();
+      // A clock that was set back must not keep the disk from being unmounted.
+      for (const place of [...this.#cached]) if (Math.abs(now - place.usedMs) > IDLE_MS) this.release(place);
       if (this.#cached.size === 0) this.#rest();
     }, SWEEP_MS).unref();
   }

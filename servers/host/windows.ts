@@ -104,8 +104,9 @@ export class Windows {
 
   #startSweep(): ReturnType<typeof setInterval> {
     return setInterval(() => {
-      const before = Date.now() - IDLE_MS;
-      for (const window of [...this.#all]) if (window.usedMs < before) this.#unmap(window);
+      const now = Date.now();
+      // The clock may have been set back.
+      for (const window of [...this.#all]) if (Math.abs(now - window.usedMs) > IDLE_MS) this.#unmap(window);
     }, IDLE_MS).unref();
   }
 }

@@ -9,6 +9,8 @@ import type { PeerConnection } from "./peer_connection.ts";
 export interface ReservationStore {
   addRelay(relay: PeerId, type: "configured"): Promise<unknown>;
   hasReservation(relay: PeerId): boolean;
+  /** `expire` is in seconds since 1970, by the relay's clock. */
+  getReservation(relay: PeerId): { expire: bigint } | undefined;
   /** Private in libp2p: the relays that have failed once, which it never asks again. */
   relayFilter: { has(id: Uint8Array): boolean; add(id: Uint8Array): void };
 }
@@ -16,6 +18,11 @@ export interface ReservationStore {
 const RESERVE_MS = 10_000;
 /** The interval at which a relay that refused is asked again. */
 const REST_MS = 10_000;
+/**
+ * A relay keeps a reservation for two hours. libp2p plans the renewal by comparing the relay's clock with ours, so a reservation
+ * that was made before a clock was set would lapse unnoticed. It is renewed after this time instead, by the monotonic clock.
+ */
+const RENEW_MS = 100 * 60_000;
 
 /** Holds a reservation at each wanted relay that has a direct link. */
 export class Reservations {
@@ -23,6 +30,7 @@ export class Reservations {
   #told = "";
   #isAsking = false;
   readonly #refusedAt = new WeakMap<PeerConnection, number>();
+  readonly #reservedAt = new WeakMap<PeerConnection, number>();
 
   constructor(readonly store: ReservationStore, readonly links: Links, readonly post: Post) {
     links.checked.subscribe(() => this.#check());
@@ -41,8 +49,11 @@ export class Reservations {
     const relays = held.map(({ key }) => key);
     if (this.#told !== relays.join()) this.post({ type: "reserved", relays });
     this.#told = relays.join();
+    const nowMs = performance.now();
     const next = linked.find((peer) =>
-      !held.includes(peer) && performance.now() - (this.#refusedAt.get(peer) ?? -Infinity) > REST_MS
+      held.includes(peer)
+        ? nowMs - this.#reservedAt.getOrInsert(peer, nowMs) > RENEW_MS
+        : nowMs - (this.#refusedAt.get(peer) ?? -Infinity) > REST_MS
     );
     if (next && !this.#isAsking) this.#ask(next);
   }
@@ -53,6 +64,10 @@ export class Reservations {
     this.#isAsking = true;
     // A member may turn relaying on again. `REST_MS` limits the requests instead.
     this.store.relayFilter = { has: () => false, add() {} };
+    this.#reservedAt.delete(relay);
+    // libp2p renews only a reservation that it believes to expire soon.
+    const reservation = this.store.getReservation(remotePeer);
+    if (reservation) reservation.expire = 0n;
     try {
       await within(RESERVE_MS, this.store.addRelay(remotePeer, "configured"));
     } catch (thrown) {

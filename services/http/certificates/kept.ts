@@ -1,4 +1,9 @@
-import { type Authority, newAuthority } from "../../../faces/certificates/mod.ts";
+import {
+  type Authority,
+  isOutOfDate,
+  newAuthority,
+  renewAuthority,
+} from "../../../faces/certificates/mod.ts";
 import { NineError, reasonOf, replaceFile } from "../../../os/mod.ts";
 
 /** The authority in a home's `httpFolder`, if it has one. */
@@ -6,9 +11,11 @@ export function authorityIn(folder: string): Promise<Authority | undefined> {
   return kept(`${folder}/authority.json`);
 }
 
-/** Makes the authority on first use. `names` count only then. */
+/** Makes the authority on first use. `names` count only then. An authority that was made under a wrong clock is renewed. */
 export async function ensureAuthority(folder: string, names: readonly string[]): Promise<Authority> {
-  return await authorityIn(folder) ?? await keep(`${folder}/authority.json`, newAuthority(names));
+  const found = await authorityIn(folder);
+  if (found && !isOutOfDate(found.cert)) return found;
+  return await keep(`${folder}/authority.json`, found ? renewAuthority(found) : newAuthority(names));
 }
 
 export async function kept<T>(file: string): Promise<T | undefined> {

@@ -1,5 +1,11 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
-import { type CertifiedKey, isPermitted, issue, renewalMs } from "../../../faces/certificates/mod.ts";
+import {
+  type CertifiedKey,
+  isOutOfDate,
+  isPermitted,
+  issue,
+  renewalMs,
+} from "../../../faces/certificates/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpListen } from "../../../node/config/mod.ts";
 import { fromAcme } from "./from_acme.ts";
@@ -11,9 +17,9 @@ type Named = CertifiedKey & { readonly names: readonly string[] };
 /** Gives the certificate to serve now. It is asked again and again, and throws if it has none or cannot renew it. */
 export type CertificateSource = () => Promise<Named>;
 
-export function certificateSource({ tls, names }: HttpListen, folder: string): CertificateSource {
+export function certificateSource({ tls, names, hostname }: HttpListen, folder: string): CertificateSource {
   if (tls.by === "files") return () => fromFiles(tls);
-  return tls.by === "acme" ? fromAcme(tls, names, folder) : fromAuthority(names, folder);
+  return tls.by === "acme" ? fromAcme(tls, names, folder) : fromAuthority(names, hostname, folder);
 }
 
 async function fromFiles(files: CertifiedKey): Promise<Named> {
@@ -42,16 +48,20 @@ async function fromFiles(files: CertifiedKey): Promise<Named> {
   }
 }
 
-function fromAuthority(given: readonly string[], folder: string): CertificateSource {
+function fromAuthority(given: readonly string[], hostname: string, folder: string): CertificateSource {
   let last: Named | undefined;
   return async () => {
-    // A laptop's addresses change.
+    // A laptop's addresses change, and the listener's own address may not be there yet.
     const addresses = Deno.networkInterfaces().map(({ address }) => address);
-    const own = [`${Deno.hostname().split(".")[0].toLowerCase()}.local`, "localhost", ...addresses];
+    const own = [`${Deno.hostname().split(".")[0].toLowerCase()}.local`, "localhost", ...addresses, hostname];
     const names = [...new Set([...given, ...own.filter((name) => isPermitted(name))])];
-    if (last && names.every((name) => last!.names.includes(name)) && Date.now() < renewalMs(last.cert)) {
+    if (last && names.every((name) => last!.names.includes(name)) && !needsRenewal(last.cert)) {
       return last;
     }
     return last = { ...issue(await ensureAuthority(folder, given), names), names };
   };
+}
+
+function needsRenewal(cert: string): boolean {
+  return Date.now() >= renewalMs(cert) || isOutOfDate(cert);
 }
