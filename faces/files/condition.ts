@@ -1,5 +1,5 @@
 import { NineError } from "../../os/mod.ts";
-import type { FileInfo } from "./info.ts";
+import { type FileInfo, isSameTag } from "./info.ts";
 
 /** The preconditions of a change to a file (RFC 9110, 13.1). `*` matches any file that exists. */
 export interface Condition {
@@ -17,7 +17,7 @@ export class ConditionFailed extends NineError {
 }
 
 export function matches(tags: readonly string[] | "*", info: FileInfo | undefined): boolean {
-  return info !== undefined && (tags === "*" || tags.some((tag) => tag === info.etag));
+  return info !== undefined && (tags === "*" || tags.some((tag) => isSameTag(tag, info.etag)));
 }
 
 /** Throws `ConditionFailed`. `info` is undefined where there is no file. */

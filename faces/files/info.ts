@@ -1,5 +1,7 @@
 import { type Attr, type RemoteFile, S, type Tree } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
+import { looksComputed } from "../../9p/client_only.ts";
+import { coarseRacyMs, isCoarse } from "../../lib/time/racy_times.ts";
 
 export interface FileInfo {
   readonly path: string;
@@ -25,6 +27,7 @@ const TYPES: Readonly<Record<number, FileInfo["type"]>> = {
   [S.IFDIR]: "directory",
   [S.IFLNK]: "symlink",
 };
+const RACY_MARK = "-racy";
 /** The last second of the year 9999. */
 const TIME_SEC_MAX = 253_402_300_799;
 
@@ -40,9 +43,28 @@ export function infoOf(path: string, attr: Attr): FileInfo {
     group: attr.gid,
     modified: timeText(mtimeSec, attr.mtimeNsec),
     created: attr.btimeSec === 0 ? undefined : timeText(attr.btimeSec, attr.btimeNsec),
-    // A qid's version has 32 bits and wraps.
-    etag: qid.version === 0 ? undefined : `"${qid.path}-${qid.version}-${mtimeSec}"`,
+    etag: qid.version === 0 ? undefined : etagOf(attr),
   };
+}
+
+/**
+ * A qid's version has 32 bits and wraps, so the time is added. On a file system with whole seconds, both can stay the same across
+ * a change. There the size is added too, and while the file is racy its tag has a mark, so that no cache relies on that tag later.
+ */
+function etagOf(attr: Attr): string {
+  const version = `${attr.qid.path}-${attr.qid.version}-${attr.mtimeSec}`;
+  if (!isCoarse(attr) || looksComputed(attr)) return `"${version}"`;
+  return `"${version}-${attr.size}${coarseRacyMs(attr) > 0 ? RACY_MARK : ""}"`;
+}
+
+/** Whether the file may change, or may have changed, without getting another tag. */
+export function isRacyTag(etag: string): boolean {
+  return etag.includes(RACY_MARK);
+}
+
+/** Compares tags for a conditional write, which must still succeed with the tag that the client's last write returned. */
+export function isSameTag(one: string, other: string | undefined): boolean {
+  return one.replace(RACY_MARK, "") === other?.replace(RACY_MARK, "");
 }
 
 /** Describes the file behind a fid, and closes the fid. */

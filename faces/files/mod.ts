@@ -6,7 +6,7 @@
 export { isUserAttribute, readAttributes } from "./attributes.ts";
 export { checkCondition, type Condition, ConditionFailed, inTurn, matches } from "./condition.ts";
 export { Files } from "./files.ts";
-export { type FileInfo, infoOf } from "./info.ts";
+export { type FileInfo, infoOf, isRacyTag, isSameTag } from "./info.ts";
 export type { OpenFile } from "./open_file.ts";
 export { isPartName, type PartJournal } from "./part.ts";
 export { isOutput } from "./transfer.ts";

@@ -13,6 +13,7 @@ import { Slots } from "../../lib/async/slots.ts";
 import type { Device } from "./kernel/device.ts";
 import type { Lengths } from "./lengths.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
+import { coarseRacyMs } from "../../lib/time/racy_times.ts";
 
 /** How long the kernel keeps names and attributes where the node reports every change, and elsewhere. */
 const WATCHED_SEC = 3600;
@@ -121,7 +122,9 @@ export class KernelCache {
     if (!isUnchanged(inode.attr, attr)) this.device.invalidateAttributes(inode.id);
     const isRight = inode.pagesOf !== undefined && isUnchanged(inode.pagesOf, attr);
     if (!isRight) { for (const file of inode.opens) file.ahead?.clear(); }
-    inode.attr = inode.pagesOf = attr;
+    inode.attr = attr;
+    // A computed file has whole seconds too, but its version follows its contents.
+    inode.pagesOf = coarseRacyMs(attr) > 0 && !looksComputed(attr) ? undefined : attr;
     return isRight;
   }
 

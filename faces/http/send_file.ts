@@ -1,4 +1,4 @@
-import { checkCondition, type FileInfo, type Files, matches } from "../files/mod.ts";
+import { checkCondition, type FileInfo, type Files, isRacyTag, matches } from "../files/mod.ts";
 import { conditionOf, secondsOf } from "./conditions.ts";
 import { HttpError } from "./errors.ts";
 import { mediaType } from "./media_type.ts";
@@ -28,7 +28,7 @@ export async function sendFile(
       });
     }
     headers.etag = info.etag;
-    headers["last-modified"] = new Date(info.modified).toUTCString();
+    if (!isRacyTag(info.etag)) headers["last-modified"] = new Date(info.modified).toUTCString();
     headers["cache-control"] = "private, no-cache";
     headers["accept-ranges"] = "bytes";
     if (isCached(request, info)) return new Response(null, { status: 304, headers });
@@ -59,7 +59,8 @@ async function begun(stream: ReadableStream<Uint8Array>): Promise<ReadableStream
 function isCached(request: Request, info: FileInfo): boolean {
   const { ifNoneMatch, ...others } = conditionOf(request);
   checkCondition(others, info.path, info);
-  if (ifNoneMatch) return matches(ifNoneMatch, info);
+  if (ifNoneMatch === "*") return true;
+  if (ifNoneMatch) return matches(ifNoneMatch.filter((tag) => !isRacyTag(tag)), info);
   // Equality, as in nginx: a restored file is older, and yet has changed.
   const since = secondsOf(request.headers.get("if-modified-since"));
   return since !== undefined && since === Math.floor(Date.parse(info.modified) / 1000);
@@ -72,7 +73,7 @@ function rangeOf({ headers, method }: Request, { size, etag }: FileInfo): [numbe
   if (!first && !last || first && last && Number(last) < Number(first)) return undefined;
   const version = headers.get("if-range");
   // A date never matches (13.1.5): two versions may have the same second, and clients set times.
-  if (version !== null && version !== etag) return undefined;
+  if (version !== null && (version !== etag || isRacyTag(version))) return undefined;
   const start = first ? Number(first) : Math.max(0, size - Number(last));
   if (start === 0 && size === 0) return undefined;
   if (start >= size) {

@@ -5,6 +5,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
+import { isSameTag } from "../files/mod.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [
   tool(
@@ -23,7 +24,7 @@ export const WRITING_TOOLS: readonly Tool[] = [
     async ({ path, content, encoding, etag }, agent) => {
       const written = await writeFile(agent, path, ({ info, bytes }) => {
         // Models often drop the quotes.
-        if (etag !== undefined && etag !== info?.etag && `"${etag}"` !== info?.etag) {
+        if (etag !== undefined && !isSameTag(etag, info?.etag) && !isSameTag(`"${etag}"`, info?.etag)) {
           throw new NineError("ESTALE", `${path} has changed since you read it: read it again`);
         }
         return encoding === "base64" ? fromBase64(content) : inFormOf(encoding ? undefined : bytes, content);

@@ -1,7 +1,7 @@
 /** ownCloud's checksums, which rclone and sync apps compare. */
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
-import type { Files, OpenFile } from "../files/mod.ts";
+import { type Files, isRacyTag, type OpenFile } from "../files/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
 import { HttpError } from "../http/mod.ts";
 
@@ -35,7 +35,8 @@ export class Checksums {
       );
       if (kept) return String(kept.text);
       const text = await this.#slots.take().then((free) => this.#compute(opened, signal).finally(free));
-      if ((await files.find(path))?.etag === etag) this.#keep(path, version, text);
+      const isRacy = etag !== undefined && isRacyTag(etag);
+      if (!isRacy && (await files.find(path))?.etag === etag) this.#keep(path, version, text);
       return text;
     } finally {
       opened.close();

@@ -1,5 +1,6 @@
 /** The `If` header, RFC 4918 section 10.4. It holds if one of its lists does; a list holds if all its conditions do. */
 import { NineError } from "../../os/mod.ts";
+import { isSameTag } from "../files/mod.ts";
 
 export interface Condition {
   readonly not: boolean;
@@ -53,7 +54,7 @@ export function parseIf(header: string): IfList[] {
 export function listHolds(list: IfList, etag: string | undefined, tokens: readonly string[]): boolean {
   const opaque = (tag?: string) => tag?.replace(/^W\//, "");
   return list.conditions.every(({ not, kind, value }) =>
-    not !== (kind === "token" ? tokens.includes(value) : opaque(value) === opaque(etag))
+    not !== (kind === "token" ? tokens.includes(value) : isSameTag(opaque(value)!, opaque(etag)))
   );
 }
 

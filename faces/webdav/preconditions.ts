@@ -2,7 +2,7 @@ import { posix } from "node:path";
 /** The checks before a request changes anything: its conditions, and the locks of others. */
 import { NineError, O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
-import { checkCondition, type Condition } from "../files/mod.ts";
+import { checkCondition, type Condition, isSameTag } from "../files/mod.ts";
 import { isWithin, unless } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
@@ -38,7 +38,7 @@ export function checkHttpConditions({ raw, resource: { path, info } }: DavReques
 /** The condition that `Files` rechecks at the moment of the change, so that only one of two requests with one ETag wins. */
 export function commitCondition({ raw, ifLists, resource: { info } }: DavRequest): Condition {
   const etag = ifLists.flatMap(({ conditions }) => conditions).find(({ not, value }) =>
-    !not && value === info?.etag
+    !not && isSameTag(value, info?.etag)
   );
   return { ...conditionOf(raw), ...etag && { ifMatch: [etag.value] } };
 }

@@ -1,4 +1,4 @@
-type Times = Readonly<Record<"mtimeSec" | "mtimeNsec" | "ctimeSec" | "ctimeNsec", number>>;
+export type Times = Readonly<Record<"mtimeSec" | "mtimeNsec" | "ctimeSec" | "ctimeNsec", number>>;
 
 /** git's rule: what changed within the clock's grain of now may change again without a trace in its times, ms. */
 export const GRAIN_MS = 20;
@@ -11,7 +11,7 @@ export function ageMs(
   return nowMs - Math.max(mtimeSec * 1000 + mtimeNsec / 1e6, ctimeSec * 1000 + ctimeNsec / 1e6);
 }
 
-/** Whether what changed so long ago can change again without its times showing it. */
+/** A released export, which is right only for file systems with fine times. Lux9 itself uses `racyMs` of racy_times.ts. */
 export function isRacy(ageMs: number): boolean {
   return ageMs < GRAIN_MS;
 }

@@ -13,7 +13,7 @@ import {
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
-import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
+import { racyMs } from "../../lib/time/racy_times.ts";
 import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";
 import { recover } from "../../lib/async/later.ts";
@@ -111,13 +111,14 @@ export class OutputListing<N extends object = object> {
       const stamp = stampOf(attr);
       const before = known.get(this.dir);
       if (before && before.stamp === stamp) return before.recipes;
+      // Decided before the scan, during which the directory may change.
+      const isCacheable = attr.qid.version !== 0 && racyMs(attr) === 0;
       const entries: Entry[] = [];
       return then(this.#scan(call, entries), (recipes) => {
         if (entries.length > 0 && attr.qid.version !== 0) scans.set(this, { stamp, entries });
         if (scans.size > SCANS_MAX) scans.delete(scans.keys().next().value!);
         known.delete(this.dir);
-        // Not cached if the directory has no version or has just changed.
-        if (attr.qid.version !== 0 && !isRacy(ageMs(attr))) known.set(this.dir, { stamp, recipes });
+        if (isCacheable) known.set(this.dir, { stamp, recipes });
         if (known.size > KNOWN_MAX) known.delete(known.keys().next().value!);
         return recipes;
       });

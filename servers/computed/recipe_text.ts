@@ -1,5 +1,5 @@
 import { type Attr, type Call, Errno, errnoOf, type FileServer, type Later, O, then } from "../../9p/mod.ts";
-import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
+import { racyMs } from "../../lib/time/racy_times.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { recover } from "../../lib/async/later.ts";
 
@@ -46,7 +46,7 @@ export class RecipeTexts {
     const { server } = this;
     const call = { user, session, signal: AbortSignal.any([signal, AbortSignal.timeout(READ_MS_MAX)]) };
     const head = new Uint8Array(Math.min(attr.size, RECIPE_HEAD_BYTES));
-    const wasRacy = isRacy(ageMs(attr));
+    const wasRacy = racyMs(attr) > 0;
     server.hold?.(node);
     using _held = { [Symbol.dispose]: () => server.drop?.(node) };
     const handle = await server.open?.(node, O.RDONLY, call);

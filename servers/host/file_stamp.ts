@@ -1,5 +1,6 @@
 import { path as cString } from "./libc/cstring.ts";
 import { wordsOf } from "./libc/statx.ts";
+import type { Times } from "../../lib/time/clock_grain.ts";
 
 /** Detects whether a file was changed or replaced, at a fifth of the cost of Deno's stat. */
 export class FileStamp {
@@ -24,6 +25,12 @@ export class FileStamp {
       isSame = false;
     }
     return isSame;
+  }
+
+  /** The file's times at the last call of `isSame`. Deno's own stat drops the fraction of the ctime. */
+  get times(): Times {
+    const [ctimeSec, , ctimeNsec, mtimeSec, , mtimeNsec] = this.#last.subarray(WORDS.indexOf(24));
+    return { ctimeSec, ctimeNsec, mtimeSec, mtimeNsec };
   }
 }
 

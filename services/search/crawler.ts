@@ -17,6 +17,8 @@ import { joinPath } from "../../os/mod.ts";
 import { documentReader, plainText } from "./file_text.ts";
 import { isStored, namesToStored, type Place, stampOf } from "./places.ts";
 import { type Row, type SearchIndex, State } from "./search_index.ts";
+import { coarseRacyMs } from "../../lib/time/racy_times.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 /** A folder that has a file of this name is not entered. */
 export const NO_INDEX = ".noindex";
@@ -78,6 +80,9 @@ export class Crawler {
   /** Gives a waiting document to its translator. */
   async translate(row: Row): Promise<void> {
     const { path, stamp } = row;
+    // A document is translated once, so its stamp must show every later change.
+    const before = await this.#ask(this.tree.stat(path));
+    if (!(before instanceof Failure) && coarseRacyMs(before) > 0) await pause(coarseRacyMs(before));
     const text = await isEvicted(this.tree, path) ? undefined : await this.#ask(
       documentReader(path)!(this.tree, path, AbortSignal.timeout(DOCUMENT_MS_MAX)),
     );
@@ -125,7 +130,13 @@ export class Crawler {
         this.index.markUnread(row);
         return void this.uncertain.add(path);
       }
+      const isRacy = coarseRacyMs(attr) > 0;
       const [state, text] = await this.#read(path, file, attr);
+      if (isRacy && text !== undefined) {
+        // The text can be found now, but it may change under this stamp, so the file is read once more.
+        this.uncertain.add(path);
+        return await this.#replace(path, stamp, State.UNREAD, text);
+      }
       if (row?.stamp === stamp && state === row.state) return;
       await this.#replace(path, stamp, state, text);
     } finally {

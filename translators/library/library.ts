@@ -2,7 +2,8 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
-import { isRacy } from "../../lib/time/clock_grain.ts";
+import type { Times } from "../../lib/time/clock_grain.ts";
+import { racyMs } from "../../lib/time/racy_times.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { isScriptModule } from "../script/mod.ts";
 import type { Grants } from "./grants.ts";
@@ -18,6 +19,7 @@ const HEALTHS_MAX = 1000;
 /** Tells whether a file is the one it was at the last call, unchanged or still missing. */
 export interface Stamp {
   isSame(): boolean;
+  readonly times: Times;
 }
 
 interface Known {
@@ -62,6 +64,7 @@ export class Library {
     ]);
     // From before the files are read.
     for (const stamp of stamps) stamp.isSame();
+    const isRacy = stamps.some(({ times }) => racyMs({ ...times, mtimeSec: 0 }, this.now()) > 0);
     const folder = NAME.test(name) ? folders.find((one) => statOf(join(one, "module.wasm"))) : undefined;
     const path = join(folder ?? installed, "module.wasm");
     const manifestPath = join(folder ?? installed, "manifest.yaml");
@@ -78,9 +81,8 @@ export class Library {
     }
     const manifestStat = statOf(manifestPath);
     const manifest = manifestStat ? readManifest(manifestPath, manifestStat, name) : defaultManifest(name);
-    const changedMs = Math.max(wasm.ctime?.getTime() ?? 0, manifestStat?.ctime?.getTime() ?? 0);
     return this.#read(name, path, manifest, (module) => {
-      if (!isRacy(this.now() - changedMs)) this.#known.set(name, { stamps, module });
+      if (!isRacy) this.#known.set(name, { stamps, module });
     });
   }
 

@@ -6,6 +6,7 @@ import { Grants, Health, Library, type Outcome } from "./mod.ts";
 function stampOf(path: string): { isSame(): boolean } {
   let last: string | undefined;
   return {
+    times: { ctimeSec: 1, ctimeNsec: 1, mtimeSec: 1, mtimeNsec: 1 },
     isSame() {
       const before = last;
       try {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
 import { NineError, statIfThere, unless } from "../../os/mod.ts";
 import { DECLARATIONS } from "./script/declarations.ts";
+import { racyMs } from "../../lib/time/racy_times.ts";
 
 /** The files are polled: inotify hears nothing of other machines' changes in a mounted tree. */
 const POLL_MS = 150;
@@ -52,12 +53,20 @@ export async function stampsBelow(
     const path = join(folder, name);
     const info = isDirectory || !wanted.test(name) ? undefined : statIfThere(path);
     if (isDirectory) await stampsBelow(path, stamps, wanted);
-    else if (info?.isFile) stamps.set(path, `${path} ${info.ino} ${info.size} ${info.ctime?.getTime()}`);
+    else if (info?.isFile) stamps.set(path, stampOf(path, info));
     if (stamps.size > FILES_MAX) {
       throw new NineError("E2BIG", `There are more than ${FILES_MAX} files to watch, the last in ${folder}`);
     }
   }
   return stamps;
+}
+
+/** Deno gives the ctime in whole seconds. A racy file gets a stamp that never repeats, so it is hashed again at the next look. */
+function stampOf(path: string, { ino, size, ctime }: Deno.FileInfo): string {
+  const ctimeSec = Math.floor(Number(ctime) / 1000);
+  const isRacy = size <= HASHED_BYTES_MAX &&
+    racyMs({ ctimeSec, ctimeNsec: 0, mtimeSec: 0, mtimeNsec: 0 }) > 0;
+  return `${path} ${ino} ${size} ${isRacy ? crypto.randomUUID() : ctimeSec}`;
 }
 
 export async function hashOf(path: string, stamp: string): Promise<string> {

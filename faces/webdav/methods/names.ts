@@ -6,6 +6,7 @@ import { admit, commitCondition } from "../preconditions.ts";
 import { type DavRequest, depthOf } from "../request.ts";
 import { checkParent, existing, type Resource, resourceAt } from "../resource.ts";
 import { renewFileLock } from "./lock.ts";
+import { isSameTag } from "../../files/mod.ts";
 
 export async function mkcol(request: DavRequest): Promise<Response> {
   const { raw, files, resource } = request;
@@ -38,7 +39,7 @@ export async function copyOrMove(request: DavRequest): Promise<Response> {
   const overwrite = overwriteOf(raw);
   const target = await destinationOf(request);
   // A link looks like a copy of its file. Moved onto that file, it would destroy it.
-  const isSame = target.info?.etag !== undefined && target.info.etag === source.info?.etag;
+  const isSame = target.info?.etag !== undefined && isSameTag(target.info.etag, source.info?.etag);
   if (isSame || isWithin(source.path, target.path) || isWithin(target.path, source.path)) {
     throw new HttpError(
       403,

@@ -1,13 +1,11 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
-import { isRacy } from "../../../lib/time/clock_grain.ts";
+import { COARSE_TICK_MS } from "../../../lib/time/racy_times.ts";
 import { exists, unless } from "../../../os/mod.ts";
 import { hashFile, MANIFEST_FILE, parseManifest, sha256 } from "../manifest/mod.ts";
 import { type Installation, PACKAGE_FOLDER, packedFiles, pathsBelow } from "./packed_files.ts";
 
 const FILES_AT_ONCE = 8;
-/** Deno gives ctime in whole seconds. */
-const CTIME_GRAIN_MS = 1000;
 /** Of the launcher's folder `.lux9`, these belong to the program. The rest is caches, which a node writes. */
 const SHIPPED = /^\.lux9\/(deno-\d[^/]*|wasmtime-\d[^/]*|deno-dir\/npm)(\/|$)/;
 /** Deno and the launcher keep these beside the packages. */
@@ -60,7 +58,8 @@ export class ProgramFiles {
         const ageMs = Date.now() - Math.max(Number(info.mtime), Number(info.birthtime));
         if (ageMs >= 0 && ageMs < this.uptimeMs()) changedSinceStart++;
         const stamp = `${info.ino} ${info.size} ${Number(info.ctime)}`;
-        const mayChangeUnseen = isRacy(Date.now() - Number(info.ctime) - CTIME_GRAIN_MS);
+        // Deno gives the ctime in whole seconds on every file system.
+        const mayChangeUnseen = Date.now() - Number(info.ctime) < COARSE_TICK_MS;
         const before = known.get(path);
         // A release has no links or special files, so any hash that no file has will do for them.
         const hash = before?.stamp === stamp

@@ -15,6 +15,9 @@ export interface Device {
   hasXattr: boolean;
 }
 
+/** FAT and exFAT. */
+export const FAT_MAGICS: readonly number[] = [0x4d44, 0x2011bab0];
+
 const STATFS_BYTES = 120;
 const statfs = new Uint8Array(new ArrayBuffer(STATFS_BYTES));
 const type = new BigInt64Array(statfs.buffer, 0, 1);

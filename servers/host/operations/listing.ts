@@ -1,7 +1,7 @@
 import { Errno, NineError, NOBODY, plainAttr, S } from "../../../9p/interface/mod.ts";
 import type { Attr, Entry, U64 } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
-import { GRAIN_MS } from "../../../lib/time/clock_grain.ts";
+import { isCoarse, racyMs } from "../../../lib/time/racy_times.ts";
 import { stale } from "../descriptors.ts";
 import type { Handle } from "../handle.ts";
 import { DIRENTS, eachDirent } from "../libc/dirent.ts";
@@ -9,6 +9,7 @@ import { stat, statAt, statFd } from "../libc/statx.ts";
 import { component } from "../libc/cstring.ts";
 import type { Place } from "../place.ts";
 import type { Tree } from "../tree.ts";
+import { FAT_MAGICS } from "../inodes/device.ts";
 
 /** How many unrepresentable names are kept for the error message. */
 const UNNAMED_MAX = 11;
@@ -38,19 +39,14 @@ class Listing {
   isCurrent(): boolean {
     return stat.ctimeNsec === this.#ctimeNsec && stat.ctimeSec === this.#ctimeSec;
   }
-
-  /** Whether the directory had been at rest before the reading began, so that its time tells of any later change. */
-  isAtRest(beganMs: number): boolean {
-    return this.#ctimeSec * 1000 + this.#ctimeNsec / 1e6 < beganMs - GRAIN_MS;
-  }
 }
 
 /** Where a handle's listing is: before `entries[at]`. */
 export interface Cursor {
   listing: Listing;
   at: number;
-  /** When the reading of `listing` began. */
-  beganMs: number;
+  /** Whether the directory's time, as it was when the reading began, will show any later change. */
+  isCacheable: boolean;
 }
 
 /**
@@ -163,16 +159,18 @@ export function endListing(tree: Tree, handle: Handle): void {
 
 function start(tree: Tree, place: Place, handle: Handle): Cursor {
   endListing(tree, handle);
-  const beganMs = Date.now();
   if (!statFd(handle.fd)) throw failure(errno(), `Look at ${tree.pathOf(place)}`);
   // Another folder has taken the root's path since it was opened.
   if (place.isRoot && !place.inode.isLastStat()) throw stale(place);
   const cached = tree.listings.get(place.inode.path);
   handle.unnamed = cached?.unnamed ?? [];
-  if (cached !== undefined) return handle.cursor = { listing: cached, at: 0, beganMs };
+  if (cached !== undefined) return handle.cursor = { listing: cached, at: 0, isCacheable: false };
   const listing = new Listing(true);
+  // Waiting does not make the time of a directory on FAT reliable: its root has none, and cameras add files without changing
+  // it. The same goes for the cloud storage behind many FUSE mounts.
+  const isCacheable = !isCoarse(stat) && !FAT_MAGICS.includes(place.inode.device.magic) && racyMs(stat) === 0;
   seek(tree, place, handle, 0);
-  return handle.cursor = { listing, at: 0, beganMs };
+  return handle.cursor = { listing, at: 0, isCacheable };
 }
 
 function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
@@ -188,7 +186,7 @@ function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
   }
   endListing(tree, handle);
   seek(tree, place, handle, cookie);
-  return handle.cursor = { listing: new Listing(false), at: 0, beganMs: 0 };
+  return handle.cursor = { listing: new Listing(false), at: 0, isCacheable: false };
 }
 
 function seek(tree: Tree, place: Place, handle: Handle, cookie: U64): void {
@@ -263,7 +261,7 @@ function complete(tree: Tree, place: Place, handle: Handle, cursor: Cursor): voi
   const { listing } = cursor;
   listing.complete = true;
   listing.unnamed = handle.unnamed;
-  if (!listing.whole || place.removed || !listing.isAtRest(cursor.beganMs)) return;
+  if (!listing.whole || place.removed || !cursor.isCacheable) return;
   if (!statFd(handle.fd) || !listing.isCurrent()) return;
   tree.listings.unreserve(listing);
   tree.listings.add(place.inode.path, listing);

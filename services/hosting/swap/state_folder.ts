@@ -1,9 +1,10 @@
 import { join } from "node:path";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import type { WantedServer } from "../../../node/config/mod.ts";
+import { ageMs, GRAIN_MS } from "../../../lib/time/clock_grain.ts";
+import { COARSE_TICK_MS, isCoarse } from "../../../lib/time/racy_times.ts";
+import { FileStamp } from "../../../servers/host/mod.ts";
 
-/** File times come from a clock that lags by up to one tick of the kernel. */
-const TICK_MS = 20;
 /** A folder with more entries counts as changed. */
 const ENTRIES_MAX = 10_000;
 
@@ -25,8 +26,9 @@ export async function hasChanged(folder: string, sinceMs: number): Promise<boole
   const paths = [folder];
   try {
     for (const path of paths) {
-      const { ctime, isDirectory } = await Deno.lstat(path);
-      if (ctime!.getTime() > sinceMs - TICK_MS) return true;
+      const { isDirectory, isSymlink } = await Deno.lstat(path);
+      // A new symlink shows in the time of its directory.
+      if (!isSymlink && mayHaveChanged(path, sinceMs)) return true;
       if (!isDirectory) continue;
       for await (const { name } of Deno.readDir(path)) {
         if (paths.push(join(path, name)) > ENTRIES_MAX) return true;
@@ -36,4 +38,11 @@ export async function hasChanged(folder: string, sinceMs: number): Promise<boole
   } catch {
     return true;
   }
+}
+
+function mayHaveChanged(path: string, sinceMs: number): boolean {
+  const stamp = new FileStamp(path);
+  stamp.isSame();
+  const times = { ...stamp.times, mtimeSec: 0 };
+  return ageMs(times, sinceMs) < (isCoarse(times) ? COARSE_TICK_MS : GRAIN_MS);
 }

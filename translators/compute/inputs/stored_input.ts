@@ -12,7 +12,7 @@ import {
 } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
-import { ageMs, GRAIN_MS, isRacy } from "../../../lib/time/clock_grain.ts";
+import { isCoarse, racyMs, settleMs } from "../../../lib/time/racy_times.ts";
 import { hashOfParts } from "../key.ts";
 import { type Origin, type Peers, stampOf } from "../peers.ts";
 import type { HashCache } from "./hash_cache.ts";
@@ -126,18 +126,15 @@ class StoredInput implements Input {
   /** Waits until a long file that has just changed is no longer racy, so that its hash can be cached. */
   #settled(attr: Attr): Later<this | undefined> {
     const { start, seeks } = this.#options;
-    const waitMs = GRAIN_MS - this.#ageMs(attr);
-    if (!start || attr.size <= SHORT_BYTES && !seeks || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
-      return this.#examine(attr);
-    }
-    return pause(Math.ceil(waitMs) + 1).then(() => this.#look()).then((attr) => this.#examine(attr));
+    // With whole seconds the wait is long, so only a tree waits: it has nothing but the times to go by.
+    const isWorthWaiting = start && (seeks || attr.size > SHORT_BYTES && !isCoarse(attr));
+    const waitMs = isWorthWaiting ? settleMs(attr) : 0;
+    if (waitMs === 0) return this.#examine(attr);
+    return pause(waitMs + 1).then(() => this.#look()).then((attr) => this.#examine(attr));
   }
 
-  /** A time far in the future hides no change, since a write sets the present time. A tree relies on that. */
-  #ageMs(attr: Attr): number {
-    if (!this.#options.seeks || ageMs(attr) > -GRAIN_MS) return ageMs(attr);
-    const changedMs = ageMs({ ...attr, mtimeSec: 0 });
-    return changedMs > -GRAIN_MS ? changedMs : Infinity;
+  #hasRacyTimes(attr: Attr): boolean {
+    return (this.#options.seeks ? settleMs(attr) : racyMs(attr)) > 0;
   }
 
   #examine(attr: Attr): Later<this | undefined> {
@@ -153,7 +150,7 @@ class StoredInput implements Input {
     this.#identity = identityOf(attr);
     const origin = this.origin = peers?.originOf(node, attr);
     if (seeks && attr.size > HASHED_BYTES_MAX) {
-      this.#isRacy = isRacy(this.#ageMs(attr));
+      this.#isRacy = this.#hasRacyTimes(attr);
       this.isStamped = true;
       this.hash = createHash("sha256").update(`lux9 stamp ${this.#identity} ${path}`).digest("hex");
       return this;
@@ -166,7 +163,7 @@ class StoredInput implements Input {
       this.#save();
       return this;
     }
-    this.#isRacy = isRacy(this.#ageMs(attr));
+    this.#isRacy = this.#hasRacyTimes(attr);
     if (!origin?.isAbsent()) return this.#hashContents(start);
     this.isStamped = true;
     this.hash = hashOfParts(["lux9 origin", origin.id]);

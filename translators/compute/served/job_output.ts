@@ -1,6 +1,6 @@
 import { type Call, namesOf, NineError, Qt } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { ageMs, GRAIN_MS } from "../../../lib/time/clock_grain.ts";
+import { settleMs } from "../../../lib/time/racy_times.ts";
 import { formatPipeline } from "../../pipeline/mod.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { textInput } from "../inputs/input.ts";
@@ -71,10 +71,9 @@ export class JobOutput extends Output {
     const path = pathOf(files, node);
     if (outputOf(node)) throw new NineError("EINVAL", `${path} is no stored file there`);
     const isStamped = address.volume === undefined;
-    // Times show every change only after the clock's grain.
-    if (isStamped && ageMs(await files.getattr(node, undefined, request.call)) < GRAIN_MS) {
-      await pause(GRAIN_MS);
-    }
+    // The asker caches the result under the file's times, so these must show every later change.
+    const waitMs = isStamped ? settleMs(await files.getattr(node, undefined, request.call)) : 0;
+    if (waitMs > 0) await pause(waitMs + 1);
     await this.outputs.add(request, node, path, this.question.stages[0].tree && []);
     const { origin, stamp } = request.inputs.list.at(-1)!;
     if ((isStamped ? stamp : origin?.content) !== address.content) {

@@ -6,6 +6,7 @@ import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { hasLocalWriter } from "./local_writers.ts";
+import { settleMs } from "../../../../lib/time/racy_times.ts";
 
 /** NFS, SMB, CIFS and SMB2. */
 export const NETWORK_MAGICS: readonly number[] = [0x6969, 0x517b, 0xff534d42, 0xfe534d42];
@@ -185,14 +186,13 @@ export function lastEntry(): Entry {
 }
 
 /**
- * For how many more milliseconds a write could leave the file's time as it is. The kernel's clock moves in ticks of up to
- * 10 ms, and FAT keeps even seconds.
+ * For how many more milliseconds a write could leave the file's stamp as it is. A write sets the mtime to the present, so the
+ * ctime only tells how fine the file system's times are: a file that has just arrived with an old mtime is not racy.
  */
-export function racyMs({ mtime }: Entry, nowMs = Date.now()): number {
+export function racyMs({ mtime, stamp }: Entry, nowMs = Date.now()): number {
   const { sec, nsec } = parseTime(mtime);
-  const tickMs = nsec === 0 ? 2020 : 20;
-  const ageMs = nowMs - (sec * 1000 + nsec / 1e6);
-  return Math.abs(ageMs) < tickMs ? Math.ceil(tickMs - ageMs) : 0;
+  const ctime = parseTime(stamp.slice(stamp.lastIndexOf(" ") + 1));
+  return settleMs({ mtimeSec: sec, mtimeNsec: nsec, ctimeSec: 0, ctimeNsec: ctime.nsec }, nowMs);
 }
 
 /** For utimensat(2). Valid until the next call. */
