@@ -10,6 +10,7 @@ import type { Launch } from "../node/service/declaration.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";
 import { loadUsers } from "../node/users/mod.ts";
 import { SERVICE_KEYS } from "./declared.ts";
+import type { WaitingListener } from "../lib/io/own_address.ts";
 
 export type NodeOptions = Launch & Pick<TreeOptions, "home" | "onRested" | "restMs">;
 
@@ -18,6 +19,10 @@ export interface RunningNode {
   readonly addresses: readonly string[];
   /** Where it serves HTTP. */
   readonly urls: readonly string[];
+  /** The listeners whose addresses the machine did not have at the start. */
+  readonly waiting: readonly WaitingListener[];
+  /** Why folders and imports could not be mounted at the start. */
+  readonly absentMounts: readonly string[];
   /** The source of `/data`, unless lux9.yaml says so. */
   readonly data: DataPlace | undefined;
   /** How many example files `demo` added. */
@@ -53,6 +58,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     return {
       addresses: addresses(),
       urls: services.get(http).urls(),
+      waiting: [...services.get(listeners).waiting(), ...services.get(http).waiting()],
+      absentMounts: services.get(mounts).absences(),
       data: services.get(mounts).data,
       demoFiles,
       principals: users.principals,

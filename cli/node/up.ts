@@ -155,7 +155,7 @@ async function joinMesh(home: string, invitation: string, name: string | undefin
 /** Suggests the next commands to try. */
 function welcome(
   home: string,
-  { addresses, urls, data }: RunningNode,
+  { addresses, urls, waiting, absentMounts, data }: RunningNode,
   mounted: string | undefined,
   log?: string,
 ): string {
@@ -166,6 +166,8 @@ function welcome(
   return [
     `lux9 ${VERSION} serves your tree`,
     ...[...addresses, ...urls].map((address) => `  ${address}`),
+    ...waiting.map(({ address, reason }) => `  not yet on ${address}: ${reason}`),
+    ...absentMounts,
     "",
     ...(urls.length > 0 ? [`Open it in a browser: lux9 open${own}`, ""] : []),
     ...(mounted === undefined ? howToMount(home, own, log !== undefined) : [`It is mounted on ${mounted}`]),
@@ -176,7 +178,7 @@ function welcome(
     `  lux9 tail${own} /log/events`,
     "",
     `${whereFilesAre(data)}Stop with ${log ? `lux9 down${own}. Its log is ${log}` : "^C."}`,
-    ...(tcp.length > 0
+    ...(tcp.length + waiting.length > 0
       ? []
       : ["For other machines and guests, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
   ].join("\n");

@@ -18,6 +18,7 @@ import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
+import { AbsentSources, standIn } from "./absent_sources.ts";
 
 /** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
 export type DataPlace = { readonly volume: string } | { readonly folder: string };
@@ -79,8 +80,16 @@ export class MountPlan {
   #serverPlaces: string | undefined;
   /** Why binds of paths inside servers are not mounted. They fail no change, and are tried again when a server starts. */
   waiting: readonly string[] = [];
+  readonly #absent: AbsentSources;
 
-  constructor(node: Surroundings, stored: VolumeMounts, filesOf: ServerMounts["running"]) {
+  /** `earlier` has the mounts that were in force when the node last ran. */
+  constructor(
+    node: Surroundings,
+    stored: VolumeMounts,
+    filesOf: ServerMounts["running"],
+    earlier: readonly MountConfig[],
+  ) {
+    this.#absent = new AbsentSources(earlier);
     this.#servers = new ServerMounts(node.owned, node.call, filesOf, node.declared.partServers);
     this.#node = node;
     this.#stored = stored;
@@ -94,7 +103,28 @@ export class MountPlan {
     return existsSync(folder) ? { folder } : { volume: DATA };
   }
 
+  /** Why folders and imports are not mounted yet. */
+  get absences(): string[] {
+    return this.#absent.all.map(({ reason }) => reason);
+  }
+
+  /** Tries the absent sources, and returns whether one is back. The next `apply` mounts it. */
+  async probeAbsent(): Promise<boolean> {
+    const { call, servers } = this.#node;
+    await Promise.allSettled(this.#absent.all.map(async (absence) => {
+      const { mount } = absence.entry;
+      if (!("host" in mount || "import" in mount)) return;
+      // Another thread looks first, since a network file system may hang.
+      if ("host" in mount) await Deno.stat(resolve(this.#node.home, withUserFolder(mount.host)));
+      const { server } = await this.#open(mount);
+      await Promise.try(() => server.attach("", call)).finally(() => servers.close(server));
+      absence.isBack = true;
+    }));
+    return this.#absent.all.some(({ isBack }) => isBack);
+  }
+
   isCurrent(config: Config, isEdit = false): boolean {
+    if (this.#absent.all.some(({ isBack }) => isBack)) return false;
     if (JSON.stringify([...subscribedPlaces(config)]) !== JSON.stringify([...this.#subscribed])) return false;
     if (this.#servers.places(config) !== this.#serverPlaces) return false;
     const changes = entryChanges(this.#running, entriesOf(config.mounts));
@@ -105,7 +135,8 @@ export class MountPlan {
   async verify(next: Config, isEdit = false): Promise<Change[]> {
     if (this.isCurrent(next, isEdit)) return [];
     const changes = entryChanges(this.#running, entriesOf(next.mounts));
-    for (const { id, text } of this.#unmounted()) {
+    const returned = this.#absent.all.filter(({ isBack }) => isBack).map(({ entry }) => entry);
+    for (const { id, text } of [...this.#unmounted(), ...returned]) {
       if (!changes.has(id)) changes.set(id, { key: "mounts", action: "add", text: `mount ${text} again` });
     }
     const { draft, failures } = await this.#draft(next, true);
@@ -171,6 +202,9 @@ export class MountPlan {
     this.#planned.clear();
     [this.#planned, this.#running] = [draft, mounted];
     for (const id of this.#bound.keys()) if (!mounted.some((one) => one.id === id)) this.#bound.delete(id);
+    for (const { entry } of this.#absent.all) {
+      if (!mounted.some(({ id }) => id === entry.id)) this.#absent.forget(entry);
+    }
     const isTaken = (name: string) =>
       name === "srv"
         ? !draft.uses(this.#servers.srv)
@@ -229,7 +263,8 @@ export class MountPlan {
           await this.#servers.mountSrv(draft, config);
         }
         const server = isolated.get(entry.mount);
-        await (server ? this.#mountIsolated(draft, server, entry.mount) : mount(entry.id, entry.mount));
+        if (server) await this.#mountIsolated(draft, server, entry.mount);
+        else await this.#mountOrStandIn(draft, entry, isTrial);
         mounted.push(entry);
       } catch (thrown) {
         if (isTrial && isComputed(entry.mount)) continue;
@@ -240,6 +275,24 @@ export class MountPlan {
     }
     for (const name of isTrial ? [] : volumes.served()) await stored.showPast(name, draft);
     return { draft, mounted, failures, waiting };
+  }
+
+  async #mountOrStandIn(draft: Namespace, entry: Entry, isTrial: boolean): Promise<void> {
+    const { at, order, create } = entry.mount;
+    let reason = this.#absent.reasonFor(entry);
+    if (reason === undefined) {
+      try {
+        await this.#mount(draft, entry.id, entry.mount, isTrial);
+        if (!isTrial) this.#absent.forget(entry);
+        return;
+      } catch (thrown) {
+        reason = `${at} will be mounted when its source is back: ${reasonOf(thrown)}`;
+        if (!this.#absent.accepts(entry, thrown, reason)) throw thrown;
+      }
+    }
+    const { owned, call } = this.#node;
+    const isExportable = "host" in entry.mount;
+    await draft.mount(standIn(reason, owned), at, call, { order, create, label: "absent", isExportable });
   }
 
   #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {

@@ -13,6 +13,12 @@ export function listChanges(
   ];
 }
 
+/** Adds a remark to the change that has this text, for the user who reads the plan. */
+export function addRemark(changes: Change[], text: string, remark: string): void {
+  const at = changes.findIndex((change) => change.text === text);
+  if (at !== -1) changes[at] = { ...changes[at], text: `${text} (${remark})` };
+}
+
 /** The change of a key that is one value, if any. */
 export function valueChanges(key: string, running: unknown, next: unknown, more?: Partial<Change>): Change[] {
   const [was, is] = [running, next].map((value) => JSON.stringify(value) ?? "the default");

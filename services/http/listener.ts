@@ -6,6 +6,12 @@ import { pause, within } from "../../lib/async/pause.ts";
 import { isLoopback } from "../../lib/io/reachable.ts";
 import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
+import {
+  hasAddress,
+  missingAddressText,
+  openWhenPresent,
+  type WaitingListener,
+} from "../../lib/io/own_address.ts";
 
 type Certificate = Awaited<ReturnType<CertificateSource>>;
 type OnTrouble = (reason: string | undefined) => void;
@@ -24,29 +30,51 @@ export class Listener implements Site {
   #certificate: Certificate | undefined;
   #socket: Deno.Listener | undefined;
   readonly #underWay = new Set<Promise<unknown>>();
-  readonly #connections: Connections;
-  #isClosed = false;
+  #connections: Connections | undefined;
+  readonly #closing = new AbortController();
+  /** Why the socket is not open. */
+  #waitingReason: string | undefined;
   #isLocalhost = false;
   #trouble: string | undefined;
 
-  private constructor(readonly wanted: HttpListen, readonly gate: Gate, certificate?: Certificate) {
+  private constructor(
+    readonly wanted: HttpListen,
+    readonly gate: Gate,
+    readonly onChange: () => void,
+    certificate?: Certificate,
+  ) {
     this.isSecure = wanted.tls.by !== "nobody";
     this.port = wanted.port;
     this.#certificate = certificate;
-    const addr = this.#listen();
-    this.port = addr.port;
-    this.#connections = new Connections(addr);
+    this.names = [...wanted.names, ...certificate?.names ?? []];
   }
 
   /**
-   * Throws if the address or the certificate cannot be had, unless an authority is to issue it: then the listener turns clients away
+   * Throws if the port or the certificate cannot be had, unless an authority is to issue it: then the listener turns clients away
    * until it has one. `onTrouble` hears why a certificate is missing or not renewed, and undefined when that is over.
+   *
+   * If the machine lacks the address, the listener waits for it. `onChange` is called when `waiting` or the port has changed.
    */
-  static async open(wanted: HttpListen, gate: Gate, onTrouble: OnTrouble): Promise<Listener> {
-    if (wanted.tls.by === "nobody" || wanted.tls.by === "proxy") return new Listener(wanted, gate);
+  static async open(
+    wanted: HttpListen,
+    gate: Gate,
+    onTrouble: OnTrouble,
+    onChange: () => void,
+  ): Promise<Listener> {
+    if (wanted.tls.by === "nobody" || wanted.tls.by === "proxy") {
+      const listener = new Listener(wanted, gate, onChange);
+      await listener.#listenOrWait();
+      return listener;
+    }
     const { certificateSource } = await import(import.meta.resolve("./certificates/mod.ts"));
     const source: CertificateSource = certificateSource(wanted, gate.node.folder);
-    const listener = new Listener(wanted, gate, wanted.tls.by === "acme" ? undefined : await source());
+    const listener = new Listener(
+      wanted,
+      gate,
+      onChange,
+      wanted.tls.by === "acme" ? undefined : await source(),
+    );
+    await listener.#listenOrWait();
     if (wanted.tls.by === "acme") {
       onTrouble(`The certificate for ${wanted.names.join(", ")} is being ordered`);
     }
@@ -61,7 +89,13 @@ export class Listener implements Site {
     if (this.isSecure || this.wanted.hostname !== "127.0.0.1") return [];
     try {
       this.#isLocalhost = true;
-      return [new Listener({ ...this.wanted, hostname: "::1", port: this.port }, this.gate)];
+      const twin = new Listener(
+        { ...this.wanted, hostname: "::1", port: this.port },
+        this.gate,
+        this.onChange,
+      );
+      twin.#listen();
+      return [twin];
     } catch (thrown) {
       // Any other failure means that the machine has no IPv6.
       this.#isLocalhost = errnoOf(thrown) !== Errno.EBUSY;
@@ -93,18 +127,43 @@ export class Listener implements Site {
   }
 
   assign(peer: Deno.NetAddr, tokenId: string): void {
-    this.#connections.assign(peer, tokenId);
+    this.#connections?.assign(peer, tokenId);
   }
 
   /** Resolves when all requests are answered. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#connections.close();
+    this.#closing.abort();
+    this.#connections?.close();
     this.#socket?.close();
     await Promise.all(this.#underWay);
   }
 
-  #listen(): Deno.NetAddr {
+  get waiting(): WaitingListener | undefined {
+    return this.#waitingReason === undefined ? undefined : { address: this.url, reason: this.#waitingReason };
+  }
+
+  get #isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  async #listenOrWait(): Promise<void> {
+    const { hostname } = this.wanted;
+    const isPresent = await hasAddress(hostname);
+    if (this.#isClosed) return;
+    if (isPresent) return this.#listen();
+    const report = (reason: string | undefined) => {
+      this.#waitingReason = reason;
+      this.onChange();
+    };
+    const open = () => {
+      this.#listen();
+      report(undefined);
+    };
+    report(missingAddressText(hostname));
+    void openWhenPresent(hostname, this.#closing.signal, open, (thrown) => report(reasonOf(thrown)));
+  }
+
+  #listen(): void {
     const { port, wanted: { hostname } } = this;
     const { names = [], cert, key } = this.#certificate ?? {};
     this.names = [...this.wanted.names, ...names];
@@ -120,8 +179,9 @@ export class Listener implements Site {
     }
     const address = this.#socket.addr as Deno.NetAddr;
     tuneListener(address);
+    this.port = address.port;
+    this.#connections ??= new Connections(address);
     this.#accept(this.#socket);
-    return address;
   }
 
   async #accept(socket: Deno.Listener): Promise<void> {
@@ -136,7 +196,7 @@ export class Listener implements Site {
         }
         const peer = conn.remoteAddr as Deno.NetAddr;
         serveConnection(conn, (request) => this.gate.answer(request, this, peer), this.#underWay);
-        this.#connections.accepted();
+        this.#connections?.accepted();
       } catch {
         // The process is out of descriptors, or the socket was closed.
         await pause(RETRY_MS);
@@ -148,11 +208,11 @@ export class Listener implements Site {
   async #reopen(): Promise<void> {
     this.#socket?.close();
     this.#socket = undefined;
-    for (let tries = 1; !this.#socket; tries++) {
+    for (let tries = 1; !this.#socket && !this.waiting; tries++) {
       await pause(backOffMs({ firstMs: RETRY_MS, lastMs: PATIENCE_MS }, tries));
       if (this.#isClosed) return;
       try {
-        this.#listen();
+        await this.#listenOrWait();
       } catch (thrown) {
         logFault(thrown);
       }

@@ -1,5 +1,6 @@
 import type { HttpListen } from "../../node/config/mod.ts";
 import type { UsersConfig } from "../../node/users/mod.ts";
+import type { WaitingListener } from "../../lib/io/own_address.ts";
 
 /** The first message to the Worker. The second and last one is "stop". */
 export interface Start {
@@ -11,13 +12,18 @@ export interface Start {
   readonly users: UsersConfig;
 }
 
+export interface Listening {
+  /** One for each listener. */
+  readonly urls: readonly string[];
+  readonly ports: readonly number[];
+  /** Of the listeners that serve other machines. */
+  readonly outerUrls: readonly string[];
+  readonly waiting: readonly WaitingListener[];
+}
+
 export type Report =
-  | {
-    readonly kind: "listening";
-    readonly outerUrls: readonly string[];
-    readonly urls: readonly string[];
-    readonly ports: readonly number[];
-  }
+  /** Sent when all listeners are open or wait for their addresses, and again when that changes. */
+  | { readonly kind: "listening" } & Listening
   | { readonly kind: "failed"; readonly errno: number; readonly message: string }
   /** Why listeners lack a certificate or cannot renew it; sent when that changes. */
   | { readonly kind: "troubles"; readonly troubles: readonly string[] }

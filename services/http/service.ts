@@ -2,10 +2,11 @@ import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "..
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "./mod.ts";
-import { listChanges } from "../../node/service/changes.ts";
+import { addRemark, listChanges, without } from "../../node/service/changes.ts";
 import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { users } from "../users/service.ts";
+import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_address.ts";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of
@@ -29,7 +30,7 @@ export const http = declareService({
       const known = needs.users.running();
       if (changes(config).length === 0 && served.users === known) return;
       // A listener that stays keeps the port that it got for port 0.
-      const ports = served.texts.map((text, i) => ({ text, port: running!.ports[i] }));
+      const ports = served.texts.map((text, i) => ({ text, port: running!.listening().ports[i] }));
       const listens = wanted(config).map((text) => {
         const at = ports.findIndex((one) => one.text === text);
         return { ...parseHttpListen(text), ...at !== -1 && { port: ports.splice(at, 1)[0].port } };
@@ -46,24 +47,36 @@ export const http = declareService({
     }
 
     await apply(config);
+    const waiting = () => running?.listening().waiting ?? [];
+    const urls = () => without(running?.listening().urls ?? [], waiting().map(({ address }) => address));
     return {
-      urls: () => running?.urls ?? [],
+      urls,
+      waiting,
       files: {
-        "http.outer": { isListed: false, text: () => `${JSON.stringify(running?.outerUrls ?? [])}\n` },
+        "http.outer": {
+          isListed: false,
+          text: () => `${JSON.stringify(running?.listening().outerUrls ?? [])}\n`,
+        },
       },
       status: () => ({
-        ...running && { http: running.urls },
+        ...running && { http: urls() },
+        ...waiting().length > 0 && { httpWaiting: waitingText(waiting()) },
         ...running?.troubles().length && { httpTrouble: running.troubles().join("; ") },
       }),
-      verify(next) {
+      async verify(next) {
+        const planned = changes(next);
         for (const [i, text] of wanted(next).entries()) {
+          if (served.texts.includes(text)) continue;
           try {
-            if (!served.texts.includes(text)) probe(parseHttpListen(text), running?.ports ?? []);
+            const listen = parseHttpListen(text);
+            probeCertificate(listen);
+            if (await hasAddress(listen.hostname)) probePort(listen, running?.listening().ports ?? []);
+            else addRemark(planned, `serve ${text}`, missingAddressText(listen.hostname));
           } catch (thrown) {
             throw refusal(next, ["http", i], thrown, text);
           }
         }
-        return changes(next);
+        return planned;
       },
       apply,
       stop: () => running?.stop(),
@@ -71,9 +84,13 @@ export const http = declareService({
   },
 });
 
-/** Throws the common reasons why a listener would not open, before the running Worker is stopped for it. */
-function probe({ hostname, port, tls }: HttpListen, ownPorts: readonly number[]): void {
-  if (tls.by === "files") { for (const file of [tls.cert, tls.key]) Deno.openSync(file).close(); }
+/** The two probes throw the common reasons why a listener would not open, before the running Worker is stopped for it. */
+function probeCertificate({ tls }: HttpListen): void {
+  if (tls.by !== "files") return;
+  for (const file of [tls.cert, tls.key]) Deno.openSync(file).close();
+}
+
+function probePort({ hostname, port }: HttpListen, ownPorts: readonly number[]): void {
   try {
     if (!ownPorts.includes(port)) Deno.listen({ hostname, port }).close();
   } catch (thrown) {

@@ -59,13 +59,24 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     visitors,
   );
   reportRests(gate);
+  let hasStarted = false;
+  function reportListeners(): void {
+    if (!hasStarted) return;
+    port.postMessage({
+      kind: "listening",
+      urls: listeners.map(({ url }) => url),
+      outerUrls: outerUrls(),
+      ports: listeners.map(({ port }) => port),
+      waiting: listeners.flatMap(({ waiting }) => waiting ?? []),
+    });
+  }
   const troubles: (string | undefined)[] = [];
   for (const [i, wanted] of listens.entries()) {
     const listener = await Listener.open(wanted, gate, (reason) => {
       if (troubles[i] === reason) return;
       troubles[i] = reason;
       port.postMessage({ kind: "troubles", troubles: troubles.filter((each) => each !== undefined) });
-    });
+    }, reportListeners);
     listeners.push(listener);
   }
   const all = listeners.flatMap((listener) => [listener, ...listener.claimLocalhost()]);
@@ -75,12 +86,8 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     visitors.close();
     port.postMessage({ kind: "stopped" });
   };
-  port.postMessage({
-    kind: "listening",
-    urls: listeners.map(({ url }) => url),
-    outerUrls: outerUrls(),
-    ports: listeners.map(({ port }) => port),
-  });
+  hasStarted = true;
+  reportListeners();
 }
 
 function reportRests(gate: Gate): void {

@@ -4,9 +4,25 @@ import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } fr
 import { fillDemo } from "./demo.ts";
 import { prepareSocketFolder, socketOf } from "../../node/home/mod.ts";
 import { delegatedUser } from "../../node/users/mod.ts";
-import { listChanges, runAll, without } from "../../node/service/changes.ts";
+import { addRemark, listChanges, runAll, without } from "../../node/service/changes.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
+import {
+  hasAddress,
+  missingAddressText,
+  openWhenPresent,
+  type WaitingListener,
+  waitingText,
+} from "../../lib/io/own_address.ts";
+import { reasonOf } from "../../os/mod.ts";
+
+interface Entry {
+  readonly listen: Listen;
+  /** The address that it got, which differs for port 0. Undefined while it waits. */
+  address?: Address;
+  /** Set while the machine lacks its address. */
+  waiting?: { reason: string; readonly retries: AbortController };
+}
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */
 export const listeners = declareService({
@@ -28,14 +44,17 @@ export const listeners = declareService({
       demoFiles = await fillDemo(session.server, call);
     }
     const service = new Service(engine);
-    /** Each with the address that it got, which differs for port 0. */
-    let open: { readonly listen: Listen; readonly address: Address }[] = [];
+    let entries: Entry[] = [];
     const own = launch ? [ownSocket(home, launch.onlySocket)] : [];
     const wanted = ({ listen }: Config): Listen[] =>
       launch && launch.onlySocket === undefined
         ? [...own, ...[...listen, ...launch.listen].map(parseListen)]
         : own;
-    const running = () => open.map(({ listen }) => formatListen(listen));
+    const running = () => entries.map(({ listen }) => formatListen(listen));
+    const waiting = (): WaitingListener[] =>
+      entries.flatMap(({ listen, waiting }) =>
+        waiting ? [{ address: formatAddress(listen.address), reason: waiting.reason }] : []
+      );
 
     function start({ address, users: believes, strict }: Listen): Address {
       return service.listen(address, {
@@ -45,23 +64,44 @@ export const listeners = declareService({
       });
     }
 
+    async function startOrWait(listen: Listen): Promise<Entry> {
+      const host = await missingHost(listen);
+      if (host === undefined) return { listen, address: start(listen) };
+      const waiting = { reason: missingAddressText(host), retries: new AbortController() };
+      const entry: Entry = { listen, waiting };
+      const open = () => {
+        entry.address = start(listen);
+        entry.waiting = undefined;
+      };
+      void openWhenPresent(host, waiting.retries.signal, open, (thrown) => waiting.reason = reasonOf(thrown));
+      return entry;
+    }
+
+    function stop(hasSuccessor: boolean): Promise<void> {
+      for (const { waiting } of entries) waiting?.retries.abort();
+      return service.stop({ hasSuccessor });
+    }
+
     async function apply(config: Config): Promise<void> {
       const listens = wanted(config);
-      const leaving = open;
+      const leaving = entries;
       const kept = listens.map((listen) => {
         const at = leaving.findIndex((one) => formatListen(one.listen) === formatListen(listen));
         return at === -1 ? undefined : leaving.splice(at, 1)[0];
       });
       // Closed first: the same address may come back with other options.
-      for (const { address } of leaving) await service.unlisten(address);
-      open = [];
+      for (const { address, waiting } of leaving) {
+        waiting?.retries.abort();
+        if (address) await service.unlisten(address);
+      }
+      entries = [];
       await runAll(
-        listens.map((listen, i) => () => open.push(kept[i] ?? { listen, address: start(listen) })),
+        listens.map((listen, i) => async () => entries.push(kept[i] ?? await startOrWait(listen))),
       );
     }
 
     await apply(config).catch(async (thrown) => {
-      await service.stop();
+      await stop(false);
       throw thrown;
     });
     let hasSuccessor = false;
@@ -70,10 +110,12 @@ export const listeners = declareService({
       /** Another version takes over after the stop that follows. */
       expectSuccessor: () => void (hasSuccessor = true),
       demoFiles,
-      addresses: () => open.map(({ address }) => formatAddress(address)),
+      addresses: () => entries.flatMap(({ address }) => address ? [formatAddress(address)] : []),
+      waiting,
       serve: (duplex, who) => service.serve(duplex, who),
       status: () => ({
-        listen: running(),
+        listen: entries.filter(({ address }) => address).map(({ listen }) => formatListen(listen)),
+        ...waiting().length > 0 && { listenWaiting: waitingText(waiting()) },
         connections: service.connections.size,
         fids: engine.fids,
         bytesInFlight: engine.budget.used,
@@ -91,6 +133,11 @@ export const listeners = declareService({
         try {
           for (const text of without(listens.map(formatListen), running())) {
             const listen = parseListen(text);
+            const host = await missingHost(listen);
+            if (host !== undefined) {
+              addRemark(changes, `listen on ${text}`, missingAddressText(host));
+              continue;
+            }
             try {
               if (!leaving.includes(endpointOf(listen))) probes.push(start({ ...listen, users: "none" }));
             } catch (thrown) {
@@ -107,7 +154,7 @@ export const listeners = declareService({
         return changes;
       },
       apply,
-      stop: () => service.stop({ hasSuccessor }),
+      stop: () => stop(hasSuccessor),
     };
   },
 });
@@ -120,6 +167,11 @@ async function bulkStreams(engine: Engine): Promise<BulkStreams> {
     sessionFor: ({ user, session }) => directSession(engine, user, session),
     onError: (thrown) => engine.reportQuiet(thrown),
   });
+}
+
+/** The listener's host, if this machine does not have its address now. */
+async function missingHost({ address }: Listen): Promise<string | undefined> {
+  return address.net === "tcp" && !await hasAddress(address.host) ? address.host : undefined;
 }
 
 /** Two listeners with the same result may exclude each other. */

@@ -65,7 +65,10 @@ export const mesh = declareService({
       },
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
       status() {
-        if (!nodeMesh.value?.running?.kept.self?.removed) return {};
+        const running = nodeMesh.value?.running;
+        if (!running?.kept.self?.removed) {
+          return running?.listenTrouble ? { meshWaiting: running.listenTrouble } : {};
+        }
         return {
           meshTrouble: "this node is removed from the mesh: lux9 join with a new invitation brings it back",
         };

@@ -1,4 +1,4 @@
-import { KEYS, refusal } from "../../node/config/mod.ts";
+import { type Configuration, KEYS, type MountConfig, refusal } from "../../node/config/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { isBelow, MountPlan } from "../../node/mounts/mod.ts";
@@ -8,8 +8,10 @@ import { declareService, type TopPath } from "../../node/service/declaration.ts"
 import { sync } from "../sync/service.ts";
 import { translators } from "../translators/service.ts";
 import { volumes } from "../volumes/service.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };
+const RETRY_MS = 3000;
 
 /** `/data`, `/vol`, `/snap`, and what `lux9.yaml` lists under `mounts`. */
 export const mounts = declareService({
@@ -19,14 +21,18 @@ export const mounts = declareService({
   paths: { data: FILES, vol: FILES, snap: FILES },
   keys: { mounts: KEYS.mounts },
   async start(node, { volumes, servers }) {
-    const plan = new MountPlan(node, volumes, servers.filesOf);
+    const plan = new MountPlan(node, volumes, servers.filesOf, earlierMounts(node.configuration));
     servers.ready.subscribe(() => {
       if (plan.waiting.length === 0) return;
       node.configuration.edit("a server has started", () => undefined, { remounts: true }).catch(() => {});
     });
     await plan.apply(node.config);
+    const stopping = new AbortController();
+    void mountWhenBack(plan, node.configuration, stopping.signal);
     return {
       data: plan.dataPlace(node.config),
+      absences: () => plan.absences,
+      stop: () => stopping.abort(),
       status() {
         const { taken, declared } = node.paths;
         const hidden = taken.filter((name) => declared.get(name)!.kind !== "stored").map((name) =>
@@ -34,6 +40,7 @@ export const mounts = declareService({
         );
         return {
           ...plan.waiting.length > 0 && { mountTrouble: plan.waiting.join("; ") },
+          ...plan.absences.length > 0 && { mountWaiting: plan.absences.join("; ") },
           ...hidden.length > 0 && { hiddenByMounts: hidden },
         };
       },
@@ -54,3 +61,32 @@ export const mounts = declareService({
     };
   },
 });
+
+/** The mounts that were in force when the node last ran. */
+function earlierMounts(configuration: Configuration): readonly MountConfig[] {
+  const { generations } = configuration;
+  try {
+    const text = generations.contentsOf(generations.index.current);
+    return text?.length ? configuration.parse(text).mounts : [];
+  } catch {
+    // That generation is damaged, or belongs to a later version. All entries count as new then.
+    return [];
+  }
+}
+
+/** Mounts the folders and imports that were absent at the start. Ends when none is left. */
+async function mountWhenBack(
+  plan: MountPlan,
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<void> {
+  while (plan.absences.length > 0 && !signal.aborted) {
+    await pause(RETRY_MS, signal);
+    if (signal.aborted || !await plan.probeAbsent() || signal.aborted) continue;
+    try {
+      await configuration.edit("the source of a mount is back", () => undefined, { remounts: true });
+    } catch {
+      // The mount stays in `status`, and the next round tries again.
+    }
+  }
+}

@@ -36,6 +36,7 @@ export class NodeOverview {
         health: await read("/health.json"),
         mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
         vaults: await host.vaults(),
+        status: await read("/status.json"),
         advice: await read("/advice.json"),
         links: new ShareLinks(httpFolder(host.home)).list(),
         succeeded: this.#succeeded,

@@ -72,6 +72,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("share-link", "revoke", id),
       }
     )),
+    ...waitingLines(facts),
     ...findingLines(facts, backups),
     ...facts.failures,
     ...facts.isOutdated ? [OUTDATED] : [],
@@ -81,6 +82,18 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     ? "Nothing is synced or backed up yet"
     : verdictOf(level, lines, facts);
   return { level, verdict, lines };
+}
+
+/** A laptop is often away from its network, and no data is at risk then. So these lines do not fail `status --check`. */
+function waitingLines({ status }: Facts): Line[] {
+  const texts = {
+    "9P listener": status?.listenWaiting && `not yet on ${status.listenWaiting}`,
+    "HTTP listener": status?.httpWaiting && `not yet on ${status.httpWaiting}`,
+    "mounts": status?.mountWaiting,
+  };
+  return Object.entries(texts).flatMap(([name, text]) =>
+    text ? [{ kind: "check", name, level: "ok", text }] : []
+  );
 }
 
 function verdictOf(level: Level, lines: readonly Line[], { vaults = [] }: Facts): string {

@@ -1,0 +1,78 @@
+import { type FileServer, NineError, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
+import { namesOf } from "../../namespace/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
+import type { MountConfig } from "../config/mod.ts";
+import { entriesOf, type Entry } from "./entries.ts";
+
+interface Absence {
+  readonly entry: Entry;
+  readonly reason: string;
+  /** Its source has answered again, and it is to be mounted. */
+  isBack: boolean;
+}
+
+/**
+ * The mounts whose folder or server was missing when the node started, such as an unplugged disk, or a NAS while the laptop is
+ * away from home. They must not keep the rest of the node from running. Only an entry that was in force when the node last ran
+ * may be absent: a new entry that fails is more likely a mistake, and is refused.
+ */
+export class AbsentSources {
+  /** The ids of the earlier entries that have not been mounted since the start. */
+  readonly #mayBeAbsent: Set<string>;
+  readonly #absent = new Map<string, Absence>();
+
+  constructor(earlier: readonly MountConfig[]) {
+    // A stand-in at / would hide the whole tree.
+    const entries = entriesOf(earlier).filter(({ mount }) => namesOf(mount.at).length > 0);
+    this.#mayBeAbsent = new Set(entries.map(({ id }) => id));
+  }
+
+  get all(): Absence[] {
+    return [...this.#absent.values()];
+  }
+
+  /** Why an entry is not worth trying now. A dial may take long, and would hold up every change of the configuration. */
+  reasonFor({ id }: Entry): string | undefined {
+    const absence = this.#absent.get(id);
+    return absence?.isBack ? undefined : absence?.reason;
+  }
+
+  /** Whether the entry may wait after this failure. A bind waits for the mount that it leads into. */
+  accepts(entry: Entry, thrown: unknown, reason: string): boolean {
+    if (!this.#mayBeAbsent.has(entry.id)) return false;
+    if ("bind" in entry.mount) return this.#absent.size > 0 && errnoOf(thrown) === Errno.ENOTCONN;
+    if (!("host" in entry.mount || "import" in entry.mount)) return false;
+    this.#absent.set(entry.id, { entry, reason, isBack: false });
+    return true;
+  }
+
+  /** Call when an entry is mounted, or has left the configuration. */
+  forget({ id }: Entry): void {
+    this.#mayBeAbsent.delete(id);
+    this.#absent.delete(id);
+  }
+}
+
+/**
+ * A directory that takes the place of an absent source and refuses everything. Without it, programs would take the path for empty,
+ * or would write into the directory that the mount covers.
+ */
+export function standIn(reason: string, { uid, gid }: { uid: string; gid: string }): FileServer<object> {
+  const root = {};
+  const qid = (): Qid => ({ type: Qt.DIR, version: 0, path: 1 });
+  const refuse = (): never => {
+    throw new NineError("ENOTCONN", reason);
+  };
+  return {
+    attach: () => root,
+    qid,
+    name: () => "/",
+    parent: () => root,
+    getattr: () => plainAttr(qid(), S.IFDIR | 0o755, uid, gid),
+    walk: refuse,
+    open: refuse,
+    list: refuse,
+    create: refuse,
+    make: refuse,
+  };
+}
