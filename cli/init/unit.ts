@@ -131,13 +131,15 @@ export function packageUnitText(launcher: string): string {
     `${launcher} up --home ${PACKAGE_HOME}`,
     "User=lux9\nWorkingDirectory=~\n",
     "multi-user.target",
+    // A user's unit cannot name the system's units, and need not: user@.service stops before the network as a whole.
+    "# The node stops before the network does, so that it can send its last changes.\nAfter=network.target nss-lookup.target\n",
   );
 }
 
-function serviceText(start: string, settings: string, target: string): string {
+function serviceText(start: string, settings: string, target: string, order = ""): string {
   return `[Unit]
 Description=Lux9 node
-
+${order}
 [Service]
 ExecStart=${start}
 Restart=on-failure

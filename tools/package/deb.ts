@@ -9,7 +9,7 @@ import { exitsText } from "../../cli/exit.ts";
 import { PACKAGE_FOLDER, PACKAGE_UNIT, packageUnitText } from "../../cli/init/unit.ts";
 import { type Architecture, ARCHITECTURES } from "../../cli/machine/architectures.ts";
 import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
-import { runTool } from "../../cli/machine/tools.ts";
+import { filesBelow, runTool } from "../../cli/machine/tools.ts";
 import { VERSION } from "../../cli/version.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 
@@ -17,6 +17,11 @@ const PROGRAM = "/usr/lib/lux9";
 const SUMMARY = "node that serves one tree of files over 9P";
 /** For dpkg, a tilde sorts before the release. */
 const DEBIAN_VERSION = VERSION.replaceAll("-", "~");
+const MAINTAINER = "The Lux9 project";
+/** Debian Policy asks for gzip -9. */
+const BEST = { level: 9 };
+/** Modules, and the commands of npm packages, which would need Node.js. */
+const NEVER_EXECUTED = /\.wasm$|^\.lux9\/deno-dir\/npm\/(?!.*\/@esbuild\/)/;
 
 const [folder = ".", ...named] = Deno.args;
 for (const arch of named.length > 0 ? named : Object.keys(ARCHITECTURES)) {
@@ -36,6 +41,9 @@ async function build(arch: Architecture, stage: string): Promise<string> {
     writeFileSync(join(stage, path), contents, { mode });
   };
   await copyOwnLux9(join(stage, PROGRAM), arch, join(PROGRAM_ROOT, ".lux9", arch));
+  for (const path of filesBelow(join(stage, PROGRAM))) {
+    if (NEVER_EXECUTED.test(path)) Deno.chmodSync(join(stage, PROGRAM, path), 0o644);
+  }
   Deno.mkdirSync(join(stage, "usr/bin"));
   Deno.symlinkSync("../lib/lux9/lux9", join(stage, "usr/bin/lux9"));
   add(PACKAGE_UNIT, packageUnitText(`${PROGRAM}/lux9`));
@@ -44,7 +52,13 @@ async function build(arch: Architecture, stage: string): Promise<string> {
   add("usr/share/bash-completion/completions/lux9", `${SCRIPTS.bash}\n`);
   add("usr/share/zsh/vendor-completions/_lux9", `${SCRIPTS.zsh}\n`);
   add("usr/share/fish/vendor_completions.d/lux9.fish", `${SCRIPTS.fish}\n`);
-  add("usr/share/man/man1/lux9.1.gz", gzipSync(manualPage()));
+  add("usr/share/man/man1/lux9.1.gz", gzipSync(manualPage(), BEST));
+  add("usr/share/doc/lux9/changelog.gz", gzipSync(changelog(), BEST));
+  add("usr/share/doc/lux9/NEWS.gz", gzipSync(Deno.readFileSync(join(PROGRAM_ROOT, "CHANGELOG.md")), BEST));
+  add(
+    "usr/share/lintian/overrides/lux9",
+    Deno.readFileSync(new URL("debian/lintian-overrides", import.meta.url)),
+  );
   for (const script of ["postinst", "prerm", "postrm"]) {
     add(`DEBIAN/${script}`, Deno.readFileSync(new URL(`debian/${script}`, import.meta.url)), 0o755);
   }
@@ -53,9 +67,9 @@ async function build(arch: Architecture, stage: string): Promise<string> {
     `Package: lux9
 Version: ${DEBIAN_VERSION}
 Architecture: ${debian}
-Maintainer: The Lux9 project
+Maintainer: ${MAINTAINER}
 Installed-Size: ${parseInt(execFileSync("du", ["-sk", stage], { encoding: "utf8" }))}
-Depends: libc6 (>= 2.27), libgcc-s1, init-system-helpers, systemd | systemd-sysusers, systemd | systemd-tmpfiles
+Depends: libc6 (>= 2.27), libgcc-s1 | libgcc1, systemd | systemd-sysusers, systemd | systemd-tmpfiles
 Recommends: fuse3
 Section: net
 Priority: optional
@@ -66,8 +80,20 @@ Description: ${SUMMARY}
   execFileSync("chmod", ["-R", "u+w,go-w,a+rX", stage]);
   const path = resolve(Deno.env.get("INIT_CWD") ?? ".", folder, `lux9_${DEBIAN_VERSION}_${debian}.deb`);
   Deno.mkdirSync(dirname(path), { recursive: true });
-  await runTool("dpkg-deb", ["--root-owner-group", "-Zzstd", "-z3", "--build", stage, path]);
+  // Debian's dpkg reads zstd only since Debian 12.
+  await runTool("dpkg-deb", ["--root-owner-group", "-Zgzip", "-z6", "--build", stage, path]);
   return path;
+}
+
+/** In the format of deb-changelog(5). */
+function changelog(): string {
+  const date = Deno.statSync(join(PROGRAM_ROOT, "CHANGELOG.md")).mtime!.toUTCString().replace("GMT", "+0000");
+  return `lux9 (${DEBIAN_VERSION}) unstable; urgency=medium
+
+  * Lux9 ${VERSION}. NEWS.gz lists the changes.
+
+ -- ${MAINTAINER} <>  ${date}
+`;
 }
 
 function manualPage(): string {
