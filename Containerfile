@@ -2,7 +2,7 @@
 ARG BASE=debian:bookworm-slim
 
 FROM ${BASE} AS build
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates npm python3-pip
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates python3-pip
 COPY . /src
 RUN tar -xzf "$(/src/lux9 task bundle /tmp)" -C /opt
 

@@ -9,8 +9,6 @@ const PACKAGES = {
   mke2fs: "e2fsprogs",
   mformat: "mtools",
   mcopy: "mtools",
-  npm: "npm",
-  python3: "python3-pip",
   tar: "tar",
   xz: "xz-utils",
 } as const;

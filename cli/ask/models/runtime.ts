@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { denoEnvironment, npmSettings, withoutSecrets } from "../../../lib/registries/mod.ts";
 import { exists, joinPath, NineError, NO_INSPECTOR, unless } from "../../../os/mod.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
@@ -24,6 +25,7 @@ export class Models {
   async install(name: ModelName): Promise<void> {
     await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
     const part = `${this.folderOf(name)}.part`;
+    const temporary = await Deno.makeTempDir({ dir: this.folder, prefix: "settings-" });
     try {
       const advice = "For a proxy set HTTPS_PROXY, for mirrors HF_ENDPOINT and NPM_CONFIG_REGISTRY";
       if (!this.has(name)) {
@@ -33,14 +35,17 @@ export class Models {
           `The model was not fetched. ${advice}`,
         );
       }
+      const environment = await denoEnvironment(await npmSettings(), temporary);
       // Deno keeps packages below the name of their registry, so later runs must name the same one.
-      await Deno.writeTextFile(this.#registryFile, Deno.env.get("LUX9_USERS_REGISTRY") ?? "");
+      await Deno.writeTextFile(this.#registryFile, environment.NPM_CONFIG_REGISTRY ?? "");
       await this.#deno(
         ["install", "--config", beside("runtime.json")],
         `Its runtime was not installed. ${advice}`,
+        { environment },
       );
       if (!this.has(name)) await Deno.rename(part, this.folderOf(name));
     } finally {
+      await Deno.remove(temporary, { recursive: true });
       await unless(["ENOENT"], Deno.remove(part, { recursive: true }));
     }
   }
@@ -70,14 +75,20 @@ export class Models {
       name,
       this.folderOf(name),
     ];
-    return this.#deno(args, `The model failed: lux9 ask --uninstall ${name}, and install it again`, input);
+    return this.#deno(args, `The model failed: lux9 ask --uninstall ${name}, and install it again`, {
+      input,
+    });
   }
 
   get #registryFile(): string {
     return joinPath(this.folder, "registry");
   }
 
-  async #deno([verb, ...args]: string[], failure: string, input?: Uint8Array): Promise<Uint8Array> {
+  async #deno(
+    [verb, ...args]: string[],
+    failure: string,
+    { input, environment }: { input?: Uint8Array; environment?: Record<string, string> } = {},
+  ): Promise<Uint8Array> {
     const registry = await unless(["ENOENT"], Deno.readTextFile(this.#registryFile));
     const { NPM_CONFIG_REGISTRY: _, ...inherited } = Deno.env.toObject();
     const child = new Deno.Command(Deno.execPath(), {
@@ -86,6 +97,7 @@ export class Models {
       env: {
         DENO_TLS_CA_STORE: "system,mozilla",
         ...inherited,
+        ...environment,
         ...registry && { NPM_CONFIG_REGISTRY: registry },
         DENO_DIR: joinPath(this.folder, "runtime"),
         DENO_NO_PACKAGE_JSON: "1",
@@ -101,7 +113,8 @@ export class Models {
     const sent = ReadableStream.from(input ? [input] : []).pipeTo(child.stdin).catch(() => {});
     const [{ success, stdout, stderr }] = await Promise.all([child.output(), sent]);
     if (success) return stdout;
-    throw new NineError("EIO", `${failure}\n${new TextDecoder().decode(stderr).trim().slice(0, 1000)}`);
+    const errors = withoutSecrets(new TextDecoder().decode(stderr));
+    throw new NineError("EIO", `${failure}\n${errors.trim().slice(0, 1000)}`);
   }
 }
 

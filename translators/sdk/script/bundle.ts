@@ -1,5 +1,6 @@
 /** Makes a module of TypeScript or JavaScript by `deno bundle`. */
 import { join, relative, resolve } from "node:path";
+import { denoEnvironment, npmSettings } from "../../../lib/registries/mod.ts";
 import { exists, NineError } from "../../../os/mod.ts";
 import { scriptModule } from "../../script/mod.ts";
 import { bundlerCache } from "./bundler_cache.ts";
@@ -30,13 +31,12 @@ export async function bundle(
   const output = join(temporary, "bundle.js");
   const flags = ["--quiet", "--check", "--platform=browser", "--sourcemap=external", `--output=${output}`];
   if (isAlone) flags.push("--no-lock", `--config=${await writeLoneConfig(temporary)}`);
-  // The launcher has replaced it by the one that Lux9's own packages came from.
-  const registry = Deno.env.get("LUX9_USERS_REGISTRY");
+  const settings = await npmSettings(folder);
+  // Without a choice of the user's, the registry stays the one that Lux9's own packages came from.
   const code = await run([Deno.execPath(), "bundle", ...flags, `./${script}`], {
-    ...registry && { NPM_CONFIG_REGISTRY: registry },
+    ...await denoEnvironment(settings, temporary),
     DENO_DIR: cache,
     DENO_NO_UPDATE_CHECK: "1",
-    DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "system,mozilla",
   });
   if (code !== 0) {
     const advice = exists(join(cache, "dl")) ? "" : `. ${FIRST_BUILD}`;
