@@ -1,9 +1,12 @@
 /** The README's three uses, as an ordinary user, under each condition that people's machines have. */
+import assert from "node:assert/strict";
+import { freshProgram, toolMissing, TOOLS } from "../install/fresh_program.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { mustPass, testMachine, whyNoMachine } from "./machine.ts";
 
+const AS_ANN = 'setpriv --reuid=2001 --regid=2001 --clear-groups env HOME="$PWD/ann"';
 const GIB = 1024 ** 3;
 const restricted = (conditions: string) =>
   `${shellWord(Deno.execPath())} run -A --no-config "$CHECKOUT/tests/conditions/restrict.ts" ${conditions}`;
@@ -31,12 +34,26 @@ for (const [group, rows] of Object.entries({ cheap: CHEAP, further: MORE })) {
       inFolder(async (folder) => {
         await using machine = testMachine(folder);
         for (const [name, impose] of Object.entries(rows)) {
-          await t.step(name, () => mustPass(machine, `${impose} ${asAnn()} sh three_uses.sh`));
+          await t.step(name, () => mustPass(machine, `${impose} ${AS_ANN} sh three_uses.sh`));
         }
       }),
   );
 }
 
-function asAnn(): string {
-  return 'setpriv --reuid=2001 --regid=2001 --clear-groups env HOME="$PWD/ann"';
+/** These rows begin with a real first start, which downloads from the registries. */
+for (const name of ["npm 6.14", "pip 9 on Python 3.6", "Deno"] as const) {
+  interopTest(`the three uses work with only ${name}`, whyNoMachine() ?? toolMissing(TOOLS[name]), () =>
+    inFolder(async (folder) => {
+      const program = await freshProgram(`${folder}/fresh`, TOOLS[name]);
+      if (name === "Deno") {
+        // The link leads into the checkout, which ann may be unable to enter.
+        await Deno.remove(`${program.env.PATH}/deno`);
+        await Deno.copyFile(Deno.execPath(), `${program.env.PATH}/deno`);
+      }
+      const { code, stderr } = await program.run(["version"]);
+      assert.equal(code, 0, stderr);
+      await using machine = testMachine(folder);
+      const path = shellWord(`${program.root}:${program.env.PATH}`);
+      await mustPass(machine, `chown -Rh 2001:2001 fresh; ${AS_ANN} PATH=${path} sh three_uses.sh`);
+    }));
 }

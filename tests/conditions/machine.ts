@@ -18,7 +18,9 @@ export function whyNoMachine(...programs: string[]): string | undefined {
   return [MOUNTS, WASMTIME].find((one) => !one.isThere())?.reason;
 }
 
-export async function mustPass(shell: ScriptShell, script: string): Promise<void> {
+/** Returns the script's output. */
+export async function mustPass(shell: ScriptShell, script: string): Promise<string> {
   const { exit, printed } = await shell.run(script);
   assert.equal(exit, 0, printed.slice(-4000));
+  return printed;
 }

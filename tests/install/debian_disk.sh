@@ -1,13 +1,14 @@
-# sh debian_disk.sh FOLDER, as root in a mount namespace of its own.
-# Makes a Debian with systemd, sshd and the user ann from this machine's apt sources: disk, vmlinuz, initrd.img, and keys of ssh.
+# sh debian_disk.sh FOLDER PACKAGE [CODENAME], as root in a mount namespace of its own.
+# Makes a Debian with systemd, sshd, that package and the user ann from this machine's apt sources: disk, vmlinuz, initrd.img, and keys of ssh.
 set -e
 mkdir "$1"
 cd "$1"
 source=$(apt-get indextargets --format '$(CODENAME) root $(REPO_URI)' 'Label: Debian' | head -n 1)
+[ -z "${3-}" ] || source="$3 ${source#* }"
 # mmdebstrap does not read the machine's settings of apt.
 eval "$(apt-config shell proxy Acquire::http::Proxy)"
 mmdebstrap --quiet --variant=apt ${proxy:+--aptopt="Acquire::http::Proxy \"$proxy\""} \
-    --include=systemd-sysv,udev,dbus-user-session,polkitd,openssh-server,sudo,linux-image-cloud-amd64 $source
+    --include=systemd-sysv,udev,dbus-user-session,"$2",openssh-server,sudo,linux-image-cloud-amd64 $source
 ssh-keygen -q -t ed25519 -N '' -f key
 echo "* $(cat root/etc/ssh/ssh_host_ed25519_key.pub)" >known_hosts
 chroot root useradd --create-home --password '*' ann
