@@ -10,7 +10,7 @@ shows() { test "$(cat /n/dev/sensors/hwmon/lm75/temp1)" = "$1"; }
 for module in regmap-i2c i2c-dev lm75; do if [ -e $module.ko ]; then insmod $module.ko; fi; done
 insmod i2c-stub.ko chip_addr=0x48
 mkdir /n /tmp/home && echo 'devices: {sensors: {driver: sensors}}' >/tmp/home/lux9.yaml
-${GUEST_PROJECT}/lux9 up --home /tmp/home >/tmp/log 2>&1 &
+LUX9_WASMTIME=/nowhere ${GUEST_PROJECT}/lux9 up --home /tmp/home >/tmp/log 2>&1 &
 await mount -t 9p -o trans=unix,version=9p2000.L /tmp/home/run/9p /n
 await grep 'sensors 0' /n/dev/sensors/status
 

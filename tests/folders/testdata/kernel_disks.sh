@@ -26,7 +26,7 @@ for type in vfat exfat; do
   plug 2 && echo other >$at/saved && echo other >$at/private && echo old >$at/same && umount $at && plug 1 || exit
 done
 
-"$PROJECT/lux9" up --home /tmp/home >/tmp/log 2>&1 &
+LUX9_WASMTIME=/nowhere "$PROJECT/lux9" up --home /tmp/home >/tmp/log 2>&1 &
 await mount -t 9p -o trans=unix,version=9p2000.L /tmp/home/run/9p /n
 
 for type in vfat exfat nfs; do
