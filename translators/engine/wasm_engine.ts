@@ -86,7 +86,7 @@ export class WasmEngine {
       folderBytesMax: options.folderBytesMax ?? 1024 ** 3,
       moduleBytesMax,
       landlockAbiMax: options.landlockAbiMax,
-      compileMsMax: options.compileMsMax ?? 60_000,
+      compileMsMax: (source) => options.compileMsMax ?? compileMsMaxOf(source),
       processesMax: this.#capacity.compilersMax,
       onDrop: (key, address) => this.#started?.pool.drop(key, address),
     });
@@ -234,6 +234,13 @@ export class WasmEngine {
       throw error;
     }
   }
+}
+
+/** The limit guards against hostile modules. A built-in one is none, and may take minutes on a slow or busy board. */
+function compileMsMaxOf(module: ModuleSource): number {
+  const isBuiltIn = "path" in module &&
+    GALLERY.some((name) => module.path === `${galleryFolder(name)}/module.wasm`);
+  return isBuiltIn ? 20 * 60_000 : 60_000;
 }
 
 /** js runs code from any user who may read `/x`. */

@@ -13,7 +13,7 @@ const DATA_BYTES_MAX = 3 * 1024 ** 3;
 
 export interface CompilerOptions {
   readonly moduleBytesMax: number;
-  readonly compileMsMax: number;
+  compileMsMax(source: ModuleSource): number;
   /** Processes at one time. */
   readonly processesMax: number;
   readonly landlockAbiMax?: number | undefined;
@@ -39,7 +39,8 @@ export class Compiler {
     folder: string,
     caller: string,
   ): Promise<string> {
-    const { moduleBytesMax, compileMsMax } = this.#options;
+    const { moduleBytesMax } = this.#options;
+    const compileMsMax = this.#options.compileMsMax(source);
     if ("bytes" in source && source.bytes.length > moduleBytesMax) {
       throw new EngineError(
         "oversized module",
@@ -63,7 +64,7 @@ export class Compiler {
         dataBytes: DATA_BYTES_MAX,
       };
       try {
-        await this.#run(order, "bytes" in source ? source.bytes : undefined);
+        await this.#run(order, "bytes" in source ? source.bytes : undefined, compileMsMax);
       } catch (error) {
         await Deno.remove(into).catch(() => {});
         throw error;
@@ -100,9 +101,9 @@ export class Compiler {
     start();
   }
 
-  async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
+  async #run(order: CompileOrder, bytes: Uint8Array | undefined, compileMsMax: number): Promise<void> {
     if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
-    const { compileMsMax, landlockAbiMax } = this.#options;
+    const { landlockAbiMax } = this.#options;
     await Deno.writeFile(order.into, new Uint8Array(0), { createNew: true, mode: 0o600 });
     const process = await startProcess({
       program: PROGRAM,
