@@ -28,7 +28,8 @@ export async function unmount(
       );
     }
     const reason = text.replace(/\.$/, "") || `${program} failed with exit code ${code}`;
-    const advice = /busy/i.test(text) ? `: a program uses it; ${ifBusy}` : "";
+    // Only the end is the cause: the message also has the folder's name.
+    const advice = /busy$/i.test(reason) ? `: a program uses it; ${ifBusy}` : "";
     throw new Exit("failed", `${reason}${advice}`);
   }
   // Something else may have been mounted below this one.

@@ -9,6 +9,8 @@ import { exists, reasonOf } from "../../os/mod.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
 import { unmount } from "../mount/unmount.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import { usableMemoryBytes } from "../../lib/usable_memory.ts";
 
 export interface Requirement {
   /** Its name in `lux9 doctor`. */
@@ -22,6 +24,17 @@ export interface Requirement {
 }
 
 export const REQUIREMENTS: readonly Requirement[] = [
+  {
+    name: "memory",
+    feature: "translators that use up to 2 GiB, as for large inputs",
+    needs: "4 GiB of memory and swap space together",
+    otherwise:
+      "A run gets half of what the machine has, and fails with ENOMEM beyond that. 1 GB is enough for ordinary use",
+    probe() {
+      const bytes = usableMemoryBytes({ withSwap: true });
+      return bytes < 4 * 1024 ** 3 ? `this machine has ${bytesText(bytes)}` : undefined;
+    },
+  },
   {
     name: "large appends",
     feature: "in a mount, appends of up to 1 MiB that stay in one piece",

@@ -10,6 +10,7 @@ import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpListen } from "../../../node/config/mod.ts";
 import { fromAcme } from "./from_acme.ts";
 import { ensureAuthority } from "./kept.ts";
+import { networkInterfaces } from "../../../lib/io/network_interfaces.ts";
 
 /** With the names and addresses that it is for. */
 type Named = CertifiedKey & { readonly names: readonly string[] };
@@ -52,7 +53,7 @@ function fromAuthority(given: readonly string[], hostname: string, folder: strin
   let last: Named | undefined;
   return async () => {
     // A laptop's addresses change, and the listener's own address may not be there yet.
-    const addresses = Deno.networkInterfaces().map(({ address }) => address);
+    const addresses = networkInterfaces().map(({ address }) => address);
     const own = [`${Deno.hostname().split(".")[0].toLowerCase()}.local`, "localhost", ...addresses, hostname];
     const names = [...new Set([...given, ...own.filter((name) => isPermitted(name))])];
     if (last && names.every((name) => last!.names.includes(name)) && !needsRenewal(last.cert)) {
