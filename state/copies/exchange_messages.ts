@@ -51,6 +51,8 @@ export type Wish = {
   yields?: boolean;
   /** The other side is a vault: it reads whole packs, and is asked after the replicas. */
   isVault?: boolean;
+  /** For a restore: each change of the other side enters history by itself, under the time at which it was made. */
+  replays?: boolean;
   /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
   contents?: ContentsChoice;
   /** With `choose`: evict the contents of files that have not changed since this transaction. */
@@ -69,6 +71,7 @@ const wish = object<Wish>({
   isBrief: optional(flag),
   yields: optional(flag),
   isVault: optional(flag),
+  replays: optional(flag),
   contents: optional(oneOf(CONTENTS)),
   evictsUpTo: optional(count),
 });

@@ -38,7 +38,11 @@ export interface ExchangeSessionsOptions {
   evict(seq: number): Promise<void>;
   /** Turns pending writes to open files into versions. */
   settle(): Promise<void>;
-  take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
+  take(
+    records: readonly SignedRecord[],
+    absent: readonly Stored[],
+    replays?: boolean,
+  ): Promise<readonly Refused[]>;
   /** A snapshot for a peer that rejoins. */
   state(): Promise<StateSource>;
   /** Starts receiving another replica's state. */
@@ -174,7 +178,8 @@ export class ExchangeSessions {
     // The exchange may have ended during the wait.
     if (this.#open.get(exchange.id) !== exchange) return;
     const store = this.#options.store({
-      ...{ name, peer, heals, isBrief, yields, isOrdered: wish.isVault, take: this.#options.take },
+      ...{ name, peer, heals, isBrief, yields, isOrdered: wish.isVault },
+      take: (records, absent) => this.#options.take(records, absent, wish.replays),
       ...isDry ? {} : { contents },
     });
     exchange.session = new Session(store);

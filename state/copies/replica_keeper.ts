@@ -1,5 +1,5 @@
 import { decodeDescriptor, type Descriptor, isSameId } from "../chunks/mod.ts";
-import { type FoundRow, type HeldFiles, ROOT_INO } from "../store/mod.ts";
+import { type FoundRow, type HeldFiles, type RecordTimes, ROOT_INO } from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import type { News } from "../volume/mod.ts";
@@ -9,6 +9,7 @@ import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 import { PutOffContents } from "./put_off_contents.ts";
 import { NineError } from "../../os/mod.ts";
+import { ReplayClock, transactionsOf } from "./replay.ts";
 
 /**
  * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
@@ -24,6 +25,7 @@ export type CopyOptions =
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
 export interface ReplicaKeeperOptions extends ReplicaParts {
+  readonly times: RecordTimes;
   /** A function, since the Keeper replaces the object when the replica takes a new author. */
   documents(): DocumentKeeper;
   /** Turns pending writes into versions, in a transaction of its own. */
@@ -40,12 +42,16 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
 
 /** The Keeper's replication side: it presents this replica to peers, and applies their records and states. */
 export class ReplicaKeeper {
+  /** The last transaction from before this Keeper opened the volume. */
+  readonly #openedSeq: number;
+  #replayClock: ReplayClock | undefined;
   readonly #options: ReplicaKeeperOptions;
   readonly #putOff: PutOffContents;
   readonly merged = new MergedFiles();
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
+    this.#openedSeq = options.index.seq;
     this.#putOff = new PutOffContents(options.contents.reader);
   }
 
@@ -105,15 +111,42 @@ export class ReplicaKeeper {
    * logged operation, and `held` lists the open files. Returns the refused records.
    */
   receive(news: News, version: number, held: HeldFiles): readonly Refused[] {
-    const { index, contents, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable, rights } =
-      this.#options;
+    const { fetched, nowSec, settleAll, makeDurable } = this.#options;
     fetched.flushWithoutSync();
     settleAll();
+    const refused = this.#apply(news, nowSec, version, held);
+    // Later operations in the log may refer to files that only this transaction created.
+    makeDurable();
+    return refused;
+  }
+
+  /**
+   * Like `receive`, but with one transaction for each of the authors' own, dated as they dated it. A restore needs this: the states
+   * between the first and the last record may be the only good ones, and no other replica is left that has them in its history.
+   */
+  replay(news: News, version: number, held: HeldFiles): readonly Refused[] {
+    if (news.records.length === 0) return this.receive(news, version, held);
+    const { times, fetched, nowSec, settleAll, makeDurable } = this.#options;
+    const clock = this.#replayClock ??= new ReplayClock(times, this.#openedSeq);
+    fetched.flushWithoutSync();
+    settleAll();
+    const refused = transactionsOf(news.records).flatMap((records, i) => {
+      const part = i === 0 ? { ...news, records } : { records, chunks: [] };
+      return this.#apply(part, (seq) => clock.date(seq, records[0].record, nowSec()), version, held);
+    });
+    makeDurable();
+    return refused;
+  }
+
+  /** `date` is called within the transaction, and gives its time. */
+  #apply(news: News, date: (seq: number) => number, version: number, held: HeldFiles): readonly Refused[] {
+    const { index, contents, documents, within, reconcile, rights } = this.#options;
     let refused: readonly Refused[] = [];
     within(() => {
       using _rows = documents().tree.remembering();
       for (const chunk of news.chunks) contents.putChunk(chunk);
-      const received = documents().receive(news.records, index.seq, nowSec());
+      const sec = date(index.seq);
+      const received = documents().receive(news.records, index.seq, sec);
       refused = received.refused;
       this.#noteAbsent(news.absent ?? []);
       this.#noteVanished(received.contents);
@@ -123,12 +156,10 @@ export class ReplicaKeeper {
       const isGone = (content: Uint8Array) => contents.lacks(content);
       const ended = rights()?.isReader
         ? new Set<NodeId>()
-        : documents().resolveOwn(received.edges, isGone, index.seq, nowSec());
+        : documents().resolveOwn(received.edges, isGone, index.seq, sec);
       this.merged.note(documents().tree, index, nodes);
       reconcile(nodes.union(ended), version, held);
     });
-    // Later operations in the log may refer to files that only this transaction created.
-    makeDurable();
     return refused;
   }
 

@@ -8,6 +8,7 @@ import {
   IndexWriter,
   mayBeBehind,
   openDatabase,
+  RecordTimes,
   ReplicaRows,
   ROOT_INO,
 } from "../store/mod.ts";
@@ -142,6 +143,7 @@ export class Keeper implements Disposable {
       if (isDurable) this.makeDurable();
     });
     this.copy = new ReplicaKeeper({
+      times: new RecordTimes(this.#db),
       copies: this.#copies,
       index: this.#index,
       contents: this.#contents,

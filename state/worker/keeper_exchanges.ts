@@ -77,9 +77,10 @@ export function keeperExchanges(
       }, { merges: true }),
     // The job itself only syncs: running it settles all files, and reports the resulting changes.
     settle: () => exclusiveWork.run((keeper) => keeper.makeDurable()),
-    take: (records, absent) =>
+    take: (records, absent, replays) =>
       exclusiveWork.run(
-        (keeper, last, held) => keeper.copy.receive({ records, chunks: [], absent }, last, held),
+        (keeper, last, held) =>
+          keeper.copy[replays ? "replay" : "receive"]({ records, chunks: [], absent }, last, held),
         { merges: true },
       ),
     evict,

@@ -50,7 +50,8 @@ export async function materialize(
     rights: { isReader: true, members: new Map(), changers: new Set() },
   });
   try {
-    const outcome = await runSession(vault, head, replicaOf(store), { stores: false });
+    // A reader only lends its last state to a merge, so it needs no history.
+    const outcome = await runSession(vault, head, replicaOf(store), { stores: false, replays: !isReader });
     return {
       store,
       problem: outcome.kind === "done" ? outcome.refusal : "The vault's log does not follow its checkpoint",

@@ -29,6 +29,8 @@ const NO_DIGEST = new Uint8Array(16);
 export interface SessionOptions {
   /** Whether the replica's records go into the vault. */
   readonly stores: boolean;
+  /** Whether each change of the log becomes a version of its own in the replica's history. */
+  readonly replays?: boolean;
   /** The member that answers for the vault's records. */
   readonly peer?: string;
   /** Records up to these have their contents in the vault already. */
@@ -57,6 +59,7 @@ export async function runSession(
     do: "sync",
     settles: true,
     isVault: true,
+    replays: options.replays,
     peer: options.peer,
   });
   const hello = unpackMessage(await talk.expect());

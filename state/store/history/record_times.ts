@@ -21,9 +21,19 @@ export function checkMoment({ seq, time, sum }: Moment): void {
 
 export class RecordTimes {
   readonly #add: StatementSync;
+  readonly #db: DatabaseSync;
 
   constructor(db: DatabaseSync) {
+    this.#db = db;
     this.#add = db.prepare("INSERT OR REPLACE INTO moment(seq, time, sum) VALUES(?, ?, ?)");
+  }
+
+  /** The time of the last record up to this one; 0 if there is none. */
+  timeAt(seq: number): number {
+    return Number(
+      this.#db.prepare("SELECT time FROM moment WHERE seq <= ? ORDER BY seq DESC LIMIT 1").get(seq)?.time ??
+        0,
+    );
   }
 
   add(seq: number, time: number): void {

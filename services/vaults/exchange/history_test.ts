@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { decodeDescriptor } from "../../../state/chunks/mod.ts";
+import { ROOT_INO } from "../../../state/store/mod.ts";
+import { until } from "../../../tests/slowness.ts";
+import { type Copy, World } from "./_vaults.ts";
+
+const nowSec = () => Math.floor(Date.now() / 1000);
+
+function textAt({ store }: Copy, name: string, seq: number): string {
+  const { past } = store.index;
+  const { content, size } = past.node(past.edge(ROOT_INO, name, seq)!.ino, seq)!;
+  const bytes = new Uint8Array(size);
+  store.contents.open(decodeDescriptor(content!)).read(0, bytes);
+  return new TextDecoder().decode(bytes);
+}
+
+Deno.test("a restore has each state since the checkpoint in its history, under its own time", async () => {
+  await using world = new World();
+  const laptop = await world.copy();
+  const confirmed = new Map<number, string>();
+  for (const text of ["first draft", "a week of work", "scrambled"].map((words) => words.repeat(1000))) {
+    await laptop.write("thesis", text);
+    await laptop.update();
+    const sec = nowSec();
+    confirmed.set(sec, text);
+    await until("the next second has begun", () => nowSec() > sec);
+  }
+  const { folder, problems } = await world.restore();
+  assert.deepEqual(problems, []);
+  const restored = await world.copy(folder);
+  for (const [sec, text] of confirmed) {
+    const found = textAt(restored, "thesis", restored.store.index.past.recordAt(sec)!.seq);
+    assert.ok(found === text, `${found.slice(0, 20)} instead of ${text.slice(0, 20)}`);
+  }
+});
