@@ -252,6 +252,11 @@ export class Search {
   async #command(line: string, call: Call): Promise<void> {
     refuseScopes(call);
     if (line.trim() !== "forget") throw new NineError("EINVAL", "/search/ctl takes only: forget");
+    await this.forget();
+  }
+
+  /** Deletes the index. The next search builds it anew. */
+  async forget(): Promise<void> {
     this.#stopFollowing();
     await this.#worker.forget();
   }

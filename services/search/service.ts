@@ -3,16 +3,18 @@ import type { Search } from "./mod.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
+import { volumes } from "../volumes/service.ts";
+import { unless } from "../../os/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/search`: finds files by words in their names and contents. */
 export const search = declareService({
   name: "search",
-  needs: { mounts },
+  needs: { mounts, volumes },
   paths: { search: { kind: "control" } },
   home: ["search"],
-  async start(node) {
+  async start(node, { volumes: { volumes } }) {
     const { home, namespace, owned, launch, onRested } = node;
     const socket = launch?.onlySocket ?? socketOf(home);
     const options = { namespace, owned, folder: `${home}/search`, socket, onRested };
@@ -21,6 +23,10 @@ export const search = declareService({
       running = new (await load()).Search(options);
       return running.files();
     });
+    // The index keeps traces of deleted texts, so only deleting all of it removes a secret.
+    volumes.purged.subscribe(() =>
+      running ? running.forget() : unless(["ENOENT"], Deno.remove(options.folder, { recursive: true }))
+    );
     namespace.openToScopes.add(node.paths.defaults.get("search")!);
     return {
       options,

@@ -84,7 +84,8 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
       case "volume gc 1":
         return await (await volumes.store(name)).collect();
       case "volume purge 2":
-        return await (await volumes.store(name)).purge(namesIn(words[1]));
+        await (await volumes.store(name)).purge(namesIn(words[1]));
+        return await volumes.purged.emitAndWait();
       case "snapshot create 2":
         checkSnapshotName(snapshot);
         return await (await volumes.store(name)).snapshot(snapshot, by.user.name);

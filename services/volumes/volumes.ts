@@ -78,6 +78,8 @@ interface Open extends Served {
 export class Volumes {
   /** A volume is about to be removed or renamed: nobody may use its store after that. */
   readonly leaving = new Subscribers<[name: string]>();
+  /** A path was purged from a volume: other copies of its contents in the home must go too. The purge waits for the listeners. */
+  readonly purged = new Subscribers();
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
   /** Filled in by the service `vaults`, which starts later. See `VolumeStoreOptions`. */
