@@ -10,9 +10,9 @@ import { withUserFolder } from "../../node/users/mod.ts";
 
 /**
  * Waits until the synced folders at, above and below a path agree with the volume. Otherwise it exits with `outcome` and the
- * cause. Before a restore, this brings unsynced edits into history.
+ * cause. Before a restore, this brings unsynced edits into history. After a restore, `removals` is the number of names that it has removed.
  */
-export async function awaitFolders(tree: Tree, path: string, outcome: string): Promise<void> {
+export async function awaitFolders(tree: Tree, path: string, outcome: string, removals = 0): Promise<void> {
   const rows = async () =>
     (await unless(["EACCES"], foldersOf(tree)) ?? []).filter((row) => overlap(row.path, path));
   let failure: unknown;
@@ -20,7 +20,7 @@ export async function awaitFolders(tree: Tree, path: string, outcome: string): P
     if (state !== "paused") await orderFolder(tree, ["scan", folder]).catch((thrown) => failure = thrown);
   }
   for (const row of await rows()) {
-    const obstacle = obstacleOf(row, path);
+    const obstacle = obstacleOf(row, path, removals);
     if (obstacle !== undefined) throw new Exit("failed", visible(`${outcome}: ${row.folder} ${obstacle}`));
   }
   if (failure) throw failure;
@@ -39,9 +39,13 @@ export async function scanLinks(tree: Tree, path: string): Promise<string[]> {
   return waiting;
 }
 
-function obstacleOf(row: FolderRow, path: string): string | undefined {
+function obstacleOf(row: FolderRow, path: string, removals: number): string | undefined {
   const folder = shellWord(row.folder);
   const state = folderGap(row)?.state ?? "behind";
+  // `revert` would undo the restore here.
+  if (state === "held" && row.deletions.tree === 0 && row.deletions.folder <= removals) {
+    return `holds back the deletion of the files that the restore removed. lux9 folder confirm ${folder} completes the restore`;
+  }
   if (state === "held") {
     return `holds back a large deletion. lux9 folder revert ${folder} brings its files back`;
   }

@@ -17,7 +17,7 @@ import {
   splitCompanion,
 } from "../../state/store/sqlite_files.ts";
 
-/** Removals that follow each other within this time count as one `rm -r`. */
+/** git and SQLite remove files of their own. Such a removal counts as part of an `rm -r` only if the rest follows within this time. */
 const REMOVAL_GAP_MS = 2000;
 /** An empty version that is replaced within this time is part of a save: 9pfuse truncates a file before it opens it. */
 const SAVE_MS = 60_000;
@@ -127,17 +127,36 @@ async function lastMoment(
   }
 }
 
-/** A folder is emptied before it is removed, so its very last state may lack most files. */
+/** A folder is emptied before it is removed, so its very last state may lack most files. That may have taken any time. */
 async function beforeRemoval({ tree }: Files, past: Past, last: string): Promise<string> {
   const moments = past.moments.slice(Math.max(0, past.moments.findIndex(({ name }) => name === last) - 1));
   let [found, laterMs] = [last, Date.parse(moments[0].time)];
   for await (const { before, time, differences } of stepsOf(tree, { ...past, moments })) {
-    if (laterMs - Date.parse(time) > REMOVAL_GAP_MS || differences.some(({ kind }) => kind !== "removed")) {
-      break;
-    }
+    if (differences.some(({ kind }) => kind !== "removed")) break;
+    const isHousekeeping = differences.some(({ path }) => isManagedFile(past.path + path));
+    if (isHousekeeping && laterMs - Date.parse(time) > REMOVAL_GAP_MS) break;
     [found, laterMs] = [before, Date.parse(time)];
   }
   return found;
+}
+
+/** An old ref or lock of git, or an old journal of SQLite, would undo later work if it came back. */
+function isManagedFile(path: string): boolean {
+  return splitGitPath(path) !== undefined || splitCompanion(path).suffix !== "";
+}
+
+/** The paths below a folder that were removed before this state of it, and so do not come back with it. */
+export async function removedBefore(files: Files, past: Past, source: Source): Promise<string[]> {
+  const moments = past.moments.slice(past.moments.findIndex(({ name }) => name === source.moment));
+  const removed = new Set<string>();
+  for await (const { differences } of stepsOf(files.tree, { ...past, moments })) {
+    for (const { kind, path } of differences) {
+      if (kind === "removed" && !await unless(["ENOTDIR"], lstat(files, source.path + path))) {
+        removed.add(path);
+      }
+    }
+  }
+  return [...removed].sort();
 }
 
 /** The changes that bring the path to a state, a folder before its files. */

@@ -23,6 +23,7 @@ import { type Past, pastOf } from "./past.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
+import { explainChoice } from "./explain_choice.ts";
 
 interface Options extends WhereAndJson {
   readonly to?: string;
@@ -100,12 +101,14 @@ async function run(given: string | undefined, when: string | undefined, typed: O
     );
   }
   const source = await sourceOf(files, past, when);
+  if (source && when === undefined) await explainChoice(files, past, source, options);
   const report = to === undefined
     ? await inPlace(files, past, source, when, options)
     : await asCopy(files, past, source, to, options);
   try {
     if (!options.dryRun) {
-      await awaitFolders(tree, report.path, "Only the volume is restored");
+      const removals = report.changes.filter(({ action }) => action === "remove").length;
+      await awaitFolders(tree, report.path, "Only the volume is restored", removals);
       const restored = report.changes.filter(({ action }) => action !== "remove").map(({ path }) => path);
       await checkNotIgnored(tree, restored, options);
     }

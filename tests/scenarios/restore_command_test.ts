@@ -184,6 +184,41 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.doesNotMatch(await sh("lux9 restore; lux9 restore /data/r --dry-run"), /lux9-part/);
   });
 
+  await t.step(
+    "a folder that was removed slowly comes back whole, and earlier removals are named",
+    async () => {
+      const step = (script: string) => sh(`${script}; lux9 folder scan .; lux9 restore --dry-run .`);
+      await step("mkdir album; for f in blurred 1 2; do echo $f > album/$f; done");
+      await step("rm album/blurred");
+      await step("echo 3 > album/3");
+      await step("rm album/1");
+      await step("sleep 3; rm -r album");
+      assert.match(await sh("lux9 restore album"), /leaves out 1 name removed earlier \(blurred\)/);
+      assert.equal(await sh("cat album/*"), "1\n2\n3\n");
+      assert.equal(await sh("lux9 restore album >/dev/null; cat album/blurred"), "blurred\n");
+      assert.match(
+        await sh("echo bad > album/1; lux9 restore album/1"),
+        /Chose the version last modified \d/,
+      );
+    },
+  );
+
+  await t.step("the advice after a restore that removes many files completes it", async () => {
+    await sh(
+      "mkdir ../hit; cd ../hit; echo good > a; lux9 folder add . /data/hit; lux9 snapshot create data clean",
+    );
+    await sh("cd ../hit; for i in $(seq 30); do echo $i > $i.locked; done");
+    const output = await sh("lux9 restore ../hit clean --exact --yes", 1);
+    await sh(/lux9 folder \w+ \S+/.exec(output)![0]);
+    assert.equal(await sh("ls ../hit"), "a\n");
+  });
+
+  await t.step("a purge reaches the search index", async () => {
+    await sh("echo zebrasecret | lux9 put - /data/secret; lux9 search zebrasecret; lux9 rm /data/secret");
+    await sh("lux9 volume purge /data/secret --yes");
+    await sh("grep -rl zebrasecret ../home", 1);
+  });
+
   await t.step("an unknown time gets examples", async () => {
     assert.match(await sh("lux9 restore a 'last week'", 1), /no snapshot.*"3 days ago"/);
   });
