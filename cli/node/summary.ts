@@ -106,9 +106,10 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
     return { taken: 0, passed: -busy.length, steps: states.size };
   }, realClock(new AbortController().signal));
 
-  if (linesOf("vault").some(({ level }) => level !== "ok")) {
+  // A vault that was current at the last contact is asked too, since it may have lost objects since.
+  if (linesOf("vault").length > 0) {
     const rows: { volume: string; vault: string; gaps?: unknown }[] = JSON.parse(
-      await ask(tree, ['{"do":"sync"}'], "/vaults.ctl").catch((thrown) => {
+      await ask(tree, ['{"do":"sync","onlyLists":true}'], "/vaults.ctl").catch((thrown) => {
         warn(reasonOf(thrown));
         return "[]";
       }),

@@ -129,6 +129,18 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     folder: { path, state, held, isOneWay: row.direction !== "both" },
   } as const;
   const size = `${counted(files, "file")} (${bytesText(bytes)})`;
+  if (!gap && row.skippedMounts) {
+    return {
+      ...line,
+      level: "attention",
+      text:
+        `leaves out the files in ${
+          row.skippedMounts.join(", ")
+        }, where another file system or subvolume begins. ` +
+        `To accept that, add each path to ${name}/.lux9ignore`,
+      isSent: true,
+    };
+  }
   if (!gap) {
     const kept = unsynced.count > 0
       ? `; ${row.direction} keeps back ${counted(unsynced.count, "change")}`

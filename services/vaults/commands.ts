@@ -17,7 +17,13 @@ export const COMMAND = z.discriminatedUnion("do", [
     ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
     ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
   }),
-  z.object({ do: z.literal("sync"), volume: z.string().optional(), heals: z.boolean().optional() }),
+  z.object({
+    do: z.literal("sync"),
+    volume: z.string().optional(),
+    heals: z.boolean().optional(),
+    /** Checks that all objects are there, but downloads no sample. `status --wait` may run from cron, and downloads cost money. */
+    onlyLists: z.boolean().optional(),
+  }),
   z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
   z.object({ do: z.literal("forget"), volume: z.string(), vault: VAULT, id: z.string().max(64) }),
   z.object({

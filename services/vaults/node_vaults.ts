@@ -277,7 +277,7 @@ export class NodeVaults {
   }
 
   async #sync(
-    { volume, heals }: Command<"sync">,
+    { volume, heals, onlyLists }: Command<"sync">,
     signal: AbortSignal,
   ): Promise<(VaultRow & { incidents: string[] })[]> {
     await this.#turn.run(() => this.#discover());
@@ -288,13 +288,14 @@ export class NodeVaults {
         `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
       );
     }
+    const usual = onlyLists ? { audit: 0 } : {};
     const flushes = new Map<string, Promise<Gap[]>>();
     return await Promise.all(backups.map(async (backup) => {
       const before = await flushes.getOrInsertComputed(
         backup.file.volume,
         (name) => this.host.flush(name, signal),
       );
-      const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : {})
+      const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual)
         // The row has the failure.
         .catch(() => ({ incidents: [], gaps: [] }));
       return withGaps({ ...backup.row(), incidents }, [...before, ...gaps]);

@@ -79,7 +79,11 @@ Deno.test({
         await using _disk = await mounted(f.at("sub"), "-t", "tmpfs", "tmpfs");
         f.write("sub/other", "2");
         assert.match((await f.order("scan")).reason!, /Another file system/);
+        assert.deepEqual((await f.order("scan")).skippedMounts, ["sub"]);
+        f.write(".lux9ignore", "/sub\n");
+        assert.equal((await f.order("scan")).skippedMounts, undefined);
       }
+      Deno.removeSync(f.at(".lux9ignore"));
       await f.order("scan");
       await f.has({ "sub/a": "1" });
     });

@@ -44,6 +44,8 @@ export interface FolderStatus {
   readonly unsynced: Notes;
   /** How many of `problems` are failures. The others are skipped by a rule, such as a mount in the folder. */
   readonly failures: number;
+  /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
+  readonly skippedMounts?: readonly string[];
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
 }

@@ -175,6 +175,7 @@ export class FolderSync implements Watcher {
     }
     const [problems, unsynced] = [this.#backlog.notes("problems"), this.#backlog.notes("unsynced")];
     const { state, reason, failures } = this.progress();
+    const mounts = this.#backlog.mounts();
     return {
       state,
       reason,
@@ -184,6 +185,7 @@ export class FolderSync implements Watcher {
       problems,
       unsynced,
       failures,
+      skippedMounts: mounts.length > 0 ? mounts : undefined,
       scanSeconds,
     };
   }

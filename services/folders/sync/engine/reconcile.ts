@@ -33,9 +33,12 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
   if (kinds.includes("special") || kinds.includes("mount")) {
     // Without a base, the name is not taken for deleted once this is gone.
     if (base) index.forget(path);
-    const reason = folder?.kind === "mount"
-      ? "Another file system is mounted here: add it as a folder of its own"
-      : tree?.kind === "mount"
+    if (folder?.kind === "mount") {
+      const reason =
+        "Another file system is mounted here: name it in .lux9ignore, or mount it elsewhere and add it as a folder";
+      return void backlog.note(path, "skipped", reason, { isMount: true });
+    }
+    const reason = tree?.kind === "mount"
       ? "In the tree this is a mount or a local folder, and no part of the volume"
       : "Devices, fifos and sockets are not copied";
     // Programs leave sockets and fifos in many folders.

@@ -18,7 +18,12 @@ export type Item =
     readonly isFailure?: boolean;
   }
   /** Looked at again when it changes. */
-  | { readonly kind: "skipped" | "unsynced"; readonly reason: string; readonly isFailure?: boolean }
+  | {
+    readonly kind: "skipped" | "unsynced";
+    readonly reason: string;
+    readonly isFailure?: boolean;
+    readonly isMount?: boolean;
+  }
   | Deletion;
 
 export interface Deletion {
@@ -136,8 +141,13 @@ export class Backlog {
       : { tries: 1, sinceMs: performance.now() };
   }
 
-  note(path: string, kind: "skipped" | "unsynced", reason: string, { isFailure = false } = {}): void {
-    this.#items.set(path, { kind, reason, isFailure });
+  note(
+    path: string,
+    kind: "skipped" | "unsynced",
+    reason: string,
+    { isFailure = false, isMount = false } = {},
+  ): void {
+    this.#items.set(path, { kind, reason, isFailure, isMount });
   }
 
   deleted(path: string, side: Side, files: number, isRoutine: boolean): void {
@@ -198,6 +208,13 @@ export class Backlog {
       }
     }
     return { failures, sinceMs };
+  }
+
+  /** The first paths at which other file systems are skipped. */
+  mounts(): string[] {
+    return this.#all().entries().filter(([, item]) => "isMount" in item && item.isMount).take(SHOWN_MAX).map((
+      [path],
+    ) => path).toArray();
   }
 
   notes(list: "problems" | "unsynced"): Notes {
