@@ -7,6 +7,7 @@ import { progress } from "../terminal/mod.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 import { Pace } from "../terminal/pace.ts";
 import { parseSize } from "../../lib/amounts.ts";
+import { visible } from "../output.ts";
 
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;
@@ -16,6 +17,8 @@ interface Vaults {
   readonly vaults: VaultRow[];
   /** Read so far by a restore or check that runs. */
   readonly restoredBytes?: number;
+  /** Why that restore or check is waiting for its provider. */
+  readonly restoreWaiting?: string;
 }
 
 export async function vaultsOf(tree: Tree): Promise<Vaults> {
@@ -34,9 +37,13 @@ export async function askVaults<Answer>(tree: Tree, command: object): Promise<An
   const pace = new Pace();
   let isOver = false;
   const timer = Deno.stderr.isTerminal() && setInterval(async () => {
-    const { vaults, restoredBytes } = await vaultsOf(tree).catch((): Vaults => ({ vaults: [] }));
+    const { vaults, restoredBytes, restoreWaiting } = await vaultsOf(tree).catch((): Vaults => ({
+      vaults: [],
+    }));
     const bytes = restoredBytes ?? vaults.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
-    if (!isOver && bytes > 0) progress.tell(pace.text(bytes));
+    if (isOver) return;
+    if (restoreWaiting) progress.tell(visible(`Waiting for the provider: ${restoreWaiting}`));
+    else if (bytes > 0) progress.tell(pace.text(bytes));
   }, PROGRESS_MS);
   try {
     return JSON.parse(await ask(tree, [JSON.stringify(command)], "/vaults.ctl"));

@@ -7,7 +7,7 @@ import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Backup } from "./backup.ts";
 import { refsOf } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
-import { FOLDER, folderName, type VaultStore } from "./store/mod.ts";
+import { FOLDER, folderName, Outage, outlastOutage, type VaultStore } from "./store/mod.ts";
 import { connect, lockWhenFree, nameOf, type Place, vaultsThere } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
@@ -53,6 +53,8 @@ export class Restores {
   readonly #scratch: string;
   /** Read by the restore that runs. */
   bytes: number | undefined;
+  /** Why the restore that runs is waiting for its provider. */
+  outage: string | undefined;
 
   constructor(
     readonly host: VaultsHost,
@@ -245,8 +247,15 @@ export class Restores {
         work: boundedWork ?? `${this.#scratch}/work`,
         ...boundedWork && { isOnDemand: true },
       };
+      const patiently = <T>(read: () => Promise<T>) =>
+        outlastOutage(read, signal, (reason) => this.outage = reason);
       return runJob("restore", job, {
-        store,
+        store: {
+          list: (group) => patiently(() => store.list(group)),
+          get: (name) => patiently(() => store.get(name)),
+          put: (name, bytes) => store.put(name, bytes),
+          remove: (name) => store.remove(name),
+        },
         signal,
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
@@ -254,7 +263,7 @@ export class Restores {
     }).catch(async (thrown) => {
       const head = backup?.file.memory.head;
       // A damaged pack does not end a restore, so the damage is in another object.
-      if (head && errnoOf(thrown) === Errno.EIO) {
+      if (head && errnoOf(thrown) === Errno.EIO && !(thrown instanceof Outage)) {
         await backup?.suspect(refsOf(head).map(({ name }) => name), reasonOf(thrown));
       }
       throw thrown;
@@ -279,6 +288,7 @@ export class Restores {
         return await act();
       } finally {
         this.bytes = undefined;
+        this.outage = undefined;
         await unless(["ENOENT"], Deno.remove(this.#scratch, { recursive: true }));
       }
     });

@@ -101,7 +101,11 @@ export const vaults = declareService({
           (await vaults.report()).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
         ),
         "vaults.json": file(async (vaults) =>
-          jsonText({ vaults: await vaults.report(), restoredBytes: vaults.restores.bytes })
+          jsonText({
+            vaults: await vaults.report(),
+            restoredBytes: vaults.restores.bytes,
+            restoreWaiting: vaults.restores.outage,
+          })
         ),
         "vaults.ctl": {
           mode: 0o600,

@@ -181,6 +181,17 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     assert.deepEqual(await bucket.s3Of("").list("", NEVER), []);
   });
 
+  await t.step("a provider may want ETags without quotes, and a checksum with each upload", async () => {
+    await using bucket = inBucket(server);
+    server.fault = ({ method, headers }) => {
+      if (method === "PUT" && !headers["content-md5"]) return { status: 400, code: "InvalidRequest" };
+      if (headers["if-match"]?.includes('"')) return { status: 412, code: "PreconditionFailed" };
+    };
+    const s3 = bucket.s3Of("");
+    assert.ok(await hasConditionalWrites(s3, NEVER));
+    assert.equal(s3.settings.hasBareEtags, true);
+  });
+
   await t.step("the commands: wrong settings, a backup, a new home, and a single writer", async () => {
     await using bucket = inBucket(server);
     await using node = await TestNode.start({ data: "volume" });
@@ -217,7 +228,20 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     assert.equal(Deno.statSync(holders.stdout.trim()).mode! & 0o077, 0);
     assert.ok(!JSON.stringify(await node.errors()).includes(KEYS.secret));
 
+    const packs = (await bucket.s3Of("").list("", NEVER)).filter((name) => /\/.\/[0-9a-f]{32}$/.test(name));
+    for (const name of packs) await bucket.s3Of("").delete(name, NEVER);
+    assert.match(await lux9(1, ["status", "--wait", "--check"]), /had trouble/, "it notices, and repairs");
+
+    // More refusals of one object than a single request outlasts.
+    const usualFault = server.fault;
+    const refused: string[] = [];
+    server.fault = ({ url = "" }) => {
+      if (!/\/.\/[0-9a-f]{32}$/.test(url) || url !== (refused[0] ?? url)) return;
+      if (refused.push(url) <= 7) return { status: 503, code: "SlowDown" };
+    };
     await lux9(0, ["vault", "restore", url, ...at, ...key], { home });
+    assert.ok(refused.length > 7);
+    server.fault = usualFault;
     await lux9(0, [...add, url, ...key, "--single-writer"], { home, secret: "" });
     assert.match(await lux9(1, ["vault", "sync"]), /Another node is this vault's single writer/);
     await using _restored = await TestNode.start({ home, data: "volume" });

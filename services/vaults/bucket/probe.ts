@@ -1,8 +1,21 @@
 import { unless } from "../../../os/mod.ts";
 import type { Condition, S3 } from "./s3.ts";
 
-/** Tries both conditions, as some providers ignore them in silence. Throws if the keys cannot write, read or delete. */
+/**
+ * Whether the provider has conditional writes, with ETags in their standard form or else without quotes. Records the form that
+ * works in the settings. Throws if the keys cannot write, read or delete.
+ */
 export async function hasConditionalWrites(s3: S3, signal: AbortSignal): Promise<boolean> {
+  for (const hasBareEtags of [undefined, true]) {
+    s3.settings.hasBareEtags = hasBareEtags;
+    if (await obeysConditions(s3, signal)) return true;
+  }
+  s3.settings.hasBareEtags = undefined;
+  return false;
+}
+
+/** Tries both conditions, as some providers ignore them in silence. */
+async function obeysConditions(s3: S3, signal: AbortSignal): Promise<boolean> {
   const key = `lux9-probe-${crypto.randomUUID()}`;
   /** Returns the ETag if the write took effect. Only reading tells, as a reply may be lost. */
   async function write(byte: number, condition?: Condition): Promise<string | undefined> {

@@ -1,11 +1,13 @@
 /** The replies of S3: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html */
 import { SaxesParser } from "saxes";
 import { NineError } from "../../../os/mod.ts";
-import type { BucketSettings } from "../store/mod.ts";
+import { type BucketSettings, Outage } from "../store/mod.ts";
 
 /** Above a page of 1,000 keys of the greatest length. */
 export const XML_BYTES_MAX = 2 * 1024 * 1024;
 const DEPTH_MAX = 8;
+/** These come with the status 400. The second is how Wasabi throttles. */
+const TRANSIENT_CODES = ["RequestTimeout", "RequestRateLimitExceeded"];
 const FULL = /quota|storage.?full|insufficient.?storage|cap.?exceeded|no (free|writable) volumes/i;
 
 export interface Reply {
@@ -41,7 +43,13 @@ export function textsOf(bytes: Uint8Array): Map<string, string[]> | undefined {
 /** Whether the same request may succeed a moment later. */
 export function isTransient(reply: Reply): boolean {
   return !isFull(reply) &&
-    ([408, 409, 429, 500, 502, 503, 504].includes(reply.status) || reply.field("Code") === "RequestTimeout");
+    ([408, 409, 429, 500, 502, 503, 504].includes(reply.status) ||
+      TRANSIENT_CODES.includes(reply.field("Code") ?? ""));
+}
+
+/** Amazon's code for a missing checksum is the general InvalidRequest, so the request is tried once more with one. */
+export function wantsChecksum({ status, field }: Reply): boolean {
+  return status === 400 && ["InvalidRequest", "MissingContentMD5"].includes(field("Code") ?? "");
 }
 
 /** S3 itself is never full, so each provider has its own words. */
@@ -84,6 +92,7 @@ export function failureOf(reply: Reply, { endpoint, keys }: BucketSettings): Nin
   if (status === 501) {
     return new NineError("EOPNOTSUPP", `${endpoint} does not support the request (${said})`);
   }
+  if (isTransient(reply)) return new Outage("EIO", `${endpoint} answered ${said}`);
   const advice = field("Code") === undefined && status < 500
     ? ": is it an S3 server? Check --endpoint and --virtual-host"
     : "";

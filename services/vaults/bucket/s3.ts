@@ -1,11 +1,20 @@
+import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { pause } from "../../../lib/async/pause.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { httpClient, trustNoAuthority } from "../../../lib/io/http_client.ts";
 import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
-import { type BucketSettings, OBJECT_BYTES_MAX } from "../store/mod.ts";
-import { failureOf, isTransient, type Reply, replyOf, textsOf, XML_BYTES_MAX } from "./replies.ts";
+import { type BucketSettings, OBJECT_BYTES_MAX, Outage } from "../store/mod.ts";
+import {
+  failureOf,
+  isTransient,
+  type Reply,
+  replyOf,
+  textsOf,
+  wantsChecksum,
+  XML_BYTES_MAX,
+} from "./replies.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 
 const TRIES = 6;
@@ -44,6 +53,8 @@ export class S3 {
   readonly #signingKeys = new Map<string, ArrayBuffer>();
   #region: string;
   #skewMs = 0;
+  /** Amazon wants Content-MD5 for a bucket with Object Lock. It costs time, so it is sent only once the provider has asked for it. */
+  #sendsMd5 = false;
   #uploadBytesPerMs = UPLOAD_BYTES_PER_MS.first;
 
   constructor(readonly settings: BucketSettings, readonly silentMs = SILENT_MS) {
@@ -73,7 +84,14 @@ export class S3 {
     signal: AbortSignal,
     condition?: Condition,
   ): Promise<string | undefined> {
-    const reply = await this.#send({ method: "PUT", key, body, headers: condition }, signal);
+    const headers: Record<string, string> = { ...condition };
+    if (this.settings.hasBareEtags) headers["if-match"] &&= headers["if-match"].replaceAll('"', "");
+    if (this.#sendsMd5) headers["content-md5"] = createHash("md5").update(body).digest("base64");
+    const reply = await this.#send({ method: "PUT", key, body, headers }, signal);
+    if (!headers["content-md5"] && wantsChecksum(reply)) {
+      this.#sendsMd5 = true;
+      return await this.put(key, body, signal, condition);
+    }
     return condition && (reply.status === 412 || isMissing(reply)) ? undefined : etagOf(this.#checked(reply));
   }
 
@@ -131,7 +149,7 @@ export class S3 {
         }
         if (thrown instanceof DOMException) silences++;
         if (tries === TRIES || silences === (request.method === "GET" ? SILENT_READS : SILENT_TRIES)) {
-          throw new NineError("EHOSTUNREACH", text);
+          throw new Outage("EHOSTUNREACH", text);
         }
       }
       await pause(backOffMs(RETRY, tries, Math.random()), signal);

@@ -19,3 +19,4 @@ export {
   sweep,
   type VaultStore,
 } from "./vault_store.ts";
+export { Outage, outlastOutage } from "./outage.ts";
