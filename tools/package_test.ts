@@ -52,3 +52,8 @@ Deno.test("package.json: each page that lux9 ask names is packed", () => {
   const { pages } = JSON.parse(read("faces/ask/manual_index.json"));
   assert.deepEqual(Object.keys(pages).filter((page) => !isPacked(page)), []);
 });
+
+Deno.test("package.json: files names the launcher, since npm 5 does not pack a command by itself", () => {
+  const { files, bin } = JSON.parse(Deno.readTextFileSync(new URL("../package.json", import.meta.url)));
+  assert.ok(files.includes(bin.lux9));
+});

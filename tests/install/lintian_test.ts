@@ -13,6 +13,10 @@ interopTest(
       const deb = await mustRun(LAUNCHER, ["task", "deb", folder, Deno.build.arch], LONG);
       const { stdout, stderr } = await run("lintian", [deb.trim()], LONG);
       const errors = Array.from(stdout.matchAll(/^E: lux9: (\S+)/gm), ([, tag]) => tag);
-      assert.deepEqual(errors, ["malformed-contact", "no-copyright-file"], stdout + stderr);
+      assert.deepEqual(errors, [
+        "bogus-mail-host-in-debian-changelog",
+        "malformed-contact",
+        "no-copyright-file",
+      ], stdout + stderr);
     }),
 );
