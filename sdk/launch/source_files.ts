@@ -1,4 +1,5 @@
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { denoEnvironment, npmSettings } from "../../lib/registries/mod.ts";
 import { denoPath, NineError } from "../../os/mod.ts";
 import { fetchingEnv, LUX9_IMPORTS, PLAIN_FLAGS } from "./installation.ts";
 
@@ -73,10 +74,16 @@ async function graphOf(modulePath: string, packagesFolder: string): Promise<Grap
     Object.keys(LUX9_IMPORTS).map((name) => [name, "data:text/javascript,"]),
   );
   const importMap = `data:application/json,${encodeURIComponent(JSON.stringify({ imports }))}`;
+  await using work = new AsyncDisposableStack();
+  const temporary = await Deno.makeTempDir({ dir: packagesFolder, prefix: "settings-" });
+  work.defer(() => Deno.remove(temporary, { recursive: true }));
+  const settings = await denoEnvironment(await npmSettings(), temporary);
+  // The server's process looks for its packages below the name of the installation's registry.
+  delete settings.NPM_CONFIG_REGISTRY;
   const signal = AbortSignal.timeout(RESOLVE_MS_MAX);
   const { success, stdout, stderr } = await new Deno.Command(denoPath(), {
     args: ["info", "--json", ...PLAIN_FLAGS, `--import-map=${importMap}`, pathToFileURL(modulePath).href],
-    env: { ...fetchingEnv(packagesFolder), NO_COLOR: "1" },
+    env: { ...settings, ...fetchingEnv(packagesFolder), NO_COLOR: "1" },
     cwd: packagesFolder,
     stdin: "null",
     signal,

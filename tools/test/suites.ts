@@ -93,6 +93,8 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
     "lux9",
     "package.json",
     "deno.lock",
+    "cli/downloads/",
+    "lib/registries/",
     "cli/installation/",
     "cli/completion/",
     "sdk/launch/",

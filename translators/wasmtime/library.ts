@@ -10,7 +10,7 @@ export const WASMTIME_SHA256: string = {
 }[Deno.build.arch];
 /** The hint for a missing library. */
 export const WASMTIME_HOW =
-  `run \`lux9 wasmtime\`, which installs it with pip, or set LUX9_WASMTIME to the path of libwasmtime.so ${WASMTIME_VERSION}`;
+  `run \`lux9 wasmtime\`, which installs it, or set LUX9_WASMTIME to the path of libwasmtime.so ${WASMTIME_VERSION}`;
 
 /** Where the launcher puts it in a checkout. */
 const BESIDE = `${PROGRAM_ROOT}/.lux9/wasmtime-${WASMTIME_VERSION}/libwasmtime.so`;
