@@ -1,7 +1,6 @@
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { RemoteFile } from "./remote_file.ts";
-import { replaceByWstat } from "./replace_by_wstat.ts";
 
 /**
  * Moves a name, replacing what is there: by Trenameat, by Trename where the server lacks that,
@@ -48,6 +47,10 @@ export async function move(
     await verbsOf(file.client).renameHere(file.fid, dir.fid, name, signal);
   } catch (thrown) {
     if (noReplace || file.client.dialect !== "9P2000" || errnoOf(thrown) !== Errno.EEXIST) throw thrown;
+    // Few servers need this, and short commands must start fast.
+    const { replaceByWstat }: typeof import("./replace_by_wstat.ts") = await import(
+      import.meta.resolve("./replace_by_wstat.ts")
+    );
     await replaceByWstat(file, dir, name, signal);
   }
 }

@@ -3,7 +3,6 @@
  *
  * @module
  */
-export { cachedInodeNumber } from "./cached_inode.ts";
 export { closeInheritedOnExec, closeOnExec } from "./close_on_exec.ts";
 export * from "./constants.ts";
 export { endpointOf, isAtEndpoint } from "./endpoint.ts";

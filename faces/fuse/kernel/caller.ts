@@ -1,5 +1,5 @@
 /** The program behind a request, as far as /proc shows it. */
-import { cachedInodeNumber } from "../../../os/libc/mod.ts";
+import { cachedInodeNumber } from "../../../os/libc/cached_inode.ts";
 
 /** Empty for a thread that has ended, or is in another PID namespace. */
 export function programOf(tid: number): string {

@@ -1,5 +1,5 @@
 /** Finds the writers of a file in /proc, where a lease cannot. The fields are those of proc_pid_fdinfo(5). */
-import { cachedInodeNumber } from "../../../../os/libc/mod.ts";
+import { cachedInodeNumber } from "../../../../os/libc/cached_inode.ts";
 
 const ACCESS_MODE = 3;
 /** A listing is used again for so many times as long as it took, so that many files do not cost one each. */
