@@ -47,7 +47,8 @@ const COMMANDS: readonly SubcommandRow[] = [
     orderOf(
       "scan",
       `It first waits for the changes of connected nodes. The exit code is 1 if a name
-could not be copied; ignored and skipped names are no failure.`,
+could not be copied; ignored and skipped names are no failure. On FAT, exFAT and
+sshfs it reads every file, since these keep no change times.`,
     ),
   ],
   [
@@ -166,9 +167,13 @@ async function list(given: string | undefined, { json, ...where }: WhereAndJson)
   }
 }
 
-function detailsOf({ state, reason, problems, unsynced, scanSeconds }: FolderRow, max: number): string[] {
+function detailsOf(
+  { state, reason, notice, problems, unsynced, scanSeconds }: FolderRow,
+  max: number,
+): string[] {
   return [
     ...reason !== undefined && state !== "incomplete" ? [visible(reason)] : [],
+    ...notice === undefined ? [] : [visible(notice)],
     ...noteLines(problems, max),
     ...noteLines(unsynced, max),
     ...scanSeconds === undefined ? [] : [

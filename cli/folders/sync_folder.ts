@@ -86,6 +86,7 @@ export async function orderAndReport(
     row = await rowOf();
   }
   if (row === undefined) return undefined;
+  if (row.notice) warn(visible(row.notice));
   for (const line of noteLines(row.problems)) warn(line);
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";

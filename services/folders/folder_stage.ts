@@ -28,9 +28,13 @@ export async function factsOf({ folder, direction, running, failure }: KnownFold
 }
 
 /** Scans a folder, and waits for the changes so far while the engine makes progress. Later changes make no gap. */
-export async function flushFolder(known: KnownFolder, signal: AbortSignal): Promise<Gap | undefined> {
+export async function flushFolder(
+  known: KnownFolder,
+  signal: AbortSignal,
+  { isThorough = false } = {},
+): Promise<Gap | undefined> {
   // If the Worker ends, the facts say so, or its successor scans.
-  const settled = known.running?.scan(false).catch(() => {});
+  const settled = known.running?.scan({ withTree: false, isThorough }).catch(() => {});
   let facts!: FolderFacts;
   const reaches = (mark: "lookedMs" | "copiedMs") =>
     awaitStage(async () => {

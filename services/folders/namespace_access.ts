@@ -28,7 +28,9 @@ const ROWS_MAX = 500;
 /** On a disk with less room to spare, files go through the log, which makes room as it goes. */
 const SPARE_BYTES = 16 << 20;
 
-const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
+type Opening = VolumeAccess["opening"] & { isClosed: boolean };
+
+const openings = new WeakMap<VolumeStore, Opening>();
 
 /** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
 export function namespaceAccess(given: FolderHost): TreeAccess {
@@ -86,6 +88,14 @@ export async function volumeAt(
   return /^\/(?:vol\/([^/]+)|(data))(?:\/|$)/.exec(path)?.slice(1).find(Boolean);
 }
 
+export function openingOf(store: VolumeStore): Opening {
+  return openings.getOrInsertComputed(store, () => {
+    const opening = { id: crypto.randomUUID(), after: store.openedAfter, isClosed: false };
+    store.events.closing.subscribe(() => void (opening.isClosed = true));
+    return opening;
+  });
+}
+
 function volumeNameOf(volumes: Volumes, node: Node): string | undefined {
   const origin = backingOf(node)?.mount?.source.origin;
   return volumes.served().find((name) => origin?.kind === "store" && origin.store === volumeStore(name));
@@ -101,11 +111,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     const inner = backingOf(node as Node)?.inner;
     return inner instanceof Place ? inner : undefined;
   };
-  const opening = openings.get(store) ?? { id: crypto.randomUUID(), isClosed: false };
-  if (!openings.has(store)) {
-    openings.set(store, opening);
-    store.events.closing.subscribe(() => void (opening.isClosed = true));
-  }
+  const opening = openingOf(store);
   store.cache.admitted.add(host.call.signal);
   const settled = (node: object) => {
     const contents = placeOf(node)?.inode.contents;
@@ -115,10 +121,11 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
   return {
     id: String(store.index.meta("volume")),
     author: ownAuthor(store.index),
+    original: originalOf(store),
     get isClosed() {
       return opening.isClosed;
     },
-    opening: { id: opening.id, after: store.openedAfter },
+    opening: { id: opening.id, after: opening.after },
     get lastOperation() {
       return store.log.last;
     },
@@ -181,4 +188,10 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
         : undefined;
     },
   };
+}
+
+/** Reads the note that `startNewIncarnation` leaves in a copied volume. It is void after a further change of author. */
+function originalOf({ index }: VolumeStore): VolumeAccess["original"] {
+  const [author, lastOperation, successor] = String(index.meta("copied") ?? "").split(" ");
+  return successor === ownAuthor(index) ? { author, lastOperation: Number(lastOperation) } : undefined;
 }

@@ -16,7 +16,7 @@ import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
 import type { Configuration } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import { type FolderHost, namespaceAccess, volumeAt } from "./namespace_access.ts";
+import { type FolderHost, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { folderIn } from "./edits.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
@@ -118,7 +118,20 @@ export class NodeFolders {
       this.#declared = new Map(
         [...wanted].map(([name, entry]) => [name, before.get(name) ?? this.#begin(name, entry)]),
       );
+      for (const [name, entry] of wanted) {
+        if (entry.paused && !before.has(name)) await this.#notePaused(name, entry);
+      }
     });
+  }
+
+  async #notePaused(name: string, { folder, path }: FolderEntry): Promise<void> {
+    try {
+      const volume = await volumeAt(this.#options, path);
+      const store = volume && await unless(["ENOENT"], this.#options.volumes.store(volume));
+      if (store) await this.#engine.notePaused(name, openingOf(store));
+    } catch (thrown) {
+      this.#options.onTrouble(folder, path, reasonOf(thrown));
+    }
   }
 
   #begin(name: string, entry: FolderEntry) {
@@ -170,7 +183,7 @@ export class NodeFolders {
   async #scan(known: KnownFolder, signal: AbortSignal): Promise<void> {
     const volume = known.direction === "send-only" ? undefined : await volumeAt(this.#options, known.path);
     const before = volume === undefined ? [] : await this.#options.catchUp(volume, signal);
-    const own = await flushFolder(known, signal);
+    const own = await flushFolder(known, signal, { isThorough: true });
     const gaps = [...before, ...own ? [own] : []].filter(({ state }) => state === "behind");
     if (gaps.length > 0) throw new NineError("EIO", `Not in sync, as ${gaps.map(gapText).join("; ")}`);
     // A link has no row, and neither has a folder that was removed meanwhile.

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
 import { DATABASE, type DatabaseGuard, fileIdentity, hasIdentity } from "../guard/mod.ts";
 import { copyKey, newCopyKey } from "../record/mod.ts";
-import { type IndexWriter, Journal } from "../store/mod.ts";
+import { type IndexWriter, Journal, ownAuthor } from "../store/mod.ts";
 import { authorOf } from "../tree/mod.ts";
 import { secretIn } from "./key_file.ts";
 import { holdKeys, isKeyInUse } from "./keys_in_use.ts";
@@ -40,7 +40,10 @@ export function startNewIncarnation(options: NewIncarnationOptions): void {
   index.begin();
   index.setMeta("place", place);
   if (isCopy) takeKey(options);
+  const original = ownAuthor(index);
   if (isCopy || hasLost) index.setMeta("incarnation", surroundings.randomBytes(8));
+  // With this, a synced folder can tell a volume that has moved from an older backup.
+  if (isCopy && !hasLost) index.setMeta("copied", `${original} ${applied} ${ownAuthor(index)}`);
   index.commit(applied);
   guard.hasLost = false;
 }

@@ -137,6 +137,28 @@ Deno.test({
         assert.deepEqual(await f.inTree(), { ...refused, Readme: "5", script: "6" });
         assert.equal((await lab.node.client.stat(`${f.path}/script`)).mode & 0o777, 0o700);
         assert.equal(await lab.node.client.readlink(`${f.path}/link`), "script");
+
+        // exFAT has no change time, so this copy leaves no trace in the file's attributes.
+        const overwrite = (text: string) =>
+          mustRun("sh", [
+            "-ec",
+            'printf $0 >"$1"; touch -r "$2" "$1"; cp -p "$1" "$2"',
+            text,
+            `${lab.scratch}/twin`,
+            f.at("script"),
+          ]);
+        await f.whilePaused(() => overwrite("7"));
+        await f.order("scan");
+        assert.equal((await f.inTree()).script, "7");
+        await overwrite("8");
+        await until("the write is noticed", async () => (await f.inTree()).script === "8");
+
+        // A stick that lacks a file may be a clone of the one that was synced.
+        const { state, reason } = await f.whilePaused(() => Deno.removeSync(f.at("script")));
+        assert.equal(state, "held");
+        assert.match(reason!, /clone/);
+        await f.order("confirm");
+        assert.equal((await f.inTree()).script, undefined);
       },
     });
 

@@ -1,13 +1,14 @@
+import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
-import { NineError, Subscribers } from "../../../os/mod.ts";
+import { NineError, Subscribers, unless } from "../../../os/mod.ts";
 import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../lib/supervisor/mod.ts";
 import { type CallMessage, Calls, type Remote } from "./calls.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
-import { indexFilesIn, isRetired, removeIndexFile, retireIndexFile } from "./index_files.ts";
-import type { TreeAccess } from "./tree/tree_access.ts";
+import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retireIndexFile } from "./index_files.ts";
+import type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 import { TreeSide } from "./tree/tree_side.ts";
-import type { FolderProgress, FolderSpec, FolderStatus } from "./types.ts";
+import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "./types.ts";
 import type { WorkerCalls } from "./worker.ts";
 
 /** A folder that is being synced. The promises resolve when nothing is left that can be done now. */
@@ -19,8 +20,8 @@ export interface RunningFolder {
   progress(): Promise<FolderProgress>;
   /** Waits for the changes that have been noticed. */
   settled(): Promise<void>;
-  /** Compares the folder with the index, and unless `withTree` is false, the tree too. */
-  scan(withTree?: boolean): Promise<void>;
+  /** Compares the folder with the index. */
+  scan(options?: ScanOptions): Promise<void>;
   /** Lets held deletions go, or accepts another directory at the folder's path. */
   confirm(): Promise<void>;
   /** Undoes held deletions, and the changes that the direction keeps back. */
@@ -139,7 +140,7 @@ export class FolderRunner {
       },
       progress: async () => (tell(), withRoom(await sync().progress())),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
-      scan: async (withTree = true) => (tell(), await unlessBlocked(sync().scan(withTree))),
+      scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),
       confirm: async () => await unlessBlocked(sync().confirm()),
       revert: async () => await unlessBlocked(sync().revert()),
       stop,
@@ -148,6 +149,16 @@ export class FolderRunner {
         this.removeIndex(name);
       },
     };
+  }
+
+  /**
+   * Notes how far the log of a paused folder's volume reached when it was opened. If a backup was copied over the volume, its
+   * log may have passed the folder's position again by the time that the folder is resumed.
+   */
+  async notePaused(name: string, { id, after }: VolumeAccess["opening"]): Promise<void> {
+    const file = openingsFile(`${this.#indexFolder}/${name}.sqlite`);
+    // Without the directory, the folder has never run.
+    await unless(["ENOENT"], appendFile(file, `${id} ${after}\n`, { flush: true }));
   }
 
   removeIndex(name: string): void {

@@ -2,15 +2,22 @@
 import { exists, removeQuietly, statIfThere } from "../../../os/mod.ts";
 
 const RETIRED = ".retired";
+const OPENINGS = "-openings";
 const RETIRED_MS_MAX = 30 * 24 * 3600_000;
 
 export function removeIndexFile(file: string): void {
   removeQuietly(sendNotesFile(file));
+  removeQuietly(openingsFile(file));
   for (const suffix of ["-wal", "-shm", ""]) removeQuietly(file + suffix);
 }
 
 export function sendNotesFile(file: string): string {
   return `${file}-sends`;
+}
+
+/** Has a line `ID OPERATION` for each time that the volume was opened while the folder was paused. */
+export function openingsFile(file: string): string {
+  return file + OPENINGS;
 }
 
 export function retiredFile(file: string): string {
@@ -26,7 +33,7 @@ export function retireIndexFile(file: string): void {
   removeIndexFile(retired);
   removeQuietly(sendNotesFile(file));
   try {
-    for (const suffix of ["-wal", ""]) {
+    for (const suffix of [OPENINGS, "-wal", ""]) {
       if (exists(file + suffix)) Deno.renameSync(file + suffix, retired + suffix);
     }
     Deno.utimeSync(retired, new Date(), new Date());

@@ -19,6 +19,13 @@ export interface FolderSpec {
   admit?(change: IncomingChange): boolean | Promise<boolean>;
 }
 
+export interface ScanOptions {
+  /** Compares the tree with the index too. Default: true. */
+  readonly withTree?: boolean;
+  /** Reads all files where the file system keeps no change times. */
+  readonly isThorough?: boolean;
+}
+
 export interface IncomingChange {
   /** Relative to the folder. With `isSingle` it begins with the single name. */
   readonly path: string;
@@ -46,6 +53,8 @@ export interface FolderStatus {
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
   readonly skippedMounts?: readonly string[];
+  /** Says that one side was found to be a copy or a replacement since the folder was started, and what followed from it. */
+  readonly notice?: string;
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
 }

@@ -61,6 +61,10 @@ for type in vfat exfat nfs; do
     await umount $at
     mount -t $type -o loop /tmp/$type.1 /mnt && rm /mnt/renamed $tree/edited && echo away >/mnt/saved && umount /mnt
     plug 1
+    order scan $at
+    order wait $at
+    [ "$(state)" = held ] || echo "$type: the deletion was not held"
+    order confirm $at
     show back
   fi
   order rm $at

@@ -64,6 +64,8 @@ export class Disk implements Disposable {
   /** Whether the file system is known to store every name as it is given. */
   readonly keepsNames: boolean;
   readonly isShared: boolean;
+  /** Whether every change of a file sets its ctime. Undefined where that depends on a server, as with FUSE. */
+  readonly keepsChangeTimes: boolean | undefined;
   readonly #device: number;
   readonly #fsid: string | undefined;
   /** The root, and the directories that lead to the last one used. */
@@ -83,6 +85,8 @@ export class Disk implements Disposable {
     const type = Number(statfs[0] & 0xffff_ffffn);
     this.keepsNames = LOCAL_MAGICS.includes(type);
     this.isShared = SHARED_MAGICS.includes(type);
+    if (this.keepsNames || NETWORK_MAGICS.includes(type)) this.keepsChangeTimes = true;
+    if (FAT_MAGICS.includes(type)) this.keepsChangeTimes = false;
     this.#device = stat.dev;
     // Only ext4 is sure to derive it from its UUID. Others use the device's number, which changes between boots.
     this.#fsid = type === EXT4_MAGIC ? statfs[7].toString(16) : undefined;

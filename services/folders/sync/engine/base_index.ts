@@ -158,6 +158,13 @@ export class BaseIndex implements Disposable {
     this.#write("DELETE FROM bases");
   }
 
+  /** Makes the next pass compare the contents of a file of the folder, or without a path, of all. */
+  clearFolderStamps(path?: string): void {
+    const sql = "UPDATE bases SET folder_stamp = '' WHERE kind != 'directory'";
+    if (path === undefined) this.#write(sql);
+    else this.#write(`${sql} AND dir = ? AND name = ?`, ...split(path));
+  }
+
   /** Changes every id of the tree's side, also where it begins a stamp. */
   xorTreeIds(difference: bigint): void {
     // SQLite has no operator for XOR.

@@ -6,7 +6,7 @@ import type { Watcher, Watches } from "../disk/watches.ts";
 import { split } from "../entry.ts";
 import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
-import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
+import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "../pending/deletion_guard.ts";
@@ -18,6 +18,7 @@ import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
+import { ContentChecks } from "./content_checks.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit"> {
   readonly hasAdmit: boolean;
@@ -56,6 +57,7 @@ export class FolderSync implements Watcher {
   readonly #replacer: Replacer;
   readonly #sides: Sides;
   readonly #backlog = new Backlog();
+  readonly #contentChecks = new ContentChecks();
   readonly #jobs = new LongJobs((path) => this.#mark(path, Look.TREE, 0));
   #keys: PassOptions["keys"] & { readonly identity: string } | undefined;
   readonly #guards = { folder: new DeletionGuard(), tree: new DeletionGuard() };
@@ -75,6 +77,8 @@ export class FolderSync implements Watcher {
   #deletionsDueMs = Infinity;
   #failure: { readonly error: unknown; readonly count: number } | undefined;
   #isUnwatched = false;
+  /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
+  #mayBeClone = false;
   #trouble: string | undefined;
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
@@ -108,6 +112,7 @@ export class FolderSync implements Watcher {
       splitCompanion(path).database !== only
     ) return;
     if (path.includes(".lux9-new-") || path.includes(".lux9-old-")) return;
+    if (isOngoing) this.#contentChecks.written(path);
     this.#mark(path, isDeep ? Look.FOLDER_BELOW : 0, isOngoing ? WRITING_MS : GATHER_MS);
   }
 
@@ -119,7 +124,8 @@ export class FolderSync implements Watcher {
   }
 
   /** Compares everything, and resolves when nothing is left that can be done now. */
-  scan(withTree: boolean): Promise<void> {
+  scan({ withTree = true, isThorough }: ScanOptions): Promise<void> {
+    if (isThorough) this.#contentChecks.requestAll();
     this.#mark("", withTree ? Look.ALL : Look.FOLDER_BELOW, 0);
     return this.settled();
   }
@@ -140,6 +146,7 @@ export class FolderSync implements Watcher {
       for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
       this.#deletionsDueMs = 0;
       if (held.tree === 0) return;
+      this.#mayBeClone = false;
       await this.#learnConfirmed(index);
       const count = Number(index.meta("confirmed")) + held.tree;
       // Without it, as on a full disk, the other nodes ask too.
@@ -186,6 +193,7 @@ export class FolderSync implements Watcher {
       unsynced,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
+      notice: this.#sides.notice,
       scanSeconds,
     };
   }
@@ -210,15 +218,15 @@ export class FolderSync implements Watcher {
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
     const side = SIDES.find((side) => this.#held[side] > 0);
     if (side) {
-      const where = side === "tree" ? "in the folder" : "in the volume";
+      const files = this.#held[side] === 1 ? "1 file was" : `${this.#held[side]} files were`;
+      const doubt = this.#mayBeClone ? ", or its disk is a clone of the one that was synced" : "";
+      const where = side === "tree" ? `in the folder${doubt}` : "in the volume";
       const advice = `lux9 folder confirm ${folder} deletes them ${
         side === "tree" ? "everywhere" : "here too"
       }`;
       return {
         state: "held",
-        reason: `${
-          this.#held[side]
-        } files were deleted ${where}: ${advice}, lux9 folder revert brings them back`,
+        reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back`,
       };
     }
     const { count, first: [first] } = this.#backlog.notes("problems");
@@ -325,11 +333,13 @@ export class FolderSync implements Watcher {
       this.#keys = { identity: opened.identity, gear: gearTable(opened.key), idOf: chunkIds(opened.key) };
     }
     if (opened.needsScan) {
+      this.#mayBeClone = disk.isLikeFat && !this.#options.isSingle;
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
     }
     for (const order of this.#orders.splice(0)) await order(index);
     if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
+    if (this.#contentChecks.prepare(disk, index)) this.#marks.add("", Look.FOLDER_BELOW);
     const isScan = (this.#marks.look & Look.FOLDER_BELOW) !== 0;
     if (isScan) this.#isUnwatched = disk.isShared;
     const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
@@ -394,6 +404,9 @@ export class FolderSync implements Watcher {
     this.#deletionsDueMs = Infinity;
     for (const side of SIDES) {
       const waiting = this.#backlog.deletions(side);
+      if (side === "tree" && waiting.values().every(({ isRoutine, files }) => isRoutine || files === 0)) {
+        this.#mayBeClone = false;
+      }
       if (waiting.size === 0) {
         this.#held[side] = 0;
         continue;
@@ -402,7 +415,8 @@ export class FolderSync implements Watcher {
       const all = [...waiting];
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
       const [nowMs, total] = [performance.now(), index.totals().files];
-      const isHeld = this.#guards[side].holds(files, total, nowMs) &&
+      const isDoubtful = this.#guards[side].holds(files, total, nowMs) || side === "tree" && this.#mayBeClone;
+      const isHeld = isDoubtful &&
         (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
       this.#held[side] = isHeld ? files : 0;
       const passing = isHeld ? all.filter(([, item]) => item.isRoutine) : all;

@@ -1,16 +1,20 @@
 import { Slice } from "../../../../lib/async/turns.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
+import { Errno, errnoOf, exists, NineError, reasonOf, removeQuietly } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { split } from "../entry.ts";
-import { indexFilesIn, isRetired, removeIndexFile, retiredFile } from "../index_files.ts";
+import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
 import { BaseIndex } from "./base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "./send_notes.ts";
-import { followRenumbering } from "./renumber.ts";
+import { followRenumbering, idDifference } from "./renumber.ts";
 
 const SLICE_MS = 10;
+const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +
+  "Files that it lacked were brought back, and changed files that may be outdated became conflict files";
+const OTHER_VOLUME = "The volume or its directory was replaced, as from a backup. " +
+  "Each side got the files that it lacked. Where they differed, both versions were kept: see lux9 conflicts";
 
 /** The folder or the path is not there. */
 export class Missing extends NineError {
@@ -33,6 +37,8 @@ export interface SidesOptions extends Pick<FolderSpec, "folder" | "path" | "isSi
 export class Sides {
   /** The user has confirmed another directory at the folder's path. */
   acceptsOther = false;
+  /** Explains why files have come back or have become conflict files. */
+  notice: string | undefined;
   readonly #options: SidesOptions;
   /** While the directory has this watch, it is the one that was recognised, whatever has become of its files. */
   #watch: number | undefined;
@@ -45,25 +51,27 @@ export class Sides {
   async open(index: BaseIndex): Promise<TreeRoot & { disk: Disk; needsScan: boolean }> {
     const { tree, path, isSingle } = this.#options;
     const isNew = index.meta("folder") === undefined;
-    const { identity, author, key } = await tree.open(isNew).catch((thrown) => {
+    const treeRoot = await tree.open(isNew).catch((thrown) => {
       if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
       throw new Missing(
         `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back`,
       );
     });
-    await this.#checkPosition(index);
+    const { identity } = treeRoot;
+    checkPosition(index, treeRoot, index.file);
     using stack = new DisposableStack();
     const disk = stack.use(this.#openDisk(isNew));
-    const earlier = isNew && !isSingle ? inheritIndex(index, disk, identity) : undefined;
-    if (earlier) await this.#checkPosition(index);
+    const earlier = isNew && !isSingle ? inheritIndex(index, disk, treeRoot) : undefined;
+    if (earlier) checkPosition(index, treeRoot, earlier);
     const watch = this.#options.watch(disk);
     let needsScan = watch !== this.#watch;
     if (isNew || needsScan || watch === undefined) {
       if (index.meta("folder") !== undefined && !await this.#isSame(disk, index)) needsScan = true;
       noteSigns(disk, index);
     }
-    await followRenumbering(index, tree, identity);
+    await followRenumbering(index, tree, treeRoot);
     if (index.meta("tree") !== identity) {
+      if (!this.acceptsOther && index.totals().files > 0) this.notice = OTHER_VOLUME;
       // Without bases, each side gets the other's files.
       index.forgetAll();
       removeSendNotes(index);
@@ -75,16 +83,7 @@ export class Sides {
     if (earlier && isRetired(earlier)) removeIndexFile(earlier);
     [this.#watch, this.acceptsOther] = [watch, false];
     stack.move();
-    return { disk, identity, author, key, needsScan };
-  }
-
-  async #checkPosition(index: BaseIndex): Promise<void> {
-    const position = index.meta("position");
-    if (!position || !await this.#options.tree.isBehind(position)) return;
-    // Stored at once: the folder may be missing until the volume has passed that position again.
-    index.setMeta("tree", "");
-    index.setMeta("position", "");
-    index.commit();
+    return { ...treeRoot, disk, needsScan };
   }
 
   /** Otherwise it fits the index to the directory, or throws. */
@@ -95,6 +94,7 @@ export class Sides {
     const slice = new Slice(SLICE_MS);
     if (this.acceptsOther) index.setMeta("tree", "");
     else if (verdict === "copy") {
+      this.notice = COPIED_FOLDER;
       removeSendNotes(index);
       await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.breathe()));
     } else {
@@ -125,12 +125,30 @@ export class Sides {
   }
 }
 
+/**
+ * Voids an index if its volume was opened without operations that had been durable, as after a backup was copied over it.
+ * `indexFile` is the file that the index had while the folder was paused.
+ */
+function checkPosition(index: BaseIndex, { opening }: TreeRoot, indexFile: string): void {
+  const file = openingsFile(indexFile);
+  const noted = exists(file) ? Deno.readTextFileSync(file) : "";
+  const openings = noted.matchAll(/^(\S+) (\d+)\n/gm).map(([, id, after]) => ({ id, after: Number(after) }));
+  const [syncedId, syncedOperation] = (index.meta("position") ?? "").split(" ");
+  if ([opening, ...openings].some(({ id, after }) => id !== syncedId && after < Number(syncedOperation))) {
+    // Stored at once: the folder may be missing until the volume has passed that position again.
+    index.setMeta("tree", "");
+    index.setMeta("position", "");
+    index.commit();
+  }
+  if (noted) removeQuietly(file);
+}
+
 /** Fills a new index from the one that the directory had before it was moved, and returns that one's file. */
-function inheritIndex(index: BaseIndex, disk: Disk, tree: string): string | undefined {
+function inheritIndex(index: BaseIndex, disk: Disk, tree: TreeRoot): string | undefined {
   // At the same place it would pass on the deletions of the time in which the user did not want it synced.
   removeIndexFile(retiredFile(index.file));
   const fits = (earlier: BaseIndex) => {
-    if (earlier.meta("tree") !== tree) return false;
+    if (idDifference(earlier, tree) === undefined) return false;
     const root = earlier.meta("root");
     using before = root === undefined || root === disk.root ? undefined : attempt(() => new Disk(root));
     const isLinkHere = root === disk.root && !isRetired(earlier.file);

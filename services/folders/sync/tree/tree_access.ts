@@ -20,6 +20,7 @@ export interface VolumeAccess {
   readonly id: string;
   /** This copy, as conflict names have it. */
   readonly author: Author;
+  readonly original: Original | undefined;
   readonly isClosed: boolean;
   /** Cuts and chunk ids derive from it. */
   readonly key: Uint8Array;
@@ -64,4 +65,11 @@ export interface VolumeAccess {
 
 export interface ChunkAt extends Required<Piece> {
   readonly offset: number;
+}
+
+/** The replica whose files were copied to make this one, as in a move to another disk. */
+export interface Original {
+  readonly author: string;
+  /** The last operation that the two have in common. */
+  readonly lastOperation: number;
 }

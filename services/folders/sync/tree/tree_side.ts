@@ -7,7 +7,7 @@ import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
-import type { ChunkAt, TreeAccess } from "./tree_access.ts";
+import type { ChunkAt, Original, TreeAccess, VolumeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
 import { CacheRoom } from "./cache_room.ts";
@@ -26,6 +26,8 @@ export interface TreeRoot {
   readonly identity: string;
   readonly author: Author;
   readonly key: Uint8Array;
+  readonly original: Original | undefined;
+  readonly opening: VolumeAccess["opening"];
 }
 
 /** The methods that the engine calls, from its Worker. */
@@ -71,7 +73,8 @@ export class TreeSide {
       throw thrown;
     });
     const { volume } = this.#files;
-    return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author, key: volume.key };
+    const { author, key, original, opening } = volume;
+    return { identity: `${volume.id} ${author} ${id}`, author, key, original, opening };
   }
 
   /** Removes the temporary files of an interrupted run on its way. */
@@ -313,13 +316,6 @@ export class TreeSide {
     const position = `${volume.opening.id} ${volume.lastOperation}`;
     await server.fsync!(root, undefined, false, call);
     return position;
-  }
-
-  /** Whether the volume was opened without operations that `sync` had made durable, as after a backup was copied over it. */
-  isBehind(position: string): Promise<boolean> {
-    const { opening } = this.#files.volume;
-    const [id, operation] = position.split(" ");
-    return Promise.resolve(id !== opening.id && opening.after < Number(operation));
   }
 
   /** The number of deletions that users have confirmed, on any node. */

@@ -1,0 +1,48 @@
+import type { Disk } from "../disk/disk.ts";
+import type { BaseIndex } from "./base_index.ts";
+
+const INTERVAL_MS = 7 * 24 * 3600_000;
+/** More written files than this between two passes lead to a check of all. */
+const WRITTEN_MAX = 100_000;
+
+/**
+ * Finds the changes that stamps do not show. FAT, exFAT and sshfs keep no change time, so `cp -p` of a file with the same size
+ * and mtime leaves no trace there. Contents are then compared after inotify has seen a write, on request, and once a week.
+ */
+export class ContentChecks {
+  readonly #written = new Set<string>();
+  #wantsAll = false;
+
+  written(path: string): void {
+    if (this.#written.size < WRITTEN_MAX) this.#written.add(path);
+    else this.requestAll();
+  }
+
+  requestAll(): void {
+    this.#wantsAll = true;
+  }
+
+  /** Clears the stamps that the next pass must not rely on. Returns true if it has to visit all files. */
+  prepare(disk: Disk, index: BaseIndex): boolean {
+    const wantsAll = this.#wantsAll;
+    const written = [...this.#written];
+    this.#wantsAll = false;
+    this.#written.clear();
+    if (disk.keepsChangeTimes) return false;
+
+    const isDue = wantsAll || Math.abs(Date.now() - Number(index.meta("compared") ?? 0)) > INTERVAL_MS;
+    if (isDue) index.setMeta("compared", String(Date.now()));
+    if (!isDue && written.length === 0 || showsChangeTimes(disk, index)) return false;
+    if (isDue) index.clearFolderStamps();
+    else for (const path of written) index.clearFolderStamps(path);
+    return isDue;
+  }
+}
+
+/** A FUSE server without change times reports the mtime in their place. The ctime is the last part of a stamp. */
+function showsChangeTimes(disk: Disk, index: BaseIndex): boolean {
+  return disk.keepsChangeTimes ?? index.sample().some((path) => {
+    const { stamp, mtime } = index.get(path)!.folder;
+    return stamp !== "" && !stamp.endsWith(` ${mtime}`) && !stamp.endsWith(" 0.0");
+  });
+}
