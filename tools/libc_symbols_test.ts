@@ -34,6 +34,7 @@ Deno.test("no other source file opens a native library: add a row to os/libc/sym
     "cli/machine/initramfs.ts",
     "os/libc/libc.ts",
     "os/no_inspector.ts",
+    "tests/conditions/restrict.ts",
     "translators/engine/process/ticker.ts",
     "translators/wasmtime/library.ts",
   ]);
