@@ -184,7 +184,9 @@ export class Routes {
     if (addresses.length === 0) {
       throw new NineError("EHOSTUNREACH", `No address of ${key.slice(0, 8)} is known`);
     }
-    const late = AbortSignal.timeout(stretched(DIAL_MS));
+    // Other dials are repeated by themselves. A join is tried once, and on a small machine the code for it is still being loaded.
+    const timeoutMs = stretched(kind === "join" ? 4 * DIAL_MS : DIAL_MS);
+    const late = AbortSignal.timeout(timeoutMs);
     const reasons: string[] = [];
     try {
       const dials = addresses.map((address, i) => (signal: AbortSignal) =>
@@ -204,7 +206,7 @@ export class Routes {
         throw new NineError(errnoOf(thrown), reasons.filter(Boolean).join("; ") || reasonOf(thrown));
       }
       if (thrown !== late.reason) throw thrown;
-      throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} did not answer within ${DIAL_MS} ms`);
+      throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} did not answer within ${timeoutMs} ms`);
     }
   }
 
