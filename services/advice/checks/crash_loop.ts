@@ -17,17 +17,26 @@ export const crashLoop: Check = {
     ) => ({
       subject: name,
       isUrgent: true,
-      summary: `The server ${name} keeps crashing`,
+      summary: `The server ${name} ${
+        needsKernelFeature(reason) ? "cannot start on this kernel" : "keeps crashing"
+      }`,
       evidence: [
         `Its last ${counted(timesMs.length, "death")} came within ${spanText(nowMs - timesMs[0])}`,
         `The last reason: ${reason}`,
       ],
-      remedy: {
-        argv: ["lux9", "server", "stop", name],
-        effect: `Stops it until lux9 server start. lux9 server logs ${name} has its output.`,
-      },
+      remedy: needsKernelFeature(reason)
+        ? { argv: ["lux9", "doctor"], effect: "Names what this machine lacks, and what to do about it." }
+        : {
+          argv: ["lux9", "server", "stop", name],
+          effect: `Stops it until lux9 server start. lux9 server logs ${name} has its output.`,
+        },
     })),
 };
+
+/** The refusals of lib/supervisor/confine. This chooses only the wording of the advice. */
+function needsKernelFeature(reason: string): boolean {
+  return /This kernel (has no Landlock|lacks them)/.test(reason);
+}
 
 function isLooping({ inARow, timesMs }: Crashes, nowMs: number): boolean {
   if (inARow >= IN_A_ROW_MIN) return true;
