@@ -50,6 +50,14 @@ export function isCoarse({ ctimeNsec }: Pick<Times, "ctimeNsec">): boolean {
   return ctimeNsec === 0;
 }
 
+/**
+ * Whether the file system may report the mtime as the ctime, as exFAT and sshfs do. There `cp -p` of an equally long file can leave
+ * all attributes as they were, at any later time. So contents are read again at each opening.
+ */
+export function mayLackChangeTime(times: Times): boolean {
+  return isCoarse(times) && times.mtimeNsec === 0 && times.ctimeSec === times.mtimeSec;
+}
+
 function restOfTickMs(sec: number, nowMs: number): number {
   const ageMs = nowMs - sec * 1000;
   if (Math.abs(ageMs) > SKEW_SEC_MAX * 1000) return 0;

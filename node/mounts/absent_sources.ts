@@ -37,9 +37,13 @@ export class AbsentSources {
     return absence?.isBack ? undefined : absence?.reason;
   }
 
+  mayWait({ id }: Entry): boolean {
+    return this.#mayBeAbsent.has(id);
+  }
+
   /** Whether the entry may wait after this failure. A bind waits for the mount that it leads into. */
   accepts(entry: Entry, thrown: unknown, reason: string): boolean {
-    if (!this.#mayBeAbsent.has(entry.id)) return false;
+    if (!this.mayWait(entry)) return false;
     if ("bind" in entry.mount) return this.#absent.size > 0 && errnoOf(thrown) === Errno.ENOTCONN;
     if (!("host" in entry.mount || "import" in entry.mount)) return false;
     this.#absent.set(entry.id, { entry, reason, isBack: false });

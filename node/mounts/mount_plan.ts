@@ -19,6 +19,7 @@ import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
 import { AbsentSources, standIn } from "./absent_sources.ts";
+import { checkDiskIsMounted, noteServedDisk } from "./served_disks.ts";
 
 /** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
 export type DataPlace = { readonly volume: string } | { readonly folder: string };
@@ -115,7 +116,11 @@ export class MountPlan {
       const { mount } = absence.entry;
       if (!("host" in mount || "import" in mount)) return;
       // Another thread looks first, since a network file system may hang.
-      if ("host" in mount) await Deno.stat(resolve(this.#node.home, withUserFolder(mount.host)));
+      const folder = this.#folderOf(mount);
+      if (folder) {
+        await Deno.stat(folder);
+        await checkDiskIsMounted(this.#node.home, folder);
+      }
       const { server } = await this.#open(mount);
       await Promise.try(() => server.attach("", call)).finally(() => servers.close(server));
       absence.isBack = true;
@@ -282,7 +287,12 @@ export class MountPlan {
     let reason = this.#absent.reasonFor(entry);
     if (reason === undefined) {
       try {
+        const folder = this.#running.some(({ id }) => id === entry.id) && !this.#absent.mayWait(entry)
+          ? undefined
+          : this.#folderOf(entry.mount);
+        if (folder && this.#absent.mayWait(entry)) await checkDiskIsMounted(this.#node.home, folder);
         await this.#mount(draft, entry.id, entry.mount, isTrial);
+        if (folder && !isTrial) await noteServedDisk(this.#node.home, folder);
         if (!isTrial) this.#absent.forget(entry);
         return;
       } catch (thrown) {
@@ -295,9 +305,13 @@ export class MountPlan {
     await draft.mount(standIn(reason, owned), at, call, { order, create, label: "absent", isExportable });
   }
 
+  #folderOf(mount: MountConfig): string | undefined {
+    return "host" in mount ? resolve(this.#node.home, withUserFolder(mount.host)) : undefined;
+  }
+
   #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {
     const { at, order, create } = mount;
-    const folder = "host" in mount ? resolve(this.#node.home, withUserFolder(mount.host)) : undefined;
+    const folder = this.#folderOf(mount);
     const options = { order, create, label: folder ?? "mem", isExportable: true };
     const origin = folder && existsSync(folder) ? folderOrigin(folder) : undefined;
     return draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });

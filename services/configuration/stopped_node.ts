@@ -72,7 +72,7 @@ function missingFolders(home: string, before: Config, next: Config): string[] {
     const missing = new NineError("ENOENT", `the mount at ${mount.at}: there is no folder ${folder}`);
     const refused = refusal(next, ["mounts", i], missing);
     if (!before.mounts.some((old) => "host" in old && old.host === mount.host)) throw refused;
-    return [`${refused.message}, so the node does not start: make the folder, or remove the mount`];
+    return [`${refused.message}: mount its disk, make the folder, or remove the mount`];
   });
 }
 

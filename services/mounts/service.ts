@@ -1,7 +1,7 @@
 import { type Configuration, KEYS, type MountConfig, refusal } from "../../node/config/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { isBelow, MountPlan } from "../../node/mounts/mod.ts";
+import { isBelow, MountPlan, SERVED_DISKS } from "../../node/mounts/mod.ts";
 import { agreed } from "../agreed/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService, type TopPath } from "../../node/service/declaration.ts";
@@ -19,6 +19,7 @@ export const mounts = declareService({
   // A bind may show their paths, and a mount may replace them.
   needs: { volumes, sync, translators, agreed, servers },
   paths: { data: FILES, vol: FILES, snap: FILES },
+  home: [SERVED_DISKS],
   keys: { mounts: KEYS.mounts },
   async start(node, { volumes, servers }) {
     const plan = new MountPlan(node, volumes, servers.filesOf, earlierMounts(node.configuration));

@@ -121,6 +121,40 @@ YAML
     ! grep Waiting said
 }
 
+served_stick() {
+    mkdir stick tree
+    truncate -s 64M stick.img
+    mkfs.exfat stick.img >/dev/null
+    plug_in() {
+        device=$(losetup --find --show stick.img)
+        mount.exfat-fuse "$device" stick
+        # It is freed when the mount ends.
+        losetup --detach "$device"
+    }
+    plug_in
+    echo "mounts: [{at: /stick, host: $PWD/stick}]" >home/lux9.yaml
+    lux9 up --detach
+    lux9 mount tree
+    for word in one two; do
+        echo $word >stick/note
+        touch -d '2020-01-01 12:00:00' stick/note
+        sleep 1.5
+        says "^$word$" lux9 cat /x/head:1/stick/note
+        says "^$word$" cat tree/stick/note
+        says "^$word$" cat tree/x/head:1/stick/note
+    done
+    lux9 umount tree
+    lux9 down
+    umount stick
+
+    says 'a disk was mounted there' lux9 up --detach
+    echo lost | lux9 put - /stick/new && return 1
+    plug_in
+    eventually says '^two$' lux9 cat /stick/note
+    lux9 down
+    umount stick
+}
+
 whole_seconds() {
     new_disk disk 128
     mkdir tree

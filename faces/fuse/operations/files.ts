@@ -28,6 +28,7 @@ import { creationOf, handOver, isGuest } from "./creation.ts";
 import { checkSameResult, isSnapshot, needsPageCache, prepareMadeUp } from "./made_up.ts";
 import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
 import { NewContents } from "../lag/new_contents.ts";
+import { mayLackChangeTime } from "../../../lib/time/racy_times.ts";
 
 /** The flags that are the server's affair. O_SYNC and O_NONBLOCK come with each request. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND;
@@ -72,7 +73,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     if (isStored && file.flags === O.RDONLY && fs.kernel.mapsDirectFiles) {
       file.isDirect = file.isVolatile = keepsChanging(file.inode, isUnchanged);
     }
-    const open_flags = (isUnchanged && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
+    const keepsPages = isUnchanged && !isStream(attr) && !(isStored && mayLackChangeTime(attr));
+    const open_flags = (keepsPages ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0) | (file.stream ? STREAM_FLAGS : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
       file.ahead = new ReadAhead(

@@ -12,7 +12,7 @@ import {
 } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
-import { isCoarse, racyMs, settleMs } from "../../../lib/time/racy_times.ts";
+import { isCoarse, mayLackChangeTime, racyMs, settleMs } from "../../../lib/time/racy_times.ts";
 import { hashOfParts } from "../key.ts";
 import { type Origin, type Peers, stampOf } from "../peers.ts";
 import type { HashCache } from "./hash_cache.ts";
@@ -21,6 +21,7 @@ import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
 import { attempt, orElse } from "../../../lib/async/later.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
+import { looksComputed } from "../../../9p/client_only.ts";
 
 /** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
 const HASHED_BYTES_MAX = 16 * 1024 * 1024;
@@ -155,7 +156,8 @@ class StoredInput implements Input {
       this.hash = createHash("sha256").update(`lux9 stamp ${this.#identity} ${path}`).digest("hex");
       return this;
     }
-    const hash = known.get(this.#identity) ??
+    const isReadAgain = start && !origin && mayLackChangeTime(attr) && !looksComputed(attr);
+    const hash = (isReadAgain ? undefined : known.get(this.#identity)) ??
       (origin && known.load(origin, this.size));
     if (hash !== undefined) {
       // The result may be cached too, and then the file is never read.
