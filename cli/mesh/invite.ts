@@ -11,6 +11,7 @@ import { note, plural, print, printJson } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";
@@ -57,6 +58,7 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
   dryRunNeeds("--replace", replace !== undefined, where);
   if (where.dryRun) {
     await checkAdmin(where, [replace!]);
+    await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", replace!] }));
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
@@ -64,6 +66,7 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     const { forward, ...inviter } = await meshStatusOf(tree);
     const line = await withVaultWarnings(
       tree,
+      replace === undefined ? undefined : ["revoke", replace],
       () => createInvitation(tree, inviter, { role, until, uses, replace }),
     );
     if (forward !== undefined) {

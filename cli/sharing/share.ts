@@ -26,6 +26,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { transfer } from "../copy/transfer.ts";
 import { keepLocal, localOption } from "../volumes/local_globs.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 interface Options extends Where {
   with?: string;
@@ -183,6 +184,9 @@ async function shareVolume(
 ): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
   const before = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name);
+  if (before && nodes !== undefined) {
+    await announceLosses(tree, { kind: "mesh", words: ["share", name, ...terms] });
+  }
   await orderMesh(tree, ["share", name, ...terms, ...require ? [`require=${require}`] : []]);
   const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
     (require ? `, while they attest as ${require}` : "");

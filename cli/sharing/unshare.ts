@@ -10,6 +10,7 @@ import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -31,12 +32,15 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
     if (restore) {
       const home = homeOf(where.home);
       const { placement, shared } = await placementToRestore(tree, home, volume);
-      if (shared !== undefined) await checkMayUnshare(tree, shared);
+      if (shared !== undefined) {
+        await checkMayUnshare(tree, shared);
+        await announceLosses(tree, { kind: "mesh", words: ["unshare", shared.name] });
+      }
       if (where.dryRun) return would([`make ${placement.folder} a plain folder, and stop sharing it`]);
       await restoreFolder(tree, home, placement);
       if (shared === undefined) return;
       name = shared.name;
-    }
+    } else await announceLosses(tree, { kind: "mesh", words: ["unshare", name] });
     const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (where.dryRun) {
       await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));

@@ -8,6 +8,7 @@ import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 interface Options extends Where {
   drop?: boolean;
@@ -40,13 +41,17 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
   await withMesh(where, async (tree) => {
     const home = where.addr === undefined ? homeOf(where.home) : undefined;
     let name = volume;
+    const options = drop ? ["drop"] : [];
     if (restore) {
       const { placement, shared } = await placementToRestore(tree, home!, volume);
+      if (shared) {
+        await announceLosses(tree, { kind: "mesh", words: ["unsubscribe", shared.name, ...options] });
+      }
       if (where.dryRun) would([`make ${placement.folder} a plain folder`]);
       else await restoreFolder(tree, home!, placement);
       if (shared === undefined && !drop) return;
       name = shared?.name ?? volume;
-    }
+    } else await announceLosses(tree, { kind: "mesh", words: ["unsubscribe", name, ...options] });
     const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (where.dryRun) {
       if (!shared?.here) refuse(`This node has no copy of a shared volume ${name}: see lux9 mesh status`);
@@ -56,7 +61,7 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
         ...shown ? [`remove the folder ${shown.folder}`] : [],
       ]);
     }
-    const words = ["unsubscribe", name, ...drop ? ["drop"] : []];
+    const words = ["unsubscribe", name, ...options];
     if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the copy permanently");
     else await orderMesh(tree, words);
     print(`The copy of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);

@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
+import { announceVaultLosses, askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
 import type { VaultPlan } from "../../services/vaults/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
@@ -41,7 +41,10 @@ Examples:
 async function add(volume: string, name: string, { key, newKey, json, ...where }: Options): Promise<void> {
   dryRunNeeds("--new-key", newKey, where);
   if (where.dryRun) {
-    await withNode(where, (tree) => volumeOf(tree, volume));
+    await withNode(where, async (tree) => {
+      await volumeOf(tree, volume);
+      await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
+    });
     return would(
       [`replace the paper key of ${volume} in ${name}, and use the new key for later vaults`],
       json,
@@ -51,6 +54,7 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
   const [vault, withSettings] = [vaultArgument(name), vaultWithSettings(name, where)];
   await withNode(where, async (tree) => {
     const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings });
+    if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
     const { newPaperKey, paperRecipient } = await loadFormat();
     const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
     const recipient = (made ?? given) && await paperRecipient((made ?? given)!);

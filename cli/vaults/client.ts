@@ -4,10 +4,11 @@ import { ask } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
-import type { VaultRow } from "../../services/vaults/mod.ts";
+import type { HolderChange, VaultRow } from "../../services/vaults/mod.ts";
 import { Pace } from "../terminal/pace.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { visible } from "../output.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;
@@ -65,6 +66,21 @@ export function vaultArgument(name: string): { name: string; path?: string } {
     );
   }
   return { name, path: resolve(name) };
+}
+
+/** Announces what a change to one of the node's vaults would make unreachable. Returns the vault's row, if the node uses it. */
+export async function announceVaultLosses(
+  tree: Tree,
+  change: Extract<HolderChange, { vault: string }>,
+): Promise<VaultRow | undefined> {
+  const names = Object.values(vaultArgument(change.vault));
+  const row = (await vaultsOf(tree)).vaults.find(({ volume, vault }) =>
+    volume === change.volume && names.includes(vault)
+  );
+  // Removing the old address of a vault hands its contents over to the new one.
+  const isMove = change.kind === "remove-vault" && row?.sameAs !== undefined;
+  if (row && !isMove) await announceLosses(tree, { ...change, vault: row.vault });
+  return row;
 }
 
 /** The size of a cache, as typed. */

@@ -2,7 +2,7 @@ import type { Command } from "../command_line/command.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, printTable, visible, warn } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { askVaults, vaultsOf } from "./client.ts";
@@ -87,7 +87,10 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
-        : `it frees nothing without the bounded copy on ${node} (claim ${id} of ${momentText(time)})`;
+        : `it frees nothing without another bounded copy, on ${node} (claim ${id} of ${momentText(time)}). ` +
+          `If that is gone for good: lux9 vault rm ${shellWord(volume)} ${
+            shellWord(vault)
+          } --forget ${id} --yes`;
       print(visible(`${volume} in ${vault}: ${text}`));
     }
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));

@@ -1,9 +1,9 @@
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { askVaults, vaultArgument, vaultsOf } from "./client.ts";
+import { announceVaultLosses, askVaults, vaultArgument } from "./client.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
 interface Options extends WhereAndJson {
@@ -54,17 +54,10 @@ async function remove(
       ? printJson({ volume, vault: name, forgotten: forget })
       : print(visible(`${name} has forgotten ${forget}`));
   }
+  const change = { kind: drop ? "drop-vault" : "remove-vault", volume, vault: name } as const;
   if (where.dryRun) {
-    const { vaults } = await withNode(where, vaultsOf);
-    const row = vaults.find((one) =>
-      one.volume === volume && Object.values(vaultArgument(name)).includes(one.vault)
-    );
+    const row = await withNode(where, (tree) => announceVaultLosses(tree, change));
     if (row === undefined) return refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
-    if (row.takesEvicted || drop && row.claims?.some(({ isThis }) => !isThis)) {
-      refuse(
-        `${name} may have the only copy of contents of ${volume} that have left a bounded copy: lux9 vault ls lists the claims`,
-      );
-    }
     return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
   }
   if (drop && !yes) {
@@ -73,10 +66,16 @@ async function remove(
       `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`,
     );
   }
-  await withNode(
-    where,
-    (tree) => askVaults(tree, { do: "rm", volume, vault: vaultArgument(name), drops: drop }),
-  );
+  const { warnings = [] } = await withNode(where, async (tree) => {
+    await announceVaultLosses(tree, change);
+    return await askVaults<{ warnings?: string[] }>(tree, {
+      do: "rm",
+      volume,
+      vault: vaultArgument(name),
+      drops: drop,
+    });
+  });
+  for (const text of warnings) warn(visible(text));
   if (json) return printJson({ volume, vault: name, isDropped: drop });
   print(
     visible(

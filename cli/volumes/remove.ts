@@ -8,6 +8,8 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
+import { announceLosses } from "../announce_losses.ts";
+import { unless } from "../../os/mod.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -35,6 +37,7 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
         "lux9 vault restore needs the paper key, and lux9 vault rm --forget ends the claim",
     );
   }
+  await announce(name, where);
   if (where.dryRun) return await preview(name, where);
   if (!yes) {
     throw new Exit(
@@ -45,6 +48,15 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   if (where.addr !== undefined) await control(["volume", "rm", name], where);
   else await removeHere(name, where);
   print(`Deleted the volume ${name}`);
+}
+
+/** Only a running node knows which other nodes depend on the volume. */
+async function announce(volume: string, where: Where): Promise<void> {
+  // The steps that follow report a node that should be there.
+  await using tree = await reach(where).catch(() => undefined);
+  if (tree && await unless(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
+    await announceLosses(tree, { kind: "remove-volume", volume });
+  }
 }
 
 async function preview(name: string, where: Where): Promise<void> {

@@ -38,6 +38,7 @@ export interface Gauged {
       volume: string;
       time?: string;
       takesEvicted?: boolean;
+      sameAs?: string;
       claims?: readonly { node: string }[];
     })[]
   >;
@@ -94,7 +95,9 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
           ...one,
           gap: vaultGap(one),
         }));
-        const good = vaults.filter(({ time, gap }) => time && !(gap && needsAttention(gap)));
+        const good = vaults.filter(({ time, gap, sameAs }) =>
+          time && !sameAs && !(gap && needsAttention(gap))
+        );
         const gaps = [...folders.map(folderGap), ...facts.gaps, ...vaults.map(({ gap }) => gap)].flatMap((
           gap,
         ) => gap ?? []);

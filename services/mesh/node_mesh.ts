@@ -24,7 +24,7 @@ import {
 } from "../../mesh/membership/mod.ts";
 import { MountedPeers } from "../../mesh/peers/mod.ts";
 import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
-import { ctl } from "../../servers/ctl/mod.ts";
+import { ctl, splitWords } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
 import type { ComputedFiles } from "../translators/computed_files.ts";
@@ -52,6 +52,8 @@ export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "folde
   onEntered(mesh: RunningMesh): void;
   /** Takes the changes that a member has left in vaults. */
   catchUpFromVaults(member: string): Promise<void>;
+  /** Throws EBUSY if this line of `/mesh/ctl` would cut off the last copy of contents. */
+  guardLastCopy(words: string[]): Promise<void>;
   readonly agreed: {
     readonly loaded: NodeAgreed | undefined;
     load(): Promise<NodeAgreed>;
@@ -110,6 +112,9 @@ export class NodeMesh {
     const mesh = this.#mesh;
     const volumes = this.#volumes;
     if (mesh === undefined || volumes === undefined) throw inNoMesh();
+    if (mesh.kept.membership.volumes.size > 0 && mayCutOff(line)) {
+      await this.#parts.guardLastCopy(splitWords(text));
+    }
     switch (line.verb) {
       case "leave":
         return await this.#leave(mesh, volumes);
@@ -397,4 +402,10 @@ export class NodeMesh {
       reason,
     });
   }
+}
+
+/** Whether a line can take a node out of the exchange of a volume. */
+function mayCutOff(line: ControlLine): boolean {
+  return ["leave", "revoke", "role", "pause", "unshare", "unsubscribe", "contents"].includes(line.verb) ||
+    line.has("replaces") || line.has("with");
 }

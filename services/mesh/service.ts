@@ -26,14 +26,18 @@ export const mesh = declareService({
   streams: { admin: /^$/, attest: /^$/, module: /^$/ },
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
     const entered = new Subscribers<[RunningMesh]>();
-    const vaults: { firstCopy?: VolumeHost["copyFromVault"]; catchUpWith?(member: string): Promise<void> } =
-      {};
+    const vaults: {
+      firstCopy?: VolumeHost["copyFromVault"];
+      catchUpWith?(member: string): Promise<void>;
+      guard?(words: string[]): Promise<void>;
+    } = {};
     const folders: { facts?: VolumeHost["foldersOf"] } = {};
     const nodeMesh = new AtFirstUse(async () =>
       new (await loadMesh()).NodeMesh(node, {
         ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
         copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
         catchUpFromVaults: async (member) => await vaults.catchUpWith?.(member),
+        guardLastCopy: async (words) => await vaults.guard?.(words),
         foldersOf: (volume) => node.services.started.then(() => folders.facts?.(volume) ?? []),
         onEntered: (mesh) => entered.emit(mesh),
       })

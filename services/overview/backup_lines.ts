@@ -7,7 +7,7 @@ export function backupLines(facts: Facts): Line[] {
   const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [] } = facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
   const hasNoVault = (name: string) =>
-    !vaults.some(({ volume, takesEvicted }) => volume === name && !takesEvicted);
+    !vaults.some(({ volume, takesEvicted, sameAs }) => volume === name && !sameAs && !takesEvicted);
   const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
   return [
     ...volumes.map(({ name, at, otherCopies, cache }): Line => {

@@ -4,7 +4,7 @@ import { commandOf, type Line } from "./line.ts";
 
 /** A line for each volume whose cache has trouble, or makes writers wait. */
 export function cacheLines({ health, mesh }: Facts): Line[] {
-  return health?.volumes.flatMap(({ name, cache }): Line[] => {
+  return health?.volumes.flatMap(({ name, at, cache }): Line[] => {
     if (!cache?.trouble && !cache?.areWritersWaiting) return [];
     const { bytesMax = 0, areWritersWaiting, trouble, vault } = cache;
     const text = [
@@ -13,6 +13,12 @@ export function cacheLines({ health, mesh }: Facts): Line[] {
     ]
       .filter(Boolean).join(". ");
     if (!trouble) return [{ kind: "volume", name, level: "working", text }];
+    if (cache.lostPin && at.length > 0) {
+      const command = `${
+        commandOf("volume", "pin", at[0] + cache.lostPin, "--remove")
+      } # a pin does not follow a rename`;
+      return [{ kind: "volume", name, level: "attention", text, command }];
+    }
     const command = areWritersWaiting
       ? `${commandOf("volume", "cache", name, "SIZE")} # a larger bound lets them go on meanwhile`
       : vault

@@ -168,6 +168,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });
+  if (row.sameAs) return { ...line("attention", reason!), command: commandOf("vault", "rm", volume, vault) };
   const own = vaultGap({ ...row, hasChanges: row.hasChanges || time === undefined });
   if (own && own.state !== "behind") return line(levelOf(own), stateText(own));
   if (gaps.length > 0) {
@@ -187,7 +188,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {
     const text = `has the latest changes, but had trouble on ${
       incident.time.slice(0, 10)
-    } (${incident.text}). This warning lasts a week`;
+    } (${incident.text}). This warning lasts a week, or until a check finds no problem`;
     return { ...line("attention", text), isSent: true, command: commandOf("vault", "check", volume, vault) };
   }
   if (state === "away" || state === "paused") {

@@ -14,6 +14,7 @@ import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
 import { hasAllContents, lacksOnlyHistory, passFrom } from "./absent_contents.ts";
+import { changedDisk } from "./changed_disk.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -49,6 +50,7 @@ export type Request =
 export class Backup {
   readonly #turn = new Serial();
   readonly #evicting = new Serial();
+  readonly #saving = new Serial();
   readonly #stop = new AbortController();
   readonly reader: VaultReader = new VaultReader({
     signal: this.#stop.signal,
@@ -59,6 +61,8 @@ export class Backup {
       self: incarnationOf(store),
     }),
   });
+  /** The heads that the vault had when this node last found it changed. */
+  foundHeads: readonly string[] = [];
   /** A command is about to make the volume rely on this vault. */
   #isClaiming = false;
   #wake = new AbortController();
@@ -216,7 +220,21 @@ export class Backup {
   }
 
   async save(changes: Partial<BackupFile>): Promise<void> {
-    await writeBackup(this.work, this.file = { ...this.file, ...changes });
+    this.file = { ...this.file, ...changes };
+    await this.#saving.run(() => writeBackup(this.work, this.file));
+  }
+
+  /** Runs `act` while no update of this node uses the vault. */
+  betweenUpdates<T>(act: () => Promise<T>): Promise<T> {
+    return this.#turn.run(act);
+  }
+
+  /** The volume on this node; undefined if it is gone or does not open, which the updates report. */
+  async replica(): Promise<VolumeStore | undefined> {
+    const { volume, id } = this.file;
+    if (!this.host.volumes.has(volume)) return undefined;
+    const store = await this.host.volumes.store(volume).catch(() => undefined);
+    return store?.index.meta("volume") === id ? store : undefined;
   }
 
   row(): VaultRow {
@@ -358,7 +376,15 @@ export class Backup {
           (store.cache.isBounded && !this.#hasOfferedAll && !this.file.memory.head?.damaged
             ? LACKING_MS
             : AUDIT_MS);
-      const isSame = !request?.creates && JSON.stringify([await heads(), this.#members()]) === this.#settled;
+      const found = request?.creates
+        ? await unless(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
+        : await heads();
+      const isSame = !request?.creates && JSON.stringify([found, this.#members()]) === this.#settled;
+      if (!isSame) {
+        this.foundHeads = found;
+        const changes = await orAborted(changedDisk(this.file, found, this.hasContentsOf(store)), signal);
+        if (changes) await this.save(changes);
+      }
       // Contents may have arrived without a change.
       const isDue = this.mayWrite() &&
         (this.#hasChanges() || this.#claimFor(store) === "none" ||
@@ -389,7 +415,7 @@ export class Backup {
           // A notice that continues the last one, as with its repair, replaces it.
           if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
           incidents.push(text);
-          return this.#notice(text);
+          return this.#notice(text, job.paperKey !== undefined && !job.members);
         },
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
       }).finally(() => request === undefined && this.#rest(beganMs));
@@ -400,6 +426,7 @@ export class Backup {
       this.#hasOfferedAll = lacking === 0 ||
         isListed && mode !== "read" && await lacksOnlyHistory(store, this.file.memory.head!.lacking);
       this.#settled = JSON.stringify([await heads(), job.members]);
+      if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
       if (job.audit !== undefined) this.#auditMs = performance.now();
     } finally {
       vault.close();
@@ -446,7 +473,12 @@ export class Backup {
     if (share === undefined || folderName(share) !== folder) {
       throw new NineError(
         "EACCES",
-        `${volume} is no longer shared as it was stored: lux9 vault rm, and then add it again`,
+        `${volume} is no longer shared as it was stored: ${
+          this.isClaimed
+            ? `lux9 share ${volume} or lux9 subscribe ${volume} brings its evicted contents back. ` +
+              `So does lux9 vault add ${volume} DIR, with a copy of vaults/stored from the home of ${this.name}`
+            : "lux9 vault rm, and then add it again"
+        }`,
       );
     }
     if (this.host.mesh()!.settings.copies[share].isPaused) {
@@ -511,9 +543,9 @@ export class Backup {
     this.#trouble = { state, reason };
   }
 
-  async #notice(text: string): Promise<void> {
+  async #notice(text: string, isOutsider?: boolean): Promise<void> {
     if (text !== this.file.incident?.text || this.#trouble === undefined) this.#report(Errno.EIO, text);
-    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text } });
+    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text, isOutsider } });
   }
 
   #report(errno: number, text: string): void {

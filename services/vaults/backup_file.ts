@@ -20,8 +20,19 @@ const BACKUP = z.object({
   /** Removed by the user. The file stays, so that the node does not find the vault again by itself. */
   isRemoved: z.boolean().optional(),
   memory: MEMORY,
+  /** The memories of other disks that take turns at this path, the latest first. */
+  otherDisks: z.array(MEMORY).optional(),
+  /** The link that leads to the same store. Without proof, this vault is away and its last head was found there. */
+  sameAs: z.object({ link: z.string(), isProven: z.boolean() }).optional(),
+  /** A head that is known to be in a true copy too, so that finding it there means no move. */
+  copiedHead: z.string().optional(),
   /** The last time that the vault lost, changed or withheld something. Seconds since 1970. */
-  incident: z.object({ time: z.number(), text: z.string() }).optional(),
+  incident: z.object({
+    time: z.number(),
+    text: z.string(),
+    /** It came from adding the vault with the paper key outside a mesh, and ends when the node shares the volume. */
+    isOutsider: z.boolean().optional(),
+  }).optional(),
 });
 
 /** A volume in a vault, as this node stores it in `vaults/links/NAME/link.json`. It has keys of the vault. */

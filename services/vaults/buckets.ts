@@ -6,6 +6,19 @@ import { BUCKET, type BucketSettings, type VaultStore } from "./store/mod.ts";
 
 const load = (): Promise<typeof import("./bucket/mod.ts")> => import(import.meta.resolve("./bucket/mod.ts"));
 
+/** What it means for each command that the bucket keeps its old versions. */
+const KEPT = {
+  add: "So data that leaves the vault is still billed",
+  rekey: "So the old paper key still opens the earlier states",
+  drop: "So the volume's data is only hidden, and is still billed",
+};
+
+/** A volume that this node stores in a bucket, and the name of the last head that it saw there. */
+export interface StoredVolume {
+  readonly folder: string;
+  readonly headName?: string;
+}
+
 export type BucketPlace = Pick<BucketSettings, "bucket">;
 
 /** The buckets that a home knows, by their `s3://` names. Their keys are in one file of the home, and nowhere else. */
@@ -22,9 +35,43 @@ export class Buckets {
     return this.#open.get(bucket)?.requests ?? 0;
   }
 
-  async connect({ bucket }: BucketPlace, signal: AbortSignal): Promise<VaultStore> {
-    const [{ BucketStore, S3 }, all] = await Promise.all([load(), this.#read(), this.released]);
-    const s3 = this.#open.getOrInsertComputed(bucket, () => {
+  async connect(place: BucketPlace, signal: AbortSignal): Promise<VaultStore> {
+    const { BucketStore } = await load();
+    return new BucketStore(
+      await this.#client(place),
+      signal,
+      (one) => this.released = Promise.all([this.released, one]).then(() => {}),
+    );
+  }
+
+  /** Deletes the hidden versions that a command has left in a bucket with versioning. Returns a warning if they stay. */
+  async deleteVersions(
+    place: BucketPlace,
+    folder: string,
+    after: keyof typeof KEPT,
+    signal: AbortSignal,
+  ): Promise<string[]> {
+    const { deleteProbes, deleteVersions, earlierHeads } = await load();
+    const s3 = await this.#client(place);
+    let refusal = await deleteProbes(s3, signal);
+    if (after !== "add") {
+      refusal = await deleteVersions(
+        s3,
+        `${folder}/`,
+        after === "drop" ? (all) => all : earlierHeads,
+        signal,
+      );
+    }
+    if (refusal === undefined) return [];
+    return [
+      `The bucket keeps old versions, and did not let them be deleted (${refusal}). ${KEPT[after]}. ` +
+      "A lifecycle rule that expires noncurrent versions removes them, once any Object Lock has ended",
+    ];
+  }
+
+  async #client({ bucket }: BucketPlace): Promise<S3> {
+    const [{ S3 }, all] = await Promise.all([load(), this.#read(), this.released]);
+    return this.#open.getOrInsertComputed(bucket, () => {
       const settings = all.find((one) => one.bucket === bucket);
       if (settings) return new S3(settings);
       throw new NineError(
@@ -32,33 +79,34 @@ export class Buckets {
         `The keys of ${bucket} are missing in this home: run lux9 vault add again`,
       );
     });
-    return new BucketStore(
-      s3,
-      signal,
-      (one) => this.released = Promise.all([this.released, one]).then(() => {}),
-    );
   }
 
   /**
    * Tries a command's settings, which complete or replace the stored ones, and keeps them if they work.
-   * A bucket that `isUsed` by a backup keeps its provider, and only `add` replaces its keys: others may be read-only.
+   * Only `add` replaces the endpoint or the keys of a bucket that has `volumes`: other keys may be read-only.
    */
   async learn(
     bucket: string,
     given: Record<string, unknown>,
-    { use, isUsed, signal }: { use: "add" | "restore" | "check"; isUsed: boolean; signal: AbortSignal },
+    { use, volumes, signal }: {
+      use: "add" | "restore" | "check";
+      volumes: readonly StoredVolume[];
+      signal: AbortSignal;
+    },
   ): Promise<void> {
     const stored = (await this.#read()).find((one) => one.bucket === bucket);
     const isElsewhere = stored !== undefined && (given.endpoint ?? stored.endpoint) !== stored.endpoint;
-    if (isUsed && isElsewhere) {
+    const isUsed = volumes.length > 0;
+    if (isUsed && isElsewhere && use !== "add") {
       throw new NineError(
         "EEXIST",
-        `This node uses ${bucket} at ${stored.endpoint}: run lux9 vault rm first, or choose another prefix`,
+        `This node uses ${bucket} at ${stored.endpoint}. If it has moved, run lux9 vault add with the new --endpoint. ` +
+          "To read another bucket of that name, use another --home",
       );
     }
     if (isUsed && stored && use !== "add") return;
     const { data: settings, error } = BUCKET.safeParse({
-      writer: crypto.randomUUID(),
+      writer: stored?.writer ?? crypto.randomUUID(),
       ...!isElsewhere && stored,
       ...given,
       bucket,
@@ -75,6 +123,7 @@ export class Buckets {
           "If only this node ever writes there, pass --single-writer",
       );
     }
+    if (isUsed && isElsewhere) await checkMoved(new S3(stored), s3, volumes, signal);
     if (use !== "check") await this.#save(bucket, [settings]);
     s3.requests += this.requestsOf({ bucket });
     this.#open.set(bucket, s3);
@@ -101,4 +150,29 @@ export class Buckets {
       throw new NineError("EINVAL", `${this.file} is damaged: delete it, and run lux9 vault add again`);
     }
   }
+}
+
+/** Throws unless the new endpoint leads to the same bucket, or has taken over the volumes from one that no longer answers. */
+async function checkMoved(
+  old: S3,
+  next: S3,
+  volumes: readonly StoredVolume[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { BucketStore, isSameBucket } = await load();
+  // A closed account fails in many ways. The heads decide then.
+  const isSame = await isSameBucket(next, old, signal).catch(() => undefined);
+  if (isSame) return;
+  let hasMoved = isSame === undefined;
+  const store = new BucketStore(next, signal, () => {});
+  for (const { folder, headName = "" } of volumes) {
+    const heads = await unless(["ENOENT"], store.heads(folder)) ?? [];
+    hasMoved &&= heads.some((name) => name >= headName);
+  }
+  if (hasMoved) return;
+  throw new NineError(
+    "EEXIST",
+    `This node uses ${old.settings.bucket} at ${old.settings.endpoint}, and ${next.settings.endpoint} has another bucket ` +
+      "of that name: choose another prefix there, or run lux9 vault rm first",
+  );
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { HEAD_SCHEMA } from "./head/mod.ts";
+import { CHANGE } from "./guard/changes.ts";
 
 /** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
 const VAULT = z.object({
@@ -25,6 +26,7 @@ export const COMMAND = z.discriminatedUnion("do", [
     onlyLists: z.boolean().optional(),
   }),
   z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
+  z.object({ do: z.literal("losses"), change: CHANGE }),
   z.object({ do: z.literal("forget"), volume: z.string(), vault: VAULT, id: z.string().max(64) }),
   z.object({
     do: z.literal("bound"),

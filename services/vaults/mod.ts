@@ -12,3 +12,5 @@ export { Buckets } from "./buckets.ts";
 export type { BoundPlan } from "./cache/caches.ts";
 
 export { SpareWorker } from "./job/mod.ts";
+export type { HolderChange, Loss } from "./guard/changes.ts";
+export { configWarnings } from "./guard/config_warnings.ts";

@@ -20,6 +20,11 @@ import type { VaultsHost } from "./vaults_host.ts";
 import { Caches } from "./cache/caches.ts";
 import { checkNotSynced } from "./check_not_synced.ts";
 import { COMMAND, type Command, type VaultArgument } from "./commands.ts";
+import { afterCheck } from "./after_check.ts";
+import { LastCopyGuard } from "./guard/last_copy_guard.ts";
+import { Aliases } from "./identity/aliases.ts";
+import { recognize } from "./identity/recognize.ts";
+import { compareStores } from "./identity/compare_stores.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
@@ -40,6 +45,8 @@ export interface VaultPlan {
 export class NodeVaults {
   readonly restores: Restores;
   readonly caches: Caches;
+  readonly guard: LastCopyGuard;
+  readonly #aliases: Aliases;
   readonly #backups = new Map<string, Backup>();
   readonly #server: VaultServer;
   readonly #stop = new AbortController();
@@ -50,7 +57,14 @@ export class NodeVaults {
   #timer: ReturnType<typeof setInterval> | undefined;
 
   private constructor(readonly host: VaultsHost) {
-    this.caches = new Caches(host, () => this.#active, this.#stop.signal);
+    this.caches = new Caches(
+      host,
+      () => this.#active,
+      this.#stop.signal,
+      async (one, other) => (await compareStores(one, other, this.#stop.signal)).kind === "separate",
+    );
+    this.guard = new LastCopyGuard(host, () => [...this.#backups.values()], this.#stop.signal);
+    this.#aliases = new Aliases(() => this.#active, this.#stop.signal);
     this.#server = new VaultServer(`${host.folder}/stored`);
     this.restores = new Restores(
       host,
@@ -107,7 +121,7 @@ export class NodeVaults {
   }
 
   rows(): VaultRow[] {
-    return this.#active.map((backup) => backup.row());
+    return this.#active.map((backup) => this.#aliases.rowOf(backup));
   }
 
   /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. */
@@ -115,10 +129,13 @@ export class NodeVaults {
     return Promise.all(this.#active.map(async (backup) => {
       const [folders] = await Promise.all([
         this.host.foldersOf(backup.file.volume),
-        within(LOOK_MS, backup.look()),
+        within(
+          LOOK_MS,
+          backup.look().then(() => unless(["EINTR"], this.#aliases.survey())).catch(this.host.onTrouble),
+        ),
       ]);
       const sending = folders.filter(({ direction }) => direction !== "receive-only");
-      return withGaps(backup.row(), sending.flatMap((one) => folderGap(one) ?? []));
+      return withGaps(this.#aliases.rowOf(backup), sending.flatMap((one) => folderGap(one) ?? []));
     }));
   }
 
@@ -154,7 +171,8 @@ export class NodeVaults {
         : "check";
       await this.host.buckets.learn(bucket, settings, {
         use,
-        isUsed: this.#uses(this.#active, { bucket }),
+        volumes: this.#active.filter(({ file }) => isSamePlace(file.place, { bucket }))
+          .map(({ file }) => ({ folder: file.folder, headName: file.memory.headName })),
         signal,
       });
     }
@@ -167,8 +185,16 @@ export class NodeVaults {
         return await orAborted(this.#sync(command, signal), signal);
       case "rm":
         return await this.#remove(command, signal);
+      case "losses":
+        return await orAborted(this.guard.preview(command.change), signal);
       case "forget":
         for (const backup of this.#named(command, false)) {
+          await this.guard.check({
+            kind: "forget-claim",
+            volume: command.volume,
+            vault: backup.name,
+            id: command.id,
+          });
           await orAborted(backup.send({ forgets: command.id, checkpoints: "now" }), signal);
         }
         return {};
@@ -188,7 +214,7 @@ export class NodeVaults {
         const own = this.#active.find(({ file }) =>
           file.volume === command.volume && isSamePlace(file.place, place)
         );
-        return await this.restores.run({
+        const rows = await this.restores.run({
           ...command,
           place,
           isCheck,
@@ -196,6 +222,9 @@ export class NodeVaults {
           signal,
           ...isCheck && { own: own?.file.folder },
         });
+        return isCheck
+          ? await afterCheck(rows, [...this.#backups.values()], { ...command, place, signal })
+          : rows;
       }
     }
   }
@@ -204,7 +233,11 @@ export class NodeVaults {
     clearInterval(this.#timer);
     this.#stop.abort(new NineError("EINTR", "The node stops"));
     await this.#turn.idle;
-    await Promise.all([this.restores.idle, ...this.#active.map((backup) => backup.stop(true))]);
+    await Promise.all([
+      this.restores.idle,
+      this.#aliases.idle,
+      ...this.#active.map((backup) => backup.stop(true)),
+    ]);
     this.host.spare.end();
     await this.host.buckets.released;
   }
@@ -244,18 +277,21 @@ export class NodeVaults {
     folder?: string,
   ): Promise<VaultRow & { incidents: string[] }> {
     const { backup, isNew } = await this.#turn.run(async () => {
-      const file = { ...await this.#fileFor(volume, vault), ...folder && { folder } };
+      const file = { ...await this.#fileFor(volume, vault, paperKey), ...folder && { folder } };
       const before = this.#backups.get(backupName(file));
       if (before && !before.file.isRemoved && before.file.volume === volume) {
         return { backup: before, isNew: false };
       }
       await before?.stop(false);
-      return {
-        backup: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false),
-        isNew: true,
-      };
+      // The vault may have been used under another address since it was removed here.
+      const serialOf = ({ memory }: BackupFile) => memory.head?.serial ?? 0;
+      const { memory, incarnation } = before && serialOf(before.file) >= serialOf(file) ? before.file : file;
+      const otherDisks = before?.file.otherDisks;
+      return { backup: this.#enter({ ...file, memory, incarnation, otherDisks }, false), isNew: true };
     });
     const isNewKey = recipient !== undefined && paperKey === undefined;
+    const oldPaper = backup.file.memory.head?.paper;
+    if (isNewKey && !isNew) await this.guard.check({ kind: "new-key", volume, vault: backup.name });
     if (isNewKey) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
     const paper = recipient ?? await this.#paper();
     try {
@@ -269,11 +305,43 @@ export class NodeVaults {
       });
       await backup.save({});
       if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
-      return withGaps({ ...backup.row(), incidents }, [...before, ...gaps]);
+      const wasThere = backup.foundHeads.length > 0;
+      if (isNew && wasThere) incidents.push(...await this.#replaceOldAddresses(backup));
+      const { place, folder } = backup.file;
+      if ("bucket" in place) {
+        const isRekeyed = wasThere &&
+          (isNewKey || oldPaper !== undefined && oldPaper !== backup.file.memory.head?.paper);
+        incidents.push(
+          ...await this.host.buckets.deleteVersions(
+            place,
+            folder,
+            isRekeyed ? "rekey" : "add",
+            this.#stop.signal,
+          ),
+        );
+      }
+      return withGaps({ ...this.#aliases.rowOf(backup), incidents }, [...before, ...gaps]);
     } finally {
       if (backup.file.memory.head === undefined) await this.#forget(backup);
       else if (isNew) backup.start();
     }
+  }
+
+  /** Forgets the other addresses of a store that was just added. Returns notes about those, and about any that may be one. */
+  async #replaceOldAddresses(added: Backup): Promise<string[]> {
+    await this.#aliases.survey({ added });
+    const notes: string[] = [];
+    for (const old of this.#active.filter((one) => this.#aliases.originalOf(one) === added)) {
+      if (old.file.sameAs?.isProven) {
+        await this.caches.follow(old, added);
+        await this.#turn.run(() => this.#leave(old));
+        notes.push(
+          `It is the same store as ${old.name}, and no second backup. This node now uses only the new address`,
+        );
+      } else notes.push(this.#aliases.rowOf(old).reason!);
+    }
+    await this.caches.releaseOldClaims(added.file.volume);
+    return notes;
   }
 
   async #sync(
@@ -290,7 +358,7 @@ export class NodeVaults {
     }
     const usual = onlyLists ? { audit: 0 } : {};
     const flushes = new Map<string, Promise<Gap[]>>();
-    return await Promise.all(backups.map(async (backup) => {
+    const results = await Promise.all(backups.map(async (backup) => {
       const before = await flushes.getOrInsertComputed(
         backup.file.volume,
         (name) => this.host.flush(name, signal),
@@ -298,8 +366,12 @@ export class NodeVaults {
       const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual)
         // The row has the failure.
         .catch(() => ({ incidents: [], gaps: [] }));
-      return withGaps({ ...backup.row(), incidents }, [...before, ...gaps]);
+      return { backup, incidents, gaps: [...before, ...gaps] };
     }));
+    await this.#aliases.survey({ again: true });
+    return results.map(({ backup, incidents, gaps }) =>
+      withGaps({ ...this.#aliases.rowOf(backup), incidents }, gaps)
+    );
   }
 
   /** Restores the names, and goes on using the vault for the contents. */
@@ -347,11 +419,19 @@ export class NodeVaults {
   #remove(command: Command<"rm">, signal: AbortSignal): Promise<object> {
     const { drops = false } = command;
     return this.#turn.run(async () => {
+      const warnings: string[] = [];
       for (const backup of this.#named(command, drops)) {
-        await this.caches.checkUnused(backup, drops);
-        await (drops ? this.#drop(backup, signal) : this.#leave(backup));
+        if (drops) {
+          warnings.push(...await this.#drop(backup, signal));
+          continue;
+        }
+        if (backup.file.sameAs) await orAborted(this.#aliases.survey({ again: true }), signal);
+        const newAddress = this.#aliases.originalOf(backup);
+        if (newAddress) await orAborted(this.caches.follow(backup, newAddress), signal);
+        await this.guard.check({ kind: "remove-vault", volume: command.volume, vault: backup.name });
+        await this.#leave(backup);
       }
-      return {};
+      return warnings.length > 0 ? { warnings } : {};
     });
   }
 
@@ -361,31 +441,24 @@ export class NodeVaults {
     await backup.save({ isRemoved: true });
   }
 
-  /** Changes nothing if the vault is away, or refuses. */
-  async #drop(backup: Backup, signal: AbortSignal): Promise<void> {
+  /** Changes nothing if the vault is away, or refuses. Returns warnings about data that stays. */
+  async #drop(backup: Backup, signal: AbortSignal): Promise<string[]> {
+    const checkClaims = await orAborted(this.guard.checkDrop(backup), signal);
     const store = await connect(this.host, backup.file.place, signal);
     try {
       await lockWhenFree(store, backup.file.folder, "write", signal);
-      const [claim] = await backup.otherClaims(store, signal);
-      if (claim) {
-        throw new NineError(
-          "EBUSY",
-          `${backup.name} may have the only copy of contents of ${claim.name}: end the bound there. ` +
-            `If that node is gone for good: lux9 vault rm ${backup.file.volume} ${backup.name} --forget ${
-              claim.by.slice(0, 8)
-            }`,
-        );
-      }
+      checkClaims(await backup.otherClaims(store, signal));
       await this.#leave(backup);
       await store.drop();
     } finally {
       store.close();
     }
     await this.#forget(backup);
-    const { place } = backup.file;
-    if ("bucket" in place && !this.#uses(this.#backups.values(), place)) {
-      await this.host.buckets.forget(place);
-    }
+    const { place, folder } = backup.file;
+    if (!("bucket" in place)) return [];
+    const warnings = await this.host.buckets.deleteVersions(place, folder, "drop", signal);
+    if (!this.#uses(this.#backups.values(), place)) await this.host.buckets.forget(place);
+    return warnings;
   }
 
   async #forget(backup: Backup): Promise<void> {
@@ -408,7 +481,7 @@ export class NodeVaults {
     return backup;
   }
 
-  async #fileFor(volume: string, vault: VaultArgument): Promise<BackupFile> {
+  async #fileFor(volume: string, vault: VaultArgument, paperKey?: string): Promise<BackupFile> {
     const place = this.#placeOf(vault);
     const id = String((await this.host.volumes.store(volume)).index.meta("volume"));
     const share = shareOf(this.host.mesh(), volume);
@@ -420,7 +493,9 @@ export class NodeVaults {
     }
     // A vault node finds a member's rights by the share.
     const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
-    const file = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+    const fresh = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+    const known = [...this.#backups.values()].map(({ file }) => file);
+    const file = await recognize(this.host, fresh, { known, paperKey, signal: this.#stop.signal });
     await this.#checkNoTwin(file, vault.name);
     if ("path" in place) {
       const folders = await this.host.foldersOf(volume);

@@ -1,5 +1,5 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import { exists } from "../../os/mod.ts";
+import { Errno, errnoOf, exists } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
@@ -71,6 +71,15 @@ export const vaults = declareService({
     needs.mesh.vaults.firstCopy = async (...args) =>
       hasVault() ? (await load()).restores.firstCopy(...args) : undefined;
     needs.mesh.vaults.catchUpWith = async (member) => await (await loaded.settled())?.catchUpWith(member);
+    needs.mesh.vaults.guard = (words) =>
+      load().then(({ guard }) => guard.check({ kind: "mesh", words })).catch((thrown) => {
+        // Only a refusal stops the command: a failure of the guard itself must not block a revocation.
+        if (errnoOf(thrown) === Errno.EBUSY) throw thrown;
+        onTrouble(thrown);
+      });
+    const forgetPolicies = node.policies.changed.subscribe(() =>
+      void loaded.value?.guard.policiesChanged().catch(onTrouble)
+    );
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
@@ -79,6 +88,9 @@ export const vaults = declareService({
       fetch: async (volume, attempt) =>
         await (await loaded.settled())?.caches.fetch(volume, attempt) ?? false,
       evict: async (volume) => (await load()).caches.evict(volume),
+      async guardRemoval(volume) {
+        if (needs.mesh.copyOf(volume)) await (await load()).guard.check({ kind: "remove-volume", volume });
+      },
     };
     for (const name of volumes.names()) {
       if (exists(`${volumes.folder}/${name}/cache.json`)) volumes.vaults.evict(name).catch(onTrouble);
@@ -118,7 +130,14 @@ export const vaults = declareService({
         const summary = loaded.value?.summary;
         return summary ? { vaults: summary } : {};
       },
+      async verify(next, isEdit) {
+        const entriesOf = ({ shares, subscriptions }: typeof next) => JSON.stringify([shares, subscriptions]);
+        // A command that edits lux9.yaml has passed the guard itself.
+        if (isEdit || !needs.mesh.running || entriesOf(node.config) === entriesOf(next)) return [];
+        return await (await loadVaults()).configWarnings((await load()).guard, node.config, next);
+      },
       async stop() {
+        forgetPolicies();
         isStopped = true;
         await (await loaded.settled())?.stop();
       },

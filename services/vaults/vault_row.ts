@@ -22,6 +22,8 @@ export interface VaultRow {
   readonly requests?: number;
   /** The contents of this node's bounded copy leave to this vault, or are not all back yet, so it may have their only copy. */
   readonly takesEvicted?: boolean;
+  /** The vault that is, or may be, the same store under another address. This one then counts as no backup. */
+  readonly sameAs?: string;
   /** The bounded copies for which the vault keeps contents. `time` is when each last let it free any. */
   readonly claims?: readonly {
     readonly id: string;

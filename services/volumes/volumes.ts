@@ -86,6 +86,8 @@ export class Volumes {
   vaults: {
     fetch(volume: string, attempt: () => Promise<boolean>): Promise<boolean>;
     evict(volume: string): Promise<void>;
+    /** Passes the deletion of a volume through the guard for the last copy. */
+    guardRemoval(volume: string): Promise<void>;
   } | undefined;
   readonly #open = new Map<string, Promise<Open>>();
   /** The volumes that are opened at their first use. */
@@ -209,6 +211,7 @@ export class Volumes {
   /** Removes an open volume with its history, or an incomplete clone. `hide` unmounts its snapshots. */
   async remove(name: string, hide: () => void): Promise<void> {
     if (!this.served().includes(name) && await removeCloning(this.options.home, name)) return;
+    await this.vaults?.guardRemoval(name);
     await this.#close(name, hide);
     await removeVolume(this.options.home, name);
   }

@@ -5,6 +5,7 @@ import { withMesh } from "../with_mesh.ts";
 import { note, print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { announceLosses } from "../../announce_losses.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -31,6 +32,7 @@ async function leave({ yes, ...where }: Options): Promise<void> {
         `Two homes may have this key, as after a copy, so the original stays a member. If it is gone, run lux9 mesh revoke ${node} on an admin`,
       );
     }
+    await announceLosses(tree, { kind: "mesh", words: ["leave"] });
     if (where.dryRun) return would([`take this node out of the mesh ${mesh}`]);
     if (!yes) {
       const last = members.length === 1 ? ", which then has no node left" : "";

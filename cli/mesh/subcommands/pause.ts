@@ -4,6 +4,7 @@ import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print, shellWord, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
+import { announceLosses } from "../../announce_losses.ts";
 
 export function definePause(command: Command): void {
   withWhere(command)
@@ -17,7 +18,11 @@ Examples:
   lux9 mesh pause
   lux9 mesh pause photos`)
     .action(async (volume: string | undefined, where: Where) => {
-      await withMesh(where, (tree) => orderMesh(tree, volume === undefined ? ["pause"] : ["pause", volume]));
+      const words = volume === undefined ? ["pause"] : ["pause", volume];
+      await withMesh(where, async (tree) => {
+        await announceLosses(tree, { kind: "mesh", words });
+        await orderMesh(tree, words);
+      });
       print(
         volume === undefined ? "Paused: lux9 mesh resume connects again" : visible(
           `The volume ${volume} is paused on this node: lux9 mesh resume ${shellWord(volume)} continues`,

@@ -8,6 +8,7 @@ import { momentText } from "../../text/field_text.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
+import { announceLosses } from "../../announce_losses.ts";
 
 interface Options extends Where {
   recovery?: boolean;
@@ -37,11 +38,12 @@ Examples:
 async function revoke(node: string, { recovery, ...where }: Options): Promise<void> {
   if (where.dryRun) {
     await checkAdmin(where, [node], recovery);
+    await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", node] }));
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);
   const status = await withMesh(where, async (tree) => {
-    await withVaultWarnings(tree, () => orderMesh(tree, ["revoke", node, ...words]));
+    await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
     // The removal holds, so a node that cannot answer must not fail the command.
     return await meshStatusOf(tree).catch(() => undefined);
   });

@@ -32,7 +32,8 @@ async function role(node: string, role: string, { recovery, ...where }: Options)
   const words = await recoveryWords(recovery);
   await withMesh(
     where,
-    (tree) => withVaultWarnings(tree, () => orderMesh(tree, ["role", node, role, ...words])),
+    (tree) =>
+      withVaultWarnings(tree, ["role", node, role], () => orderMesh(tree, ["role", node, role, ...words])),
   );
   print(`${visible(node)} is ${role} now`);
 }

@@ -7,12 +7,15 @@ import {
   type LockMode,
   OBJECT,
   OBJECT_BYTES_MAX,
+  packState,
+  UNREADABLE_HEAD,
   type VaultStore,
 } from "../store/mod.ts";
 import { Lease } from "./lease.ts";
 import type { S3 } from "./s3.ts";
-import { type Found, packState, readState } from "./state.ts";
+import { type Found, readState, withHeadFiles } from "./state.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { deleteVersions, expiredVersions } from "./versions.ts";
 
 const UPLOADS_MAX = 4;
 const DELETES_MAX = 8;
@@ -20,8 +23,6 @@ const DELETES_MAX = 8;
 const TRASH_MS = 86_400_000;
 const TRASH_KEYS_MAX = 200_000;
 const SWEPT = /^([0-9a-f]\/[0-9a-f]{32}|trash-[0-9a-f-]{36})$/;
-/** Stands for a head of which only damaged copies are left. */
-const UNREADABLE = `${"0".repeat(12)}-${"0".repeat(32)}`;
 
 /** A vault in a bucket. Putting a head is the commit, and only `sweep` deletes objects that a head has named (decision 84). */
 export class BucketStore implements VaultStore {
@@ -48,12 +49,12 @@ export class BucketStore implements VaultStore {
   }
 
   async heads(folder: string): Promise<string[]> {
-    return headsOf(folder === this.#folder ? this.#found : await this.#find(folder, false));
+    return headsOf(folder === this.#folder ? this.#found : await this.#find(folder, "peek"));
   }
 
   async lock(folder: string, mode: LockMode): Promise<void> {
     if (mode === "peek") return void ([this.#folder, this.#isPeeking] = [folder, true]);
-    const found = this.#found = await this.#find(folder, mode === "create");
+    const found = this.#found = await this.#find(folder, mode);
     if (mode === "write" && found.state?.isSingleWriter && found.state.writer !== this.s3.settings.writer) {
       throw new NineError(
         "EACCES",
@@ -63,11 +64,16 @@ export class BucketStore implements VaultStore {
     if (mode !== "read") this.#lease = await Lease.take(this.s3, folder, found, this.#signal);
     this.#folder = folder;
     if (this.#signal.aborted) this.close();
+    if (this.#lease && found.state?.name && found.headFiles?.length) {
+      // Taking the lease has moved the head into the state. Its files would still open with a replaced paper key.
+      await this.s3.put(this.#pathOf("spare"), packState(this.#lease.state), this.#signal);
+      await this.#delete(found.headFiles);
+    }
   }
 
   /** A writer does not see the trash, so no later head names an object that another node may be deleting. */
   async list(group: string): Promise<string[]> {
-    if (group === HEADS && this.#isPeeking) this.#found = await this.#find(this.#folder!, false);
+    if (group === HEADS && this.#isPeeking) this.#found = await this.#find(this.#folder!, "peek");
     if (group === HEADS) return headsOf(this.#found);
     const { keys, trash } = await this.#listed();
     return keys.filter((key) => key.startsWith(`${group}/`) && !trash.has(key)).map((key) => key.slice(2));
@@ -117,6 +123,13 @@ export class BucketStore implements VaultStore {
     if (before) {
       await this.#delete(keys.filter((key) => trash.has(key)));
       await this.#delete([before.key]);
+      // `vault add` has warned of a bucket that refuses this, and the backup must go on there.
+      await deleteVersions(
+        this.s3,
+        this.#pathOf(""),
+        (all) => expiredVersions(all, trash, this.s3.nowMs),
+        this.#signal,
+      );
     }
     const strayLists = keys.filter((key) =>
       key.startsWith("trash-") && key !== before?.key && !trash.has(key)
@@ -133,7 +146,7 @@ export class BucketStore implements VaultStore {
     const [lease, { keys }] = [this.#held(), await this.#listed()];
     // First, so that a drop that is interrupted leaves no head without its objects.
     await lease.change({ name: undefined, head: new Uint8Array() });
-    await this.#delete(["spare", ...keys]);
+    await this.#delete(["spare", "lock", ...keys]);
     await lease.change({});
     await lease.abandon();
     this.#lease = undefined;
@@ -146,9 +159,13 @@ export class BucketStore implements VaultStore {
     this.#lease = undefined;
   }
 
-  async #find(folder: string, mayBeNew: boolean): Promise<Found> {
-    const found = await readState(this.s3, folder, this.#signal);
-    if (found.state || found.isDamaged || mayBeNew) return found;
+  async #find(folder: string, mode: LockMode): Promise<Found> {
+    let found = await readState(this.s3, folder, this.#signal);
+    // Routine updates save the request. A restore and `vault add` also notice a folder that was uploaded over an older state.
+    if (!found.state || mode === "read" || mode === "create") {
+      found = await withHeadFiles(this.s3, folder, found, this.#signal);
+    }
+    if (found.state || found.isDamaged || mode === "create") return found;
     throw new NineError("ENOENT", `The bucket has no state of ${folder}`);
   }
 
@@ -196,6 +213,6 @@ function keyOf(name: string): string {
 }
 
 function headsOf({ state, isDamaged }: Found): string[] {
-  const name = state?.name ?? (isDamaged ? UNREADABLE : undefined);
+  const name = state?.name ?? (isDamaged ? UNREADABLE_HEAD : undefined);
   return name === undefined ? [] : [`${name}.head`, `${name}.spare`];
 }

@@ -1,7 +1,8 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { S3 } from "./s3.ts";
-import { type Found, packState, readState, type State } from "./state.ts";
+import { packState, type State } from "../store/mod.ts";
+import { type Found, readState } from "./state.ts";
 
 const LEASE_MS = 60_000;
 const RELEASE_MS = 5000;

@@ -4,5 +4,6 @@
  * @module
  */
 export { BucketStore } from "./bucket_store.ts";
-export { hasConditionalWrites } from "./probe.ts";
+export { deleteProbes, hasConditionalWrites, isSameBucket } from "./probe.ts";
 export { S3 } from "./s3.ts";
+export { deleteVersions, earlierHeads } from "./versions.ts";

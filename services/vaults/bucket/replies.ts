@@ -57,21 +57,34 @@ function isFull({ status, field }: Reply): boolean {
   return status === 507 || FULL.test(`${field("Code")} ${field("Message")}`);
 }
 
-export function failureOf(reply: Reply, { endpoint, keys }: BucketSettings): NineError {
+/** Some providers answer a condition that they lack with 400 instead of 501. */
+export function refusesCondition(reply: Reply): boolean {
+  return reply.status === 400 && !isTransient(reply) && !isFull(reply);
+}
+
+/** The provider's own error, without the keys, which some providers repeat. */
+export function quoted({ status, field }: Reply, { keys }: BucketSettings): string {
+  return [status, field("Code"), field("Message")].filter(Boolean).join(" ").replaceAll(keys.secret, "…")
+    .replaceAll(keys.id, "…");
+}
+
+export function failureOf(reply: Reply, settings: BucketSettings): NineError {
   const { status, headers, field } = reply;
-  // Some providers quote the key.
-  const said = [status, field("Code"), field("Message")].filter(Boolean).join(" ").replaceAll(keys.id, "…")
-    .replaceAll(keys.secret, "…");
+  const { endpoint } = settings;
+  const said = quoted(reply, settings);
   if (isFull(reply)) {
     return new NineError("ENOSPC", `The bucket is full (${said}): make room, or raise its quota`);
   }
   if (field("Code") === "NoSuchBucket") {
-    return new NineError("ENXIO", `${endpoint} has no such bucket: check its name, or create it there`);
+    return new NineError(
+      "ENXIO",
+      `${endpoint} has no such bucket (${said}): check its name, or create it there`,
+    );
   }
   if (field("Code") === "InvalidObjectState") {
     return new NineError(
       "EIO",
-      "The provider has archived objects of the vault: restore them there, and end that lifecycle rule",
+      `The provider has archived objects of the vault (${said}): restore them there, and end that lifecycle rule`,
     );
   }
   if (status === 401 || status === 403) {
@@ -86,7 +99,7 @@ export function failureOf(reply: Reply, { endpoint, keys }: BucketSettings): Nin
       "another address";
     return new NineError(
       "EINVAL",
-      `${endpoint} points to ${other.slice(0, 200)}: give the bucket's own --endpoint`,
+      `${endpoint} points to ${other.slice(0, 200)} (${said}): give the bucket's own --endpoint`,
     );
   }
   if (status === 501) {

@@ -9,6 +9,8 @@ import { type BucketSettings, OBJECT_BYTES_MAX, Outage } from "../store/mod.ts";
 import {
   failureOf,
   isTransient,
+  quoted,
+  refusesCondition,
   type Reply,
   replyOf,
   textsOf,
@@ -24,8 +26,11 @@ const SILENT_TRIES = 3;
 
 /** A client may be waiting for the object. */
 const SILENT_READS = 2;
-/** `fetch` shows no progress of an upload, so it gets time by its size. Each time-out halves the rate that is expected. */
-const UPLOAD_BYTES_PER_MS = { first: 100, least: 2 };
+/**
+ * `fetch` shows no progress of an upload, so it gets time by its size. Four uploads share the link, so the first rate suits
+ * an uplink of 0.5 Mbit/s. Each time-out halves it.
+ */
+const UPLOAD_BYTES_PER_MS = { first: 15, least: 2 };
 /** S3 refuses a signature that is 15 minutes off. */
 const SKEW_MS = 60_000;
 /** Of 1,000 keys each: 16 TiB in packs. */
@@ -42,12 +47,23 @@ interface Request {
 
 export type Condition = { "if-match": string } | { "if-none-match": "*" };
 
+/** A version of an object, or a marker that hides the object. */
+export interface Version {
+  readonly key: string;
+  readonly id: string;
+  readonly isMarker: boolean;
+  readonly isLatest: boolean;
+  readonly timeMs: number;
+}
+
 let client: Promise<Deno.HttpClient> | undefined;
 
 /** The objects below one prefix. Calls retry, and throw EHOSTUNREACH if the provider cannot be reached. */
 export class S3 {
   /** The requests so far, retries included. */
   requests = 0;
+  /** A reply has named a version, so the bucket may keep what is deleted or overwritten. */
+  mayKeepVersions = false;
   readonly #base: string;
   readonly #prefix: string;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
@@ -74,6 +90,10 @@ export class S3 {
   /** Undefined if the bucket lacks the object. */
   async get(key: string, signal: AbortSignal): Promise<{ bytes: Uint8Array; etag: string } | undefined> {
     const reply = await this.#send({ method: "GET", key }, signal);
+    // Ceph answers 403 for a missing key if the right to list is limited to a prefix. The listing tells the two apart.
+    if (reply.field("Code") === "AccessDenied" && !(await this.list(key, signal)).includes("")) {
+      return undefined;
+    }
     return isMissing(reply) ? undefined : { bytes: this.#checked(reply).bytes, etag: etagOf(reply) };
   }
 
@@ -92,12 +112,61 @@ export class S3 {
       this.#sendsMd5 = true;
       return await this.put(key, body, signal, condition);
     }
+    if (condition && refusesCondition(reply)) {
+      throw new NineError("EOPNOTSUPP", failureOf(reply, this.settings).message);
+    }
     return condition && (reply.status === 412 || isMissing(reply)) ? undefined : etagOf(this.#checked(reply));
   }
 
-  async delete(key: string, signal: AbortSignal): Promise<void> {
-    const reply = await this.#send({ method: "DELETE", key }, signal);
-    if (!isMissing(reply)) this.#checked(reply);
+  /** With `versionId`, it deletes that version for good. */
+  async delete(key: string, signal: AbortSignal, versionId?: string): Promise<void> {
+    const reply = await this.#send({ method: "DELETE", key, query: versionId ? { versionId } : {} }, signal);
+    if (isMissing(reply) || reply.field("Code") === "NoSuchVersion") return;
+    if (versionId && reply.status >= 400) throw new NineError("EACCES", quoted(reply, this.settings));
+    this.#checked(reply);
+  }
+
+  /** All versions of the keys that begin with `start`, without it. */
+  async versions(start: string, signal: AbortSignal): Promise<Version[]> {
+    const prefix = this.#prefix + start;
+    const query: Record<string, string> = { versions: "", prefix };
+    const versions: Version[] = [];
+    for (let page = 0; page < PAGES_MAX && versions.length <= PAGES_MAX * 1000; page++) {
+      const reply = await this.#send({ method: "GET", query }, signal);
+      // Some providers name versions, and keep none.
+      if (reply.status === 501) return [];
+      if (reply.status !== 200) throw new NineError("EACCES", quoted(reply, this.settings));
+      const texts = textsOf(reply.bytes);
+      const all = (path: string) => texts?.get(`ListVersionsResult/${path}`) ?? [];
+      for (const element of ["Version", "DeleteMarker"]) {
+        const keys = all(`${element}/Key`);
+        // A field that some entries lack cannot be matched to its keys.
+        const field = (name: string, i: number): string | undefined => {
+          const values = all(`${element}/${name}`);
+          return values.length === keys.length ? values[i] : undefined;
+        };
+        for (const [i, key] of keys.entries()) {
+          const id = field("VersionId", i);
+          if (!id || !key.startsWith(prefix)) {
+            throw new NineError("EPROTO", "its listing of versions is malformed");
+          }
+          versions.push({
+            key: key.slice(prefix.length),
+            id,
+            isMarker: element === "DeleteMarker",
+            isLatest: field("IsLatest", i) !== "false",
+            timeMs: Date.parse(field("LastModified", i) ?? "") || this.nowMs,
+          });
+        }
+      }
+      if (all("IsTruncated")[0] === "false") return versions;
+      const [key] = all("NextKeyMarker");
+      const [id = ""] = all("NextVersionIdMarker");
+      if (key === undefined || key === query["key-marker"] && id === query["version-id-marker"]) break;
+      query["key-marker"] = key;
+      query["version-id-marker"] = id;
+    }
+    throw new NineError("EPROTO", `it sent no whole listing of versions within ${PAGES_MAX} pages`);
   }
 
   /** The keys that begin with `start`, without it; or the folders there. */
@@ -181,6 +250,7 @@ export class S3 {
       redirect: "manual",
       client: await client,
     });
+    this.mayKeepVersions ||= response.headers.has("x-amz-version-id");
     const dateMs = Date.parse(response.headers.get("date") ?? "");
     if (dateMs > 0) this.#skewMs = dateMs - Date.now();
     const bytesMax = response.ok && request.key !== undefined ? OBJECT_BYTES_MAX : XML_BYTES_MAX;
@@ -206,7 +276,9 @@ export class S3 {
     { method, key, query, headers, body = new Uint8Array() }: Request,
   ): ReturnType<AwsV4Signer["sign"]> {
     const { id: accessKeyId, secret: secretAccessKey } = this.settings.keys;
-    const url = new URL(`${this.#base}/${key === undefined ? "" : this.#prefix + key}`);
+    // The path is sent as it is signed. Garage refuses a bare = that was signed as %3D.
+    const path = key === undefined ? "" : (this.#prefix + key).split("/").map(encodeURIComponent).join("/");
+    const url = new URL(`${this.#base}/${path}`);
     url.search = Object.entries(query ?? {}).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
       .join("&");
     // The provider then refuses a body that was damaged on its way.

@@ -1,27 +1,10 @@
 import { createHash } from "node:crypto";
-import { z } from "zod";
-import { concatenate } from "../../../lib/concatenate.ts";
-import { NineError } from "../../../os/mod.ts";
+import { HEAD, type State, unpackState } from "../store/mod.ts";
 import type { S3 } from "./s3.ts";
 
-const FORMAT = 1;
-const LINE_BYTES_MAX = 1024;
-
-const FIELDS = z.object({
-  /** New with each write. So no ETag comes twice, and a writer recognises a write whose reply it lost. */
-  nonce: z.string(),
-  /** The head's name, `SERIAL-CHECKSUM`. */
-  name: z.string().regex(/^\d{12}-[0-9a-f]{32}$/).optional(),
-  /** The home that wrote last, and the end of its lease by the provider's clock. */
-  writer: z.string(),
-  untilMs: z.number(),
-  isSingleWriter: z.boolean().optional(),
-  /** The object that lists the objects to delete, and since when. */
-  trash: z.object({ key: z.string().regex(/^trash-[0-9a-f-]{36}$/), sinceMs: z.number() }).optional(),
-});
-
-/** The only object of a volume that changes: a line of JSON, and then the sealed head. */
-export type State = z.infer<typeof FIELDS> & { readonly head: Uint8Array };
+/** Every serial below ten billion starts with these digits, and no other key of a volume does. */
+const SERIAL_START = "00";
+const HEAD_READS_MAX = 16;
 
 export interface Found {
   /** Undefined if both copies are missing or damaged. */
@@ -30,14 +13,16 @@ export interface Found {
   readonly etag?: string;
   /** The object `state` is unusable, and something else is left of it. */
   readonly isDamaged: boolean;
+  /** The head files that came with a copy of a folder vault. */
+  readonly headFiles?: readonly string[];
 }
 
 export async function readState(s3: S3, folder: string, signal: AbortSignal): Promise<Found> {
   const main = await s3.get(`${folder}/state`, signal);
-  const state = main && unpack(main.bytes);
+  const state = main && unpackState(main.bytes);
   if (state) return { state, etag: main.etag, isDamaged: false };
   const spare = await s3.get(`${folder}/spare`, signal);
-  const kept = spare && unpack(spare.bytes);
+  const kept = spare && unpackState(spare.bytes);
   return {
     state: kept && { ...kept, untilMs: 0, trash: undefined },
     etag: main?.etag,
@@ -45,26 +30,35 @@ export async function readState(s3: S3, folder: string, signal: AbortSignal): Pr
   };
 }
 
-export function packState({ head, ...fields }: State): Uint8Array {
-  return concatenate([new TextEncoder().encode(`${JSON.stringify({ format: FORMAT, ...fields })}\n`), head]);
-}
-
-function unpack(bytes: Uint8Array): State | undefined {
-  const end = bytes.subarray(0, LINE_BYTES_MAX).indexOf(0x0a) + 1;
-  let json;
-  try {
-    json = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end)));
-  } catch {
-    return undefined;
+/** A vault that was uploaded from a disk has its head in files. The newest intact one counts, unless the state is newer. */
+export async function withHeadFiles(
+  s3: S3,
+  folder: string,
+  found: Found,
+  signal: AbortSignal,
+): Promise<Found> {
+  const listed = await s3.list(`${folder}/${SERIAL_START}`, signal);
+  const headFiles = listed.map((rest) => SERIAL_START + rest).filter((file) => HEAD.test(file)).sort()
+    .reverse();
+  let isDamaged = false;
+  for (const file of headFiles.slice(0, HEAD_READS_MAX)) {
+    const [, serial, checksum] = HEAD.exec(file)!;
+    if (serial <= (found.state?.name ?? "")) break;
+    const head = (await s3.get(`${folder}/${file}`, signal))?.bytes;
+    if (head && createHash("sha256").update(head).digest("hex").startsWith(checksum)) {
+      // The trash belongs to the older head, and may list objects that this one uses.
+      const state = {
+        nonce: "",
+        writer: "",
+        untilMs: 0,
+        ...found.state,
+        name: `${serial}-${checksum}`,
+        head,
+        trash: undefined,
+      };
+      return { state, etag: found.etag, isDamaged, headFiles };
+    }
+    isDamaged = true;
   }
-  if (typeof json?.format === "number" && json.format > FORMAT) {
-    throw new NineError(
-      "EPROTO",
-      `The bucket has format ${json.format}, and this program reads ${FORMAT}: upgrade lux9`,
-    );
-  }
-  const [fields, head] = [FIELDS.safeParse(json).data, bytes.slice(end)];
-  const isWhole = fields?.name?.endsWith(createHash("sha256").update(head).digest("hex").slice(0, 32)) ??
-    head.length === 0;
-  return fields && isWhole ? { ...fields, head } : undefined;
+  return { ...found, isDamaged: found.isDamaged || isDamaged, headFiles };
 }

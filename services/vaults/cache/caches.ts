@@ -18,7 +18,7 @@ export interface BoundRequest {
   /** The user accepts that history depends on another copy. */
   readonly isConfirmed?: boolean;
   readonly isPreview?: boolean;
-  /** The volume has just come from that vault. */
+  /** The contents are known to be in that vault, so it need not be read first. */
   readonly isRestored?: boolean;
 }
 
@@ -45,6 +45,8 @@ export class Caches {
     readonly host: VaultsHost,
     readonly backups: () => readonly Backup[],
     readonly stop: AbortSignal,
+    /** Whether two vaults are known to be different stores. */
+    readonly areSeparate: (one: Backup, other: Backup) => Promise<boolean>,
   ) {}
 
   /** See `fromVaults` of `VolumeStoreOptions`. */
@@ -93,12 +95,8 @@ export class Caches {
         await store.cache.configure({ bytesMax: bytes, vault: backup && backupName(backup.file) });
       };
       await (backup ? backup.claiming(isRestored === true, configure) : configure());
-      // An old vault that is away keeps its claim until the command is repeated.
-      for (const old of this.#backupsOf(volume)) {
-        if (old !== backup && old.isClaimed && backup?.file.memory.head?.lacking.length === 0) {
-          await old.send({ claim: "none" }).catch(() => {});
-        }
-      }
+      await this.releaseOldClaims(volume);
+      if (backup !== before) await evictor.redirect();
       await evictor.evict();
       return plan;
     });
@@ -158,21 +156,26 @@ export class Caches {
     if (store.cache.isBounded) await evictor.evict();
   }
 
-  /** Throws EBUSY if the volume relies on the vault. */
-  async checkUnused(backup: Backup, drops: boolean): Promise<void> {
-    const { volume, id } = backup.file;
-    const store = this.host.volumes.has(volume)
-      ? await this.host.volumes.store(volume).catch(() => undefined)
-      : undefined;
-    if (
-      store?.index.meta("volume") !== id ||
-      !backup.hasContentsOf(store) && !(drops && backup.isClaimed)
-    ) return;
-    throw new NineError(
-      "EBUSY",
-      `${backup.name} may have the only copy of contents of ${volume}: lux9 volume cache ${volume} none fetches them, ` +
-        `and lux9 volume cache ${volume} SIZE --vault OTHER moves them to another vault`,
-    );
+  /**
+   * Ends this replica's claims in other vaults than the one that takes its contents, as after a move or a copy. A vault that
+   * is away keeps its claim, and so does one that may be the same store.
+   */
+  async releaseOldClaims(volume: string): Promise<void> {
+    const current = this.#claimedFor(volume, await this.host.volumes.store(volume));
+    if (current?.file.memory.head?.lacking.length !== 0) return;
+    for (const old of this.#backupsOf(volume).filter((one) => one !== current && one.isClaimed)) {
+      if (!await this.areSeparate(old, current)) continue;
+      // Its row shows a failure, and a claim that stays only keeps more.
+      await old.send({ claim: "none" }).catch(() => {});
+    }
+  }
+
+  /** Lets the contents leave to a vault's new address, if they left to its old one. One that may be a copy is read whole first. */
+  async follow(old: Backup, next: Backup): Promise<void> {
+    const { volume, sameAs } = old.file;
+    const { bytesMax, vault } = (await old.replica())?.cache.settings ?? {};
+    if (bytesMax === undefined || vault !== backupName(old.file)) return;
+    await this.bound({ volume, bytes: bytesMax, place: next.file.place, isRestored: sameAs?.isProven });
   }
 
   async #watch(volume: string): Promise<Watched> {

@@ -18,6 +18,7 @@ export class Evictor {
   #round: Promise<void> | undefined;
   #isDraining = false;
   #evicted = 0;
+  #redirects = 0;
 
   constructor(
     readonly store: VolumeStore,
@@ -31,11 +32,19 @@ export class Evictor {
     if (!this.#isDraining) void this.#drain();
   }
 
+  /** Call when the destination has changed. The failures of the old one no longer count. */
+  async redirect(): Promise<void> {
+    await this.#round;
+    this.#redirects++;
+    this.store.cache.troubles.eviction = undefined;
+  }
+
   async #drain(): Promise<void> {
     const { store, store: { cache }, signal } = this;
     this.#isDraining = true;
     for (let [failures, stalls] = [0, 0]; cache.isDue && !signal.aborted;) {
       const before = this.#evicted;
+      const redirects = this.#redirects;
       const isSent = await this.#noting(async (destination) => {
         if (stalls === 1) await store.collect();
         await destination.send(stalls === 1);
@@ -43,7 +52,7 @@ export class Evictor {
       const { eviction } = cache.troubles;
       await this.#round;
       await this.#once();
-      if (!isSent) cache.troubles.eviction = eviction;
+      if (!isSent && redirects === this.#redirects) cache.troubles.eviction = eviction;
       if (this.#evicted > before || !cache.isDue) {
         failures = stalls = 0;
         continue;
@@ -66,6 +75,7 @@ export class Evictor {
   /** Returns whether `act` succeeded, and keeps the reason for the status if not. */
   async #noting(act: (destination: Destination) => Promise<void>): Promise<boolean> {
     const { troubles } = this.store.cache;
+    const redirects = this.#redirects;
     try {
       this.signal.throwIfAborted();
       const destination = this.destination();
@@ -77,6 +87,7 @@ export class Evictor {
       });
       troubles.eviction = undefined;
     } catch (thrown) {
+      if (redirects !== this.#redirects) return false;
       troubles.eviction = reasonOf(thrown);
     }
     return troubles.eviction === undefined;

@@ -55,7 +55,10 @@ export async function fetchPins(
       }
     }).catch(fail);
   }
-  if (failure || !only) store.cache.troubles.pins = failure?.message;
+  if (failure || !only) {
+    store.cache.troubles.pins = failure?.message;
+    store.cache.lostPin = failure && store.cache.settings.pins.find((pin) => !inoAt(store.index, pin));
+  }
   if (failure) throw failure;
 }
 

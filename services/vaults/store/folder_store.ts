@@ -11,6 +11,7 @@ import {
   type VaultStore,
 } from "./vault_store.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { type DownloadedHead, downloadedHeads, STATE_FILE } from "./downloaded_heads.ts";
 
 /** Objects leave this much of the disk free, or this part of a small one. So a head always fits, and so does the node's own work. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
@@ -20,6 +21,8 @@ const RESERVE_PART = 1 / 20;
 export class FolderStore implements VaultStore {
   #locked: { readonly path: string; readonly mode: LockMode; readonly file?: Deno.FsFile } | undefined;
   #isClosed = false;
+  /** As of the last listing of the locked folder. */
+  #downloaded: ReadonlyMap<string, DownloadedHead> | undefined;
   /** The lock outlives `close` until the changes that are under way have ended. */
   #changing: Promise<unknown> = Promise.resolve();
 
@@ -30,7 +33,7 @@ export class FolderStore implements VaultStore {
   }
 
   async heads(folder: string): Promise<string[]> {
-    return await namesIn(this.#pathOf(folder), HEAD);
+    return await this.#headsIn(this.#pathOf(folder));
   }
 
   async lock(folder: string, mode: LockMode): Promise<void> {
@@ -59,7 +62,7 @@ export class FolderStore implements VaultStore {
 
   async list(group: string): Promise<string[]> {
     const path = this.#folder("read");
-    if (group === HEADS) return await namesIn(path, HEAD);
+    if (group === HEADS) return await this.#headsIn(path);
     if (!GROUPS.includes(group)) {
       throw new NineError("EINVAL", `${JSON.stringify(group)} is no group of objects`);
     }
@@ -70,6 +73,7 @@ export class FolderStore implements VaultStore {
     const path = `${this.#parentOf(name, "read")}/${name}`;
     const stat = await unless(["ENOENT"], Deno.lstat(path));
     if (stat === undefined) {
+      if (this.#downloaded?.has(name)) return this.#downloaded.get(name)!.sealed;
       // An unplugged disk has lost nothing.
       if (await unless(["ENOENT"], Deno.stat(this.#folder("read")))) return undefined;
       throw new NineError("ENOENT", "The vault's folder is gone: mount its disk");
@@ -106,7 +110,11 @@ export class FolderStore implements VaultStore {
   }
 
   remove(name: string): Promise<void> {
-    return this.#change(() => unless(["ENOENT"], Deno.remove(`${this.#parentOf(name, "write")}/${name}`)));
+    return this.#change(async () => {
+      await unless(["ENOENT"], Deno.remove(`${this.#parentOf(name, "write")}/${name}`));
+      const downloaded = this.#downloaded?.get(name);
+      if (downloaded) await unless(["ENOENT"], Deno.remove(downloaded.path));
+    });
   }
 
   drop(): Promise<void> {
@@ -118,6 +126,14 @@ export class FolderStore implements VaultStore {
     this.#isClosed = true;
     this.#locked = undefined;
     this.#changing.then(() => file?.close());
+  }
+
+  async #headsIn(path: string): Promise<string[]> {
+    const files = await namesIn(path, HEAD, STATE_FILE);
+    const heads = files.filter((name) => HEAD.test(name));
+    const downloaded = heads.length < files.length ? await downloadedHeads(path) : undefined;
+    if (path === this.#locked?.path) this.#downloaded = downloaded;
+    return [...new Set([...heads, ...downloaded?.keys() ?? []])].sort();
   }
 
   #change(act: () => Promise<void>): Promise<void> {
@@ -147,9 +163,11 @@ export class FolderStore implements VaultStore {
   }
 }
 
-async function namesIn(path: string, pattern: RegExp): Promise<string[]> {
+async function namesIn(path: string, ...patterns: RegExp[]): Promise<string[]> {
   const names: string[] = [];
-  for await (const { name } of Deno.readDir(path)) if (pattern.test(name)) names.push(name);
+  for await (const { name } of Deno.readDir(path)) {
+    if (patterns.some((pattern) => pattern.test(name))) names.push(name);
+  }
   return names.sort();
 }
 

@@ -17,6 +17,8 @@ export {
   OBJECT,
   OBJECT_BYTES_MAX,
   sweep,
+  UNREADABLE_HEAD,
   type VaultStore,
 } from "./vault_store.ts";
 export { Outage, outlastOutage } from "./outage.ts";
+export { packState, type State, unpackState } from "./state_object.ts";

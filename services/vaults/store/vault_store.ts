@@ -30,6 +30,8 @@ export const FOLDER = /^lux9-[0-9a-f]{32}$/;
 export const OBJECT = /^[0-9a-f]{32}$/;
 /** `SERIAL-CHECKSUM.head`, and the same bytes again as `.spare`. */
 export const HEAD = /^(\d{12})-([0-9a-f]{32})\.(?:head|spare)$/;
+/** Stands for a head of which only damaged copies are left. */
+export const UNREADABLE_HEAD = `${"0".repeat(12)}-${"0".repeat(32)}`;
 export const HEADS = "heads";
 /** Objects are spread over subfolders, as FAT holds only some 16,000 such names in one. */
 export const GROUPS: readonly string[] = [..."0123456789abcdef"];

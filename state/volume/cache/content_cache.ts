@@ -34,6 +34,8 @@ export interface CacheStatus {
   readonly areWritersWaiting?: boolean;
   /** Why nothing can be evicted, or a pin is incomplete. */
   readonly trouble?: string;
+  /** A pin whose path was renamed or removed. */
+  readonly lostPin?: string;
 }
 
 export interface ContentCacheOptions {
@@ -53,6 +55,8 @@ export interface ContentCacheOptions {
 export class ContentCache {
   /** Set by the user of this cache, for the status. */
   readonly troubles: { settings?: string; eviction?: string; pins?: string } = {};
+  /** The pin that causes `troubles.pins` because its path is gone. */
+  lostPin: string | undefined;
   /** The signals of writers that wait for room between their changes, so that none stays half made. */
   readonly admitted = new WeakSet<AbortSignal>();
   /** The room of spools that are being filled. Another bound begins a new count. */
@@ -211,6 +215,7 @@ export class ContentCache {
       pins,
       ...this.#room && { areWritersWaiting: true },
       ...trouble && { trouble },
+      ...trouble && trouble === this.troubles.pins && this.lostPin && { lostPin: this.lostPin },
     };
   }
 

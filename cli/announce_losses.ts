@@ -1,0 +1,19 @@
+import type { Tree } from "../9p/mod.ts";
+import { ask } from "../faces/client/control/mod.ts";
+import type { HolderChange, Loss } from "../services/vaults/mod.ts";
+import { Exit } from "./exit.ts";
+import { visible, warn } from "./output.ts";
+
+/**
+ * Prints what a change would make unreachable, before it is made, and returns those warnings. Exits with 1 if the node's
+ * guard for the last copy would refuse it.
+ */
+export async function announceLosses(tree: Tree, change: HolderChange): Promise<string[]> {
+  // An older node has no preview, and only the owner may ask for one. The node checks the change itself in any case.
+  const answer = await ask(tree, [JSON.stringify({ do: "losses", change })], "/vaults.ctl").catch(() => "[]");
+  const losses: Loss[] = JSON.parse(answer);
+  const refused = losses.find(({ isRefused }) => isRefused);
+  if (refused) throw new Exit("failed", visible(refused.text));
+  for (const { text } of losses) warn(visible(text));
+  return losses.map(({ text }) => text);
+}

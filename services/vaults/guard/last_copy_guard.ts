@@ -1,0 +1,157 @@
+import { within } from "../../../lib/async/pause.ts";
+import { accessTo, type SharedVolume } from "../../../mesh/member/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import { hasAllContents } from "../absent_contents.ts";
+import type { Backup } from "../backup.ts";
+import type { Claim } from "../head/mod.ts";
+import { compareStores } from "../identity/compare_stores.ts";
+import { shareOf } from "../places.ts";
+import { folderName } from "../store/mod.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import type { HolderChange, Loss } from "./changes.ts";
+import { type Holders, lossesOf, type VaultHolder } from "./losses.ts";
+
+/** How long a change waits for the vaults' latest claims. After that, those of the last contact count. */
+const REFRESH_MS = 3000;
+
+/** The one guard for the last copy. It gathers who holds each volume, and `lossesOf` decides. */
+export class LastCopyGuard {
+  /** The warnings about the policies in force, which are logged once. */
+  #byPolicies: ReadonlySet<string> = new Set();
+
+  /** `backups` includes the removed ones, which can still be dropped. */
+  constructor(
+    readonly host: VaultsHost,
+    readonly backups: () => readonly Backup[],
+    readonly stop: AbortSignal,
+  ) {}
+
+  /** What the change would make unreachable. */
+  async preview(change: HolderChange): Promise<Loss[]> {
+    return (await this.#allHolders(change)).flatMap((holders) => lossesOf(change, holders));
+  }
+
+  /** Throws EBUSY if the change is refused. Otherwise it logs the warnings, for clients that ask for no preview. */
+  async check(change: HolderChange): Promise<void> {
+    this.#enforce(await this.preview(change));
+  }
+
+  /** Checks a drop in two steps. The returned function takes the claims that were read under the vault's lock. */
+  async checkDrop({ name, file: { volume } }: Backup): Promise<(claims: readonly Claim[]) => void> {
+    const change = { kind: "drop-vault", volume, vault: name } as const;
+    const [holders] = await this.#allHolders(change);
+    const lossesWith = (claims: readonly Claim[]) => {
+      const vaults = holders.vaults.map((vault) =>
+        vault.name === name ? { ...vault, claims: claims.map(shortClaim) } : vault
+      );
+      return lossesOf(change, { ...holders, vaults });
+    };
+    this.#enforce(lossesWith([]).filter(({ isRefused }) => isRefused));
+    return (claims) => this.#enforce(lossesWith(claims));
+  }
+
+  /** Logs the vault nodes with evicted contents that the policies now cut off. */
+  async policiesChanged(): Promise<void> {
+    const losses: Loss[] = [];
+    for (const { name, isClaimed, file: { volume, place, isRemoved } } of this.backups()) {
+      if (isRemoved || !isClaimed || !("node" in place) || this.host.volumes.maySync(name, volume)) continue;
+      losses.push(...await this.preview({ kind: "policy", volume, nodes: [name] }));
+    }
+    this.#enforce(losses.filter(({ text }) => !this.#byPolicies.has(text)));
+    this.#byPolicies = new Set(losses.map(({ text }) => text));
+  }
+
+  #enforce(losses: readonly Loss[]): void {
+    const refused = losses.find(({ isRefused }) => isRefused);
+    if (refused) throw new NineError("EBUSY", refused.text);
+    for (const { text } of losses) this.host.onTrouble(new NineError("EBUSY", text));
+  }
+
+  async #allHolders(change: HolderChange): Promise<Holders[]> {
+    const mesh = this.host.mesh();
+    if (change.kind !== "mesh") {
+      return [await this.#holders(change, change.volume, shareOf(mesh, change.volume))];
+    }
+    if (!mesh?.kept.self || mesh.kept.self.removed) return [];
+    return await Promise.all([...mesh.kept.membership.volumes.values()].map((share) => {
+      const local = accessTo(share, mesh.kept.self!) && mesh.settings.copies[share.id]?.name;
+      return this.#holders(change, local, share);
+    }));
+  }
+
+  /** `local` is the volume's name on this node, if it has a copy. */
+  async #holders(
+    change: HolderChange,
+    local: string | undefined,
+    share: SharedVolume | undefined,
+  ): Promise<Holders> {
+    const mesh = this.host.mesh();
+    const members = mesh?.kept.members ?? [];
+    const self = mesh?.kept.self?.name ?? "this node";
+    const copy = local === undefined ? undefined : this.host.copyOf(local);
+    const copies = members
+      .filter((member) => member.name !== self && share?.holders.has(member.key) && accessTo(share, member))
+      .map(({ key, name }) => ({ node: name, isWhole: (copy?.contentsOn(key) ?? "whole") === "whole" }));
+    if (local !== undefined && this.host.volumes.has(local)) {
+      // A volume that does not open holds nothing.
+      copies.push({
+        node: self,
+        isWhole: await this.host.volumes.store(local).then(hasAllContents, () => false),
+      });
+    }
+    const vaultNodes = members.filter(({ isVault }) => isVault);
+    const isTarget = ({ name }: Backup) => "vault" in change && change.vault === name;
+    const isInUse = ({ file: { isRemoved, place, folder } }: Backup) =>
+      !isRemoved &&
+      (!("node" in place) ||
+        share && folderName(share.id) === folder && vaultNodes.some(({ key }) => key === place.node));
+    const backups = this.backups().filter((one) =>
+      one.file.volume === local && (isTarget(one) || isInUse(one))
+    );
+    const dropped = change.kind === "drop-vault" ? backups.find(isTarget) : undefined;
+    const mayHaveNews = backups.filter(isInUse).filter((one) =>
+      change.kind === "mesh"
+        ? "node" in one.file.place && ["unshare", "role", "share"].includes(change.words[0])
+        : change.kind === "new-key" && isTarget(one)
+    );
+    await within(REFRESH_MS, Promise.allSettled(mayHaveNews.map((one) => one.send())));
+    return {
+      volume: local ?? share!.name,
+      self,
+      share: share && { name: share.name, sharer: mesh!.nameOf(share.sharer) },
+      copies,
+      vaults: await Promise.all(backups.map((one) => this.#vaultHolder(one, dropped))),
+      unreadVaults: local === undefined && copies.length > 0 ? vaultNodes.map(({ name }) => name) : [],
+    };
+  }
+
+  async #vaultHolder(backup: Backup, dropped: Backup | undefined): Promise<VaultHolder> {
+    const store = await backup.replica();
+    const hasEvicted = store !== undefined && backup.hasContentsOf(store);
+    let relation: VaultHolder["relation"];
+    if (dropped && dropped !== backup) {
+      const result = await compareStores(dropped, backup, this.stop);
+      // The drop of a vault that is away fails by itself, with the better message.
+      if (result.kind === "one away") relation = result.away === backup ? "unknown" : "separate";
+      else relation = result.kind;
+      // The audit finds lost objects, and stores them again while the other vault still exists.
+      if (hasEvicted && relation === "separate") {
+        await backup.send({ audit: 0 }).catch(() => relation = "unknown");
+      }
+    }
+    const { place, memory: { head }, incarnation } = backup.file;
+    return {
+      name: backup.name,
+      isNode: "node" in place,
+      isComplete: head?.checkpoint !== undefined && backup.row().state !== "failed" &&
+        !(dropped?.isClaimed && head.lacking.length > 0),
+      hasEvicted,
+      claims: head?.claims?.filter(({ by }) => by !== incarnation).map(shortClaim) ?? [],
+      relation,
+    };
+  }
+}
+
+function shortClaim({ by, name }: Claim): VaultHolder["claims"][number] {
+  return { id: by.slice(0, 8), node: name };
+}

@@ -1,0 +1,232 @@
+/**
+ * The rules of the guard for the last copy. They are pure.
+ *
+ * 1. A change that would cut a bounded copy off from its vault is refused.
+ * 2. Taking rights from another node is never refused, since that node may be stolen. Nor is a pause, which loses nothing.
+ * 3. Every other change that leaves contents without a known holder gets a warning.
+ */
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { HolderChange, Loss } from "./changes.ts";
+
+/** Who has the contents of one volume, as far as this node knows. */
+export interface Holders {
+  /** The volume's name on this node, or else in the mesh. */
+  readonly volume: string;
+  readonly self: string;
+  readonly share?: { readonly name: string; readonly sharer: string };
+  /** This node's copy is among them if it has one. */
+  readonly copies: readonly { readonly node: string; readonly isWhole: boolean }[];
+  readonly vaults: readonly VaultHolder[];
+  /** The vault nodes of the mesh whose claims this node cannot read. */
+  readonly unreadVaults: readonly string[];
+}
+
+export interface VaultHolder {
+  readonly name: string;
+  readonly isNode: boolean;
+  readonly isComplete: boolean;
+  /** This node's contents leave to it, or are not all back yet. */
+  readonly hasEvicted: boolean;
+  /** The claims of other bounded copies. */
+  readonly claims: readonly { readonly id: string; readonly node: string }[];
+  /** Before a drop: how this vault relates to the one that would be deleted. */
+  readonly relation?: "same" | "separate" | "unknown";
+}
+
+/** The nodes that a change takes out of a volume's exchange. */
+interface Cut {
+  readonly nodes: readonly string[];
+  readonly mayRefuse: boolean;
+  readonly isTemporary?: boolean;
+}
+
+/** What a change would make unreachable of one volume. */
+export function lossesOf(change: HolderChange, holders: Holders): Loss[] {
+  if (change.kind === "mesh") {
+    const [verb, name, ...options] = change.words;
+    if (
+      verb === "unsubscribe" && options.includes("drop") || verb === "contents" && options[0] === "on-demand"
+    ) {
+      // With if-kept, the mesh refuses unless another node promises to keep everything.
+      return name === holders.share?.name && !options.includes("if-kept") ? lossesWithoutCopy(holders) : [];
+    }
+    const cut = cutBy(change.words, holders);
+    return cut ? lossesByCut(cut, holders) : [];
+  }
+  if (change.volume !== holders.volume) return [];
+  if (change.kind === "policy") return lossesByCut({ nodes: change.nodes, mayRefuse: false }, holders);
+  if (change.kind === "remove-volume") return lossesWithoutCopy(holders);
+  return holders.vaults.filter(({ name }) => name === change.vault).flatMap((vault) => {
+    if (change.kind === "forget-claim") {
+      return vault.claims.filter(({ id }) => id === change.id).map(({ node }) =>
+        warning(
+          `${vault.name} may have the only copy of the history and snapshots of ${change.volume} on ${node}`,
+        )
+      );
+    }
+    if (change.kind !== "new-key") return lossesWithoutVault(vault, change.kind === "drop-vault", holders);
+    // The members of a mesh open the vault with their own keys.
+    return holders.share ? [] : vault.claims.map(({ node }) =>
+      warning(
+        `The new key locks ${node} out of ${vault.name}, which has its evicted contents of ${change.volume}: ` +
+          "run lux9 vault add there with --key and the new key",
+      )
+    );
+  });
+}
+
+function cutBy([verb, name, ...rest]: readonly string[], holders: Holders): Cut | undefined {
+  const { self, share, volume, copies, vaults, unreadVaults } = holders;
+  if (share === undefined) return undefined;
+  const option = (key: string) => rest.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);
+  const vaultNodes = [...vaults.filter(({ isNode }) => isNode).map(({ name }) => name), ...unreadVaults];
+  const nodes = copies.map(({ node }) => node);
+  switch (verb) {
+    case "leave":
+      return { nodes: [self], mayRefuse: true };
+    case "revoke":
+      return { nodes: [name], mayRefuse: false };
+    case "invite":
+      return {
+        nodes: nodes.concat(vaultNodes).filter((node) => node === option("replaces")),
+        mayRefuse: false,
+      };
+    case "role":
+      if (vaultNodes.includes(name)) {
+        return rest[0] === "vault" ? undefined : { nodes: [name], mayRefuse: true };
+      }
+      return ["relay", "vault"].includes(rest[0]) ? { nodes: [name], mayRefuse: name === self } : undefined;
+    case "pause":
+      return (name ?? share.name) === share.name
+        ? { nodes: [self], mayRefuse: false, isTemporary: true }
+        : undefined;
+    case "unshare":
+      return name === share.name ? { nodes: [...nodes, ...vaultNodes], mayRefuse: true } : undefined;
+    case "unsubscribe":
+      return name === share.name ? { nodes: [self], mayRefuse: true } : undefined;
+    case "share": {
+      const allowed = option("with")?.split(",");
+      if (name !== volume || allowed === undefined) return undefined;
+      const excluded = nodes.filter((node) => node !== share.sharer && !allowed.includes(node));
+      return { nodes: excluded, mayRefuse: excluded.includes(self) };
+    }
+  }
+}
+
+function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): Loss[] {
+  const { volume, self, copies, vaults, unreadVaults } = holders;
+  const areParted = (one: string, other: string) => nodes.includes(one) || nodes.includes(other);
+  const whole = copies.filter(({ isWhole }) => isWhole).map(({ node }) => node);
+  const hasAllHere = whole.includes(self) || vaults.some(({ isNode, isComplete }) => !isNode && isComplete);
+  const losses: Loss[] = [];
+  for (const vault of vaults.filter(({ isNode }) => isNode)) {
+    if (vault.hasEvicted && areParted(self, vault.name)) {
+      losses.push({ text: evictedText(vault, volume), isRefused: mayRefuse });
+    }
+    for (const claim of vault.claims) {
+      if (!copies.some(({ node }) => node === claim.node) || !areParted(claim.node, vault.name)) continue;
+      losses.push({ text: claimText(vault, claim, volume), isRefused: mayRefuse && !hasAllHere });
+    }
+  }
+  if (isTemporary) return losses;
+  for (const name of unreadVaults.filter((name) => nodes.includes(name))) {
+    losses.push(warning(
+      `If a bounded copy keeps its contents of ${volume} in ${name}, they become unreachable: lux9 vault ls on ${
+        copies.map(({ node }) => node).join(" or ")
+      } shows that`,
+    ));
+  }
+  // A node without a copy loses the volume too, when all others that have it are cut off.
+  const dependents = copies.filter(({ isWhole }) => !isWhole).map(({ node }) => node);
+  if (!copies.some(({ node }) => node === self) && !nodes.includes(self)) dependents.push(self);
+  const stranded = dependents.filter((node) =>
+    whole.length > 0 && whole.every((source) => areParted(node, source)) &&
+    !vaults.some(({ name, isNode, isComplete }) =>
+      isComplete && (isNode ? !areParted(node, name) : node === self)
+    )
+  );
+  if (stranded.length > 0) losses.push(strandedLoss(whole, stranded, holders));
+  return losses;
+}
+
+function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders): Loss[] {
+  const { volume, copies } = holders;
+  const others = holders.vaults.filter((other) => other !== vault);
+  const remove = `lux9 vault rm ${shellWord(volume)} ${shellWord(vault.name)}`;
+  const alias = others.find(({ relation }) => relation === "same");
+  if (alias) {
+    return [
+      refusal(
+        `${vault.name} is the same store as ${alias.name}, so --drop would delete both: ${remove} forgets this address`,
+      ),
+    ];
+  }
+  if (vault.hasEvicted) return [refusal(evictedText(vault, volume))];
+  if (drops && vault.claims.length > 0) {
+    return vault.claims.map((claim) => refusal(claimText(vault, claim, volume)));
+  }
+  const unsure = others.find(({ hasEvicted, isComplete, relation }) =>
+    hasEvicted && (!isComplete || relation === "unknown")
+  );
+  if (drops && unsure) {
+    return [refusal(
+      `${vault.name} may have the only copy of contents of ${volume}, since ${unsure.name} is away or lacks some: ` +
+        `lux9 vault sync ${shellWord(volume)} completes it. Without --drop, this command deletes nothing`,
+    )];
+  }
+  if (copies.some(({ isWhole }) => isWhole) || others.some(({ isComplete }) => isComplete)) return [];
+  return [
+    warning(
+      `${vault.name} may have the only copy of contents of ${volume}: no node or other vault is known to have them all`,
+    ),
+  ];
+}
+
+function lossesWithoutCopy(holders: Holders): Loss[] {
+  const { self, copies, vaults } = holders;
+  const others = copies.filter(({ node }) => node !== self);
+  const isKept = others.some(({ isWhole }) => isWhole) ||
+    vaults.some(({ isNode, isComplete }) => isNode && isComplete);
+  if (isKept || others.length === 0 || others.length === copies.length) return [];
+  return [strandedLoss([self], others.map(({ node }) => node), holders)];
+}
+
+function strandedLoss(
+  sources: readonly string[],
+  stranded: readonly string[],
+  { volume, share }: Holders,
+): Loss {
+  return warning(
+    `${sources.join(" and ")} may have the only copy of contents of ${volume}, which become unreachable for ${
+      stranded.join(" and ")
+    }. ` +
+      `While they are connected, lux9 subscribe ${
+        shellWord(share?.name ?? volume)
+      } --contents whole there fetches them`,
+  );
+}
+
+function evictedText({ name }: VaultHolder, volume: string): string {
+  const cache = `lux9 volume cache ${shellWord(volume)}`;
+  return `${name} may have the only copy of contents of ${volume}, which would be unreachable. Beforehand, ${cache} none fetches them, ` +
+    `and ${cache} SIZE --vault OTHER moves them to another vault`;
+}
+
+function claimText(
+  { name }: VaultHolder,
+  { id, node }: VaultHolder["claims"][number],
+  volume: string,
+): string {
+  return `${name} may have the only copy of contents of ${volume} that have left ${node}, which would be unreachable: end the bound there first. ` +
+    `If that node is gone for good: lux9 vault rm ${shellWord(volume)} ${
+      shellWord(name)
+    } --forget ${id} --yes`;
+}
+
+function warning(text: string): Loss {
+  return { text, isRefused: false };
+}
+
+function refusal(text: string): Loss {
+  return { text, isRefused: true };
+}

@@ -1,0 +1,33 @@
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import type { Head } from "../head/mod.ts";
+import { connect, type Place } from "../places.ts";
+import { HEADS } from "../store/mod.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import { unless } from "../../../os/mod.ts";
+
+/** The newest head of a folder, without waiting for its lock. Undefined if it cannot be read with this paper key. */
+export async function peekHead(
+  host: VaultsHost,
+  { place, folder }: { place: Place; folder: string },
+  paperKey: string,
+  signal: AbortSignal,
+): Promise<Head | undefined> {
+  const { openHead }: typeof import("../format/mod.ts") = await import(
+    import.meta.resolve("../format/mod.ts")
+  );
+  const store = await connect(host, place, signal);
+  async function read(): Promise<Head | undefined> {
+    await store.lock(folder, "peek");
+    for (const file of (await store.list(HEADS)).sort().slice(-2).reverse()) {
+      const sealed = await store.get(file);
+      const opened = sealed && await openHead(sealed, [paperKey]);
+      if (opened) return opened.head;
+    }
+  }
+  try {
+    // The folder may belong to another user, or to a later release.
+    return await orAborted(unless(["EACCES", "ENOENT", "EPROTO", "ECONNRESET"], read()), signal);
+  } finally {
+    store.close();
+  }
+}
