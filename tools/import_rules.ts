@@ -58,7 +58,7 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
 /** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node, or since that mod.ts is public. */
 export const SIDE_DOORS: readonly string[] = `
   9p/client_only.ts mesh/membership/frame_stream.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
-  lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts
+  lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts os/libc/file_use.ts
   servers/volume/absent_contents.ts state/volume/cache/cache_settings.ts
   servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts`
   .trim().split(/\s+/);

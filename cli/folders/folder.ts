@@ -23,7 +23,7 @@ interface AddOptions extends Where {
 /** The commands that remove or replace, for their dry runs. */
 const EFFECTS: Readonly<Record<string, string>> = {
   rm: "end the sync",
-  confirm: "carry out any held deletion",
+  confirm: "carry out any held deletion or other change that waits for a confirmation",
   revert: "undo any held deletion and changes against the direction",
 };
 
@@ -53,11 +53,13 @@ sshfs it reads every file, since these keep no change times.`,
   ],
   [
     "confirm",
-    "let a large deletion go ahead",
+    "let a large deletion or another held change go ahead",
     orderOf(
       "confirm",
       `History keeps the deleted files. If another directory has taken the folder's
-place, as after a new disk, this fills it from the volume, and deletes nothing.`,
+place, as after a new disk, this fills it from the volume, and deletes nothing.
+It also replaces databases that may be in use, and sends files that were ignored.
+Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],
   [
@@ -168,11 +170,11 @@ async function list(given: string | undefined, { json, ...where }: WhereAndJson)
 }
 
 function detailsOf(
-  { state, reason, notice, problems, unsynced, scanSeconds }: FolderRow,
+  { state, reason, notice, unconfirmed, problems, unsynced, scanSeconds }: FolderRow,
   max: number,
 ): string[] {
   return [
-    ...reason !== undefined && state !== "incomplete" ? [visible(reason)] : [],
+    ...reason !== undefined && (state !== "incomplete" || unconfirmed) ? [visible(reason)] : [],
     ...notice === undefined ? [] : [visible(notice)],
     ...noteLines(problems, max),
     ...noteLines(unsynced, max),

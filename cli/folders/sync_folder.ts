@@ -11,6 +11,7 @@ import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 import { Pace } from "../terminal/pace.ts";
 import { TreeSize } from "../copy/tree_size.ts";
 import { machineSide } from "../copy/machine_side.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 
 const LOOK_MS = 500;
 const SETTLE_MS = 2000;
@@ -64,7 +65,7 @@ export async function orderAndReport(
     const first = await rowOf();
     using local = new TreeSize(() => ({ side: machineSide(), path: folder }), ".lux9ignore");
     using remote = first && new TreeSize(() => ({ side: remoteSide(tree), path: first.path }), ".lux9ignore");
-    const ordered = orderFolder(tree, [verb, folder]).finally(() => over.abort());
+    const ordered = giveOrder(tree, verb, folder).finally(() => over.abort());
     const pace = new Pace();
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
@@ -90,7 +91,7 @@ export async function orderAndReport(
   for (const line of noteLines(row.problems)) warn(line);
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";
-    const what = isListed
+    const what = isListed && !row.unconfirmed
       ? `Everything but ${plural(row.problems.count, "name")} is in sync. The node goes on trying`
       : row.reason;
     if (!isListed) throw new Exit("failed", visible(what ?? row.state));
@@ -99,6 +100,16 @@ export async function orderAndReport(
   const state = row.state === "synced" && row.unsynced.count === 0 ? "is in sync" : "syncs";
   print(`${visible(folder)} ${state} with ${visible(row.path)}: ${amountOf(row)}`);
   return row;
+}
+
+/** A scan that the user asks for also reads the files whose times cannot show a change. Nodes up to 0.2.0 lack that order. */
+async function giveOrder(tree: Tree, verb: string, folder: string): Promise<void> {
+  try {
+    await orderFolder(tree, [verb === "scan" ? "reread" : verb, folder]);
+  } catch (thrown) {
+    if (verb !== "scan" || errnoOf(thrown) !== Errno.EINVAL) throw thrown;
+    await orderFolder(tree, [verb, folder]);
+  }
 }
 
 export function amountOf({ files, bytes }: FolderRow): string {

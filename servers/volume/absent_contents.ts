@@ -2,6 +2,9 @@ import type { Call } from "../../9p/mod.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
+/** Files up to this size may be written while the cache is full. */
+export const SMALL_FILE_BYTES = 64 * 1024;
+
 /**
  * Fetched bytes are read at once, unless a small cache evicts them first. If a read still fails after this many fetches, more waiting will not help.
  */
@@ -85,7 +88,9 @@ export function readyToWrite(
   range: readonly [number, number],
   writer: { readonly call: Call; hasFetched: boolean },
 ): Promise<void> | undefined {
-  const waits = store.behind() ?? (writer.hasFetched ? undefined : store.cache?.roomToWrite(writer.call));
+  const isSmall = Math.max(contents.size, range[1]) <= SMALL_FILE_BYTES;
+  const waits = store.behind() ??
+    (writer.hasFetched ? undefined : store.cache?.roomToWrite(writer.call, isSmall));
   if (waits !== undefined) return waits;
   const fetched = fetchAround(store, contents, range, writer.call);
   writer.hasFetched ||= fetched !== undefined;

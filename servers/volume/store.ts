@@ -80,7 +80,7 @@ export interface VolumeStore {
     readonly isBounded: boolean;
     readonly isFull: boolean;
     /** A promise that a writer of contents must wait for while the bound is reached. */
-    roomToWrite(call: { readonly signal: AbortSignal }): Promise<void> | undefined;
+    roomToWrite(call: { readonly signal: AbortSignal }, isSmallEdit: boolean): Promise<void> | undefined;
   };
   /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
   nodeNames?(): ReadonlyMap<string, string>;

@@ -43,6 +43,8 @@ export interface VolumeHealth {
   readonly cache?: CacheStatus & { readonly vault?: string };
   /** Writes stay in the log without a version, so no copy or vault gets them. */
   readonly hasStuckWrites?: boolean;
+  /** It has local folders, which no copy or vault gets. */
+  readonly hasLocalFiles?: boolean;
   /** Its folder is a link or a mount that leads off the disk of the home. */
   readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */

@@ -43,6 +43,7 @@ export interface Gauged {
     })[]
   >;
   foldersOf(volume: string): Promise<FolderFacts[]>;
+  hasLocalFiles(volume: string): Promise<boolean>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
   voters(): readonly string[] | undefined;
@@ -113,6 +114,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
           ...place,
           ...cache,
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
+          ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           gaps,
           otherCopies: facts.otherCopies + good.length,
         }];

@@ -66,6 +66,7 @@ export const advice = declareService({
               }
             )),
           vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
+          hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
           ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
           translatorDifferences: publishers.differences,
           mesh: () => mesh.running,

@@ -32,7 +32,7 @@ export interface NodeFoldersOptions extends FolderHost {
 }
 
 const USAGE =
-  "add FOLDER PATH [receive-only|send-only], or rm, pause, resume, wait, scan, confirm or revert and a FOLDER";
+  "add FOLDER PATH [receive-only|send-only], or rm, pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
 const PREFIX = "folder-";
 
 /** The plain folders of a node: those of lux9.yaml, and those that other services start. */
@@ -180,10 +180,10 @@ export class NodeFolders {
   }
 
   /** Throws if changes on their way to or from the folder have stalled. The folder's row has its own problems. */
-  async #scan(known: KnownFolder, signal: AbortSignal): Promise<void> {
+  async #scan(known: KnownFolder, signal: AbortSignal, { isThorough = false } = {}): Promise<void> {
     const volume = known.direction === "send-only" ? undefined : await volumeAt(this.#options, known.path);
     const before = volume === undefined ? [] : await this.#options.catchUp(volume, signal);
-    const own = await flushFolder(known, signal, { isThorough: true });
+    const own = await flushFolder(known, signal, { isThorough });
     const gaps = [...before, ...own ? [own] : []].filter(({ state }) => state === "behind");
     if (gaps.length > 0) throw new NineError("EIO", `Not in sync, as ${gaps.map(gapText).join("; ")}`);
     // A link has no row, and neither has a folder that was removed meanwhile.
@@ -215,6 +215,7 @@ export class NodeFolders {
     const orders = {
       wait: () => running!.settled(),
       scan: () => this.#scan({ ...running!.spec, running }, call.signal),
+      reread: () => this.#scan({ ...running!.spec, running }, call.signal, { isThorough: true }),
       confirm: () => running!.confirm(),
       revert: () => running!.revert(),
     };

@@ -96,7 +96,7 @@ function waitingLines({ status }: Facts): Line[] {
   );
 }
 
-function verdictOf(level: Level, lines: readonly Line[], { vaults = [] }: Facts): string {
+function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }: Facts): string {
   const bare = lines.filter(({ kind }) => kind === "backup");
   const namesOf = (some: readonly Line[]) => some.map(({ name }) => name).join(", ");
   if (level === "working") return "Changes are on their way";
@@ -114,7 +114,9 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [] }: Facts)
   // A node that is away may have changes of its own.
   const all = lines.some(({ awaySince }) => awaySince) ? "All is sent" : "All is in sync";
   if (bare.length > 0) return `${all}, but this node makes no backup of ${namesOf(bare)}`;
-  return vaults.length === 0 ? `${all}, but this node makes no backup` : `${all} and backed up`;
+  if (vaults.length === 0) return `${all}, but this node makes no backup`;
+  const hasLocalFiles = health?.volumes.some((volume) => volume.hasLocalFiles);
+  return `${all} and backed up${hasLocalFiles ? ", except for local folders" : ""}`;
 }
 
 function folderLine(row: FolderRow, measured: Gap | undefined): Line {
@@ -129,6 +131,15 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     folder: { path, state, held, isOneWay: row.direction !== "both" },
   } as const;
   const size = `${counted(files, "file")} (${bytesText(bytes)})`;
+  if (row.unconfirmed && row.reason && level !== "working") {
+    return {
+      ...line,
+      level: "attention",
+      text: row.reason,
+      command: commandOf("folder", "ls", name),
+      isSent: !gap,
+    };
+  }
   if (!gap && row.skippedMounts) {
     return {
       ...line,
@@ -198,7 +209,12 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     return line("ok", `${state}, and nothing has changed since its last backup`);
   }
   // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
-  const text = row.takesEvicted ? "has all changes, and the contents that have left this node" : "backed up";
+  const stored = row.takesEvicted
+    ? "has all changes, and the contents that have left this node"
+    : "backed up";
+  const text = measured?.hasLocalFiles
+    ? `${stored}, without the local folders that ${commandOf("volume", "local", volume)} lists`
+    : stored;
   return line("ok", reason ? `${text}. ${reason}` : text);
 }
 

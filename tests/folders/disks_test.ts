@@ -80,8 +80,8 @@ Deno.test({
         f.write("sub/other", "2");
         assert.match((await f.order("scan")).reason!, /Another file system/);
         assert.deepEqual((await f.order("scan")).skippedMounts, ["sub"]);
-        f.write(".lux9ignore", "/sub\n");
-        assert.equal((await f.order("scan")).skippedMounts, undefined);
+        f.write(".lux9ignore", "/sub/\n");
+        assert.equal((await f.order("wait")).skippedMounts, undefined);
       }
       Deno.removeSync(f.at(".lux9ignore"));
       await f.order("scan");
@@ -148,7 +148,7 @@ Deno.test({
             f.at("script"),
           ]);
         await f.whilePaused(() => overwrite("7"));
-        await f.order("scan");
+        await f.order("reread");
         assert.equal((await f.inTree()).script, "7");
         await overwrite("8");
         await until("the write is noticed", async () => (await f.inTree()).script === "8");

@@ -337,6 +337,41 @@ Deno.test("plain folders", async (t) => {
     }
   });
 
+  await t.step("files that another node stops ignoring wait for a confirmation", async () => {
+    const { client } = lab.node;
+    const changes: ((path: string) => Promise<unknown>)[] = [
+      (path) => client.remove(`${path}/.lux9ignore`),
+      (path) => client.rename(`${path}/.lux9ignore`, `${path}/rules`),
+      (path) => client.writeFile(`${path}/site/.lux9ignore`, "!secret"),
+      (path) => client.rename(`${path}/site`, `${path}/web`),
+    ];
+    for (const change of changes) {
+      const f = await lab.folder({ ".lux9ignore": "/site/secret", "site/page": "public" }).add();
+      const isSent = async () => Object.values(await f.inTree()).includes("private");
+      await f.whilePaused(async () => {
+        f.write("site/secret", "private");
+        await change(f.path);
+      });
+      const { reason } = await f.whilePaused(() => undefined);
+      assert.equal(await isSent(), false, String(change));
+      assert.match(reason!, /secret.*lux9 folder confirm/);
+      assert.equal((await f.order("confirm")).problems.count, 0);
+      assert.ok(await isSent());
+    }
+  });
+
+  await t.step("files that Syncthing's rules exclude wait until they are ignored or confirmed", async () => {
+    for (const name of [".stignore", ".lux9ignore"]) {
+      const sent = { [name]: "(?i)private\n#include more", more: "*.{pem,key}", "d/letter": "1" };
+      const f = await lab.folder({ ...sent, "Private/a": "2", "d/site.key": "3" }).add();
+      assert.deepEqual(await f.inTree(), sent);
+      f.write("d/.lux9ignore", "*.key");
+      assert.equal((await f.order("wait")).unconfirmed, 1);
+      await f.order("confirm");
+      assert.deepEqual(await f.inTree(), { ...sent, "d/.lux9ignore": "*.key", "Private/a": "2" });
+    }
+  });
+
   await t.step("rules hold until their deletion is made", async () => {
     const files = { ...numbered(10), ".lux9ignore": "secret" };
     const f = await lab.folder({ ...files, secret: "s" }).add();

@@ -120,9 +120,24 @@ interopTest(
       assert.match(await sh(g, "git count-objects"), /^0 objects/);
     });
 
+    await t.step("stashes that were made apart are all listed", async () => {
+      const [f, g] = await pair();
+      await g.whilePaused(async () => {
+        await sh(f, "echo a >first; git stash -q");
+        await sh(g, "for text in b c; do echo $text >first; git stash -q; done");
+        await f.order("wait");
+      });
+      await agree(f, g);
+      const popAll = "while git stash pop -q 2>/dev/null; do cat first; git checkout -q first; done | xargs";
+      assert.equal(await sh(f, popAll), "a c b");
+    });
+
     await t.step("commits that were made apart all stay on a branch", async () => {
       for (
-        const [here, there] of [["commit a", "commit b"], [
+        const [here, there] of [["commit a", "commit b"], ["commit a; git gc -q", "commit b"], [
+          "commit a",
+          "commit b; git gc -q",
+        ], [
           "commit a; git gc -q",
           "commit b; git checkout -qb new/topic; git gc -q",
         ]]

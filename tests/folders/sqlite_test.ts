@@ -41,6 +41,20 @@ interopTest("a database and its journals are one in plain folders", missing, asy
     assert.equal((await f.status()).deletions.tree, 14);
   });
 
+  await t.step("a change waits for a program that only reads", async () => {
+    const [f, g] = await pair({}, "delete");
+    {
+      await using viewer = new Connection(`file:${g.at("db")}?mode=ro`);
+      await viewer.run("select count(*) from t;");
+      await sql(f.at("db"), add(5));
+      await f.order("wait");
+      assert.match((await g.order("wait")).reason ?? "", /has the database open/);
+      assert.deepEqual(await rowsIn(g.folder), [50]);
+    }
+    await g.order("scan");
+    await have([f, g], [55]);
+  });
+
   await t.step("a held database keeps its log, and comes back with it", async () => {
     const [f, g] = await pair(numbered(12));
     await crash(f.at("db"), add(5));
@@ -98,7 +112,7 @@ interopTest("a database and its journals are one in plain folders", missing, asy
       await crash(f.at("db"), `pragma journal_mode=wal; ${add(5)}`);
       await until(
         "it is reported",
-        async () => /open for writing/.test((await g.status()).reason ?? ""),
+        async () => /has the database open/.test((await g.status()).reason ?? ""),
         20_000,
       );
       await f.order("wait");

@@ -91,8 +91,17 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     await until("the edit fails", async () => /renamed: .*mount its disk/.test((await row()).reason), 30_000);
     writeFileSync(`${folder}/late`, randomBytes(20 * MB));
     const waits = () =>
-      until("it waits", async () => /waits for room.*mount its disk/.test((await row()).reason), 30_000);
+      until(
+        "it waits",
+        async () => /waits for room.*mount its disk/.test(JSON.stringify((await row()).problems)),
+        30_000,
+      );
     await waits();
+    writeFileSync(`${folder}/photo`, randomBytes(2 * MB));
+    writeFileSync(`${folder}/small3`, "edited");
+    await until("a small edit passes", async () => await node.read("/data/photos/small3") === "edited");
+    await node.write("/data/photos/small3", "answered");
+    await until("its answer comes", () => readFileSync(`${folder}/small3`, "utf8") === "answered");
     await order(`wait ${folder}`);
     assert.match(
       await on("status", "--short"),

@@ -1,10 +1,12 @@
 import { hash } from "node:crypto";
 import { S } from "../../../9p/qid.ts";
-import { NineError } from "../../../os/mod.ts";
+import { Errno, NineError } from "../../../os/mod.ts";
 import type { Entry } from "./types.ts";
 
 /** Large files are compared and moved in blocks of this size. */
 export const BLOCK_BYTES = 1 << 20;
+/** The error of a change that has no room in the volume's cache while nothing can be evicted. */
+export const CACHE_FULL = Errno.ENOBUFS;
 /** 132 bits of SHA-256, in base64. */
 const HASH_LENGTH = 22;
 

@@ -107,9 +107,7 @@ export class FolderRunner {
       if (changes.length <= CHANGES_MAX && changes.push([path, isDeep]) === 1) setTimeout(tell);
     });
     const { room } = started.tree;
-    const blockage = () => room.status?.state === "failing" ? room.status.reason : undefined;
-    const withRoom = <T extends Pick<FolderStatus, "state">>(own: T): T =>
-      own.state === "syncing" || blockage() ? { ...own, ...room.status } : own;
+    const blockage = () => room.blocked?.reason;
     const unlessBlocked = async (work: Promise<void>) => {
       const blocked = Promise.withResolvers<void>();
       using _look = setInterval(() => blockage() && blocked.resolve(), BLOCKED_MS);
@@ -134,11 +132,11 @@ export class FolderRunner {
         tell();
         return await within(
           STATUS_MS,
-          Promise.try(() => sync().status().then(withRoom)).catch(() => undefined),
+          Promise.try(() => sync().status().then((own) => room.amendStatus(own))).catch(() => undefined),
         ) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
-      progress: async () => (tell(), withRoom(await sync().progress())),
+      progress: async () => (tell(), room.amendProgress(await sync().progress())),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
       scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),
       confirm: async () => await unlessBlocked(sync().confirm()),

@@ -53,6 +53,8 @@ export interface FolderStatus {
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
   readonly skippedMounts?: readonly string[];
+  /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
+  readonly unconfirmed?: number;
   /** Says that one side was found to be a copy or a replacement since the folder was started, and what followed from it. */
   readonly notice?: string;
   /** Set where inotify cannot see all changes. */

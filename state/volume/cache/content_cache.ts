@@ -6,6 +6,7 @@ import type { StateWorker } from "../supervision/state_worker.ts";
 import { type CacheSettings, readCacheSettings, writeCacheSettings } from "./cache_settings.ts";
 import type { UsedPacks } from "./used_packs.ts";
 import { FetchWindow } from "./fetch_window.ts";
+import { within } from "../../../lib/async/pause.ts";
 
 /** Eviction begins when less than this part of the bound is free. */
 const MARGIN = 1 / 8;
@@ -20,6 +21,9 @@ const DISK_BYTES_MIN = 4 * 1024 * 1024;
 const DISK_MS = 500;
 const TRIES_MAX = 6;
 const AHEAD_BYTES_MAX = 16 * 1024 * 1024;
+
+/** While nothing can be evicted, small edits may exceed the bound by this much, or by its margin if that is more. */
+const SMALL_EDITS_BYTES = 64 * 1024 * 1024;
 
 /** The place that has the contents which leave: a vault that answers for each chunk, or a whole copy as of a record. */
 export type Elsewhere =
@@ -147,9 +151,14 @@ export class ContentCache {
     if (this.isDue && this.#addedSinceDue > this.#bytesMax * MARGIN) this.#askForEviction();
   }
 
-  /** A promise that a writer of contents must wait for while the cache is full. */
-  roomToWrite(call: { readonly signal: AbortSignal }): Promise<void> | undefined {
+  /**
+   * A promise that a writer of contents must wait for while the cache is full, before it asks again. Small edits have some room
+   * beyond the bound, so that work on documents goes on while large files wait.
+   */
+  roomToWrite(call: { readonly signal: AbortSignal }, isSmallEdit = false): Promise<void> | undefined {
     if (!this.isFull || this.admitted.has(call.signal)) return undefined;
+    const extraBytes = Math.max(this.marginBytes, this.troubles.eviction ? SMALL_EDITS_BYTES : 0);
+    if (isSmallEdit && this.bytes < this.#bytesMax + extraBytes) return undefined;
     if (this.#room === undefined) {
       this.#room = Promise.withResolvers();
       // The disk may get room again.
@@ -158,7 +167,8 @@ export class ContentCache {
       // The eviction that runs may have found enough room before this write.
       void Promise.resolve(this.#due).then(() => this.#room && this.#askForEviction());
     }
-    return orAborted(this.#room.promise, call.signal);
+    // The extra room grows if the eviction fails.
+    return orAborted(isSmallEdit ? within(DISK_MS, this.#room.promise) : this.#room.promise, call.signal);
   }
 
   /** Room for one block, until the result is disposed of. A reader waits for evictions, but never for an upload. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { spawnSync } from "node:child_process";
-import { IgnoreRules } from "../../../services/folders/sync/engine/ignore_rules.ts";
+import { IgnoreRules } from "../../../services/folders/sync/ignore/ignore_rules.ts";
 import { which } from "../../interop/command.ts";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { inFolder } from "../../scenarios/lux9_command.ts";

@@ -25,7 +25,7 @@ import { parseAddressRange } from "../../../node/config/schema/address_range.ts"
 import { parseConfig } from "../../../node/config/schema/config.ts";
 import { parsePolicy } from "../../../policies/text/policy_file.ts";
 import { parseEndpoint } from "../../../servers/net/address.ts";
-import { IgnoreRules } from "../../../services/folders/sync/engine/ignore_rules.ts";
+import { IgnoreRules } from "../../../services/folders/sync/ignore/ignore_rules.ts";
 import { parseTerms } from "../../../services/search/terms.ts";
 import { failureOf, replyOf } from "../../../services/vaults/bucket/replies.ts";
 import type { S3 } from "../../../services/vaults/bucket/s3.ts";

@@ -26,9 +26,10 @@ import {
 import { pathOfBytes } from "../../../../9p/name_bytes.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
-import { closeFd, lastEntry, LocalFile, NETWORK_MAGICS, opened, timesOf } from "./local_file.ts";
+import { closeFd, lastEntry, LocalFile, opened, timesOf } from "./local_file.ts";
 import { MountFinder } from "./mount_finder.ts";
 import { serialOf } from "./serial_number.ts";
+import { NETWORK_MAGICS } from "../../../../os/libc/file_use.ts";
 
 const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC];
 /** Also FUSE, 9P and Ceph: others may change files there without an inotify event. */

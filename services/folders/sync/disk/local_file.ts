@@ -5,20 +5,11 @@ import { attribute, procfd, stat, statFd } from "../../../../servers/host/libc/m
 import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
-import { hasLocalWriter } from "./local_writers.ts";
+import { hasLocalOpener, hasLocalWriter } from "./local_writers.ts";
 import { settleMs } from "../../../../lib/time/racy_times.ts";
-
-/** NFS, SMB, CIFS and SMB2. */
-export const NETWORK_MAGICS: readonly number[] = [0x6969, 0x517b, 0xff534d42, 0xfe534d42];
-const F_SETSIG = 10;
-const F_SETLEASE = 1024;
-const F_RDLCK = 0;
-const F_UNLCK = 2;
-/** Ignored by default. A broken lease sends SIGIO otherwise, which ends the process. */
-const SIGURG = 23;
+import { isOnNetwork, setLease, type Use, useOf } from "../../../../os/libc/file_use.ts";
 
 const scratch = new Uint8Array(new ArrayBuffer(XATTR_LIST_MAX));
-const statfs = new BigUint64Array(new ArrayBuffer(120));
 const times = new BigInt64Array(new ArrayBuffer(32));
 const offsets = [0, 1].map(() => new BigInt64Array(new ArrayBuffer(8)));
 const decoder = new TextDecoder();
@@ -95,26 +86,24 @@ export class LocalFile implements Disposable {
 
   /** Whether any program has the file open or mapped for writing. False where leases are not allowed. */
   isOpenForWriting(): boolean {
-    if (this.#lease()) {
-      c.fcntl(this.fd, F_SETLEASE, F_UNLCK);
+    if (setLease(this.fd, "read")) {
+      setLease(this.fd, "none");
       return false;
     }
     const isBusy = errno() === Errno.EAGAIN;
-    // NFS and SMB also refuse a lease if the server has granted no delegation or oplock.
-    const isRemote = c.fstatfs(this.fd, statfs) === 0 &&
-      NETWORK_MAGICS.includes(Number(statfs[0] & 0xffff_ffffn));
-    return isRemote ? hasLocalWriter(this.fd) : isBusy;
+    return isOnNetwork(this.fd) ? hasLocalWriter(this.fd) : isBusy;
   }
 
   /** Until the result is disposed of, an open for writing waits. Does nothing where no lease is to be had. */
   keepWritersOut(): Disposable {
-    const isLeased = this.#lease();
-    return { [Symbol.dispose]: () => void (isLeased && c.fcntl(this.fd, F_SETLEASE, F_UNLCK)) };
+    const isLeased = setLease(this.fd, "read");
+    return { [Symbol.dispose]: () => void (isLeased && setLease(this.fd, "none")) };
   }
 
-  #lease(): boolean {
-    c.fcntl(this.fd, F_SETSIG, SIGURG);
-    return c.fcntl(this.fd, F_SETLEASE, F_RDLCK) === 0;
+  /** Whether any program has the file open, even if only for reading. */
+  use(): Use {
+    const use = useOf(this.fd);
+    return use === "unknown" && hasLocalOpener(this.fd) ? "open" : use;
   }
 
   xattrs(): Xattrs {

@@ -1,32 +1,46 @@
-/** Finds the writers of a file in /proc, where a lease cannot. The fields are those of proc_pid_fdinfo(5). */
+/** Finds the programs that have a file open in /proc, where a lease cannot. The fields are those of proc_pid_fdinfo(5). */
 import { cachedInodeNumber } from "../../../../os/libc/cached_inode.ts";
 
 const ACCESS_MODE = 3;
 /** A listing is used again for so many times as long as it took, so that many files do not cost one each. */
 const REUSE = 4;
 
+type Access = "read" | "write";
+
 let last:
-  | { readonly mount: string; readonly inodes: ReadonlySet<string>; readonly untilMs: number }
+  | { readonly mount: string; readonly inodes: ReadonlyMap<string, Access>; readonly untilMs: number }
   | undefined;
 
 /** Whether a process that this one may look at has the file open for writing, through the same mount. */
 export function hasLocalWriter(fd: number): boolean {
+  return accessTo(fd) === "write";
+}
+
+/** The same for readers too, other than this process. */
+export function hasLocalOpener(fd: number): boolean {
+  return accessTo(fd) !== undefined;
+}
+
+function accessTo(fd: number): Access | undefined {
   const own = infoOf("self", `${fd}`);
-  if (own === undefined) return false;
+  if (own === undefined) return undefined;
   const { mount } = own;
   const startMs = performance.now();
   if (last?.mount !== mount || startMs > last.untilMs) {
-    const inodes = new Set<string>();
+    const inodes = new Map<string, Access>();
     for (const pid of namesIn("/proc").filter((name) => /^\d+$/.test(name))) {
       for (const name of namesIn(`/proc/${pid}/fdinfo`)) {
         const info = infoOf(pid, name);
-        const inode = info?.writes && info.mount === mount ? info.inode() : undefined;
-        if (inode !== undefined) inodes.add(inode);
+        if (info?.mount !== mount || !info.writes && Number(pid) === Deno.pid) continue;
+        const inode = info.inode();
+        if (inode !== undefined && inodes.get(inode) !== "write") {
+          inodes.set(inode, info.writes ? "write" : "read");
+        }
       }
     }
     last = { mount, inodes, untilMs: performance.now() + REUSE * (performance.now() - startMs) };
   }
-  return last.inodes.has(own.inode() ?? "");
+  return last.inodes.get(own.inode() ?? "");
 }
 
 function namesIn(dir: string): string[] {

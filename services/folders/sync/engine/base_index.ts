@@ -29,6 +29,9 @@ export interface Recorded {
 /** Enough of a base to tell that nothing has changed. */
 export type Stamps = readonly [name: string, folder: string, tree: string];
 
+/** Why a name that no rule ignores is not sent, or that the user has allowed it. */
+export type Hold = "was ignored" | "syncthing" | "released";
+
 const SCHEMA = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA journal_size_limit = 4194304;
@@ -38,6 +41,7 @@ const SCHEMA = `
     folder_id TEXT NOT NULL, tree_id TEXT NOT NULL, kind TEXT NOT NULL, size INTEGER NOT NULL, rest TEXT NOT NULL,
     PRIMARY KEY (dir, name)
   ) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS holds (path TEXT PRIMARY KEY, hold TEXT NOT NULL) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS by_folder_id ON bases (folder_id);
   CREATE INDEX IF NOT EXISTS by_tree_id ON bases (tree_id)`;
 /** `0` follows `/`. */
@@ -55,6 +59,7 @@ export class BaseIndex implements Disposable {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
   #totals: { files: number; bytes: number } | undefined;
+  #holds: Map<string, Hold> | undefined;
 
   constructor(readonly file: string) {
     this.#db = new DatabaseSync(file);
@@ -77,7 +82,7 @@ export class BaseIndex implements Disposable {
   }
 
   copyFrom(other: BaseIndex): void {
-    for (const table of ["meta", "bases"]) {
+    for (const table of ["meta", "bases", "holds"]) {
       for (
         const row of other.#prepared(`SELECT * FROM ${table}`).iterate() as Iterable<unknown> as Iterable<
           string[]
@@ -185,6 +190,28 @@ export class BaseIndex implements Disposable {
       ...split(from),
     );
     this.#write(`UPDATE bases SET dir = ?2 || substr(dir, length(?1) + 1) WHERE ${BELOW}`, from, to);
+    if (this.holds.size === 0 || this.get(to)?.kind !== "directory") return;
+    for (const [path, hold] of [...this.holds]) {
+      if (path.startsWith(`${from}/`)) this.setHold(to + path.slice(from.length), hold);
+    }
+  }
+
+  /** By path. They outlast the bases. */
+  get holds(): ReadonlyMap<string, Hold> {
+    return this.#holds ??= new Map(
+      this.#prepared("SELECT path, hold FROM holds").all() as unknown as [string, Hold][],
+    );
+  }
+
+  setHold(path: string, hold: Hold | undefined): void {
+    if (this.holds.get(path) === hold) return;
+    if (hold === undefined) {
+      this.#write("DELETE FROM holds WHERE path = ?", path);
+      this.#holds!.delete(path);
+    } else {
+      this.#write("REPLACE INTO holds VALUES (?, ?)", path, hold);
+      this.#holds!.set(path, hold);
+    }
   }
 
   /** The number of files and symlinks below a directory. */

@@ -5,12 +5,15 @@ import {
   HEAD_BYTES,
   isHot,
   journalModeOf,
+  PAGE_BYTES_MIN,
 } from "../../../../state/store/sqlite_files.ts";
 import { racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
 import type { Side } from "../types.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
+import type { Use } from "../../../../os/libc/file_use.ts";
+import type { Disk } from "../disk/disk.ts";
 
 /** One of the names of an SQLite database. In a list of them, the database itself comes first. */
 export interface DatabaseName extends Name {
@@ -45,6 +48,26 @@ export async function findDatabase(pass: Pass, path: string): Promise<DatabaseNa
       if (one.suffix === "" ? journalModeOf(head) : isHot(head)) return names;
     }
   }
+}
+
+/**
+ * The one rule for "in use": a lock or an open descriptor on any of the database's files shows it. Readers count too, since
+ * a connection keeps a file that is replaced, and pairs it with the new file's journal.
+ */
+export function databaseUse(disk: Disk, paths: readonly string[]): Use {
+  const uses = paths.map((path) => {
+    using file = disk.open(path);
+    return file.use();
+  });
+  if (uses.includes("open")) return "open";
+  return uses.includes("unknown") ? "unknown" : "idle";
+}
+
+/** Whether the folder's file is a database that is not known to be closed. */
+export function mayBeOpenDatabase(disk: Disk, path: string): boolean {
+  const entry = disk.stat(path);
+  return entry?.kind === "file" && entry.size % PAGE_BYTES_MIN === 0 &&
+    journalModeOf(disk.head(path, HEAD_BYTES)) !== undefined && databaseUse(disk, [path]) !== "idle";
 }
 
 export async function headOf({ options: { disk, tree } }: Pass, name: Name, side: Side): Promise<Uint8Array> {

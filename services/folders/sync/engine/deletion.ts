@@ -4,11 +4,13 @@ import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { isLockFile } from "../pending/deletion_guard.ts";
 import { isGitCleanup, isNeededByCommits } from "./git.ts";
-import { holdsRules } from "./ignore_rules.ts";
+import { holdsRules } from "../ignore/ignore_rules.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
+import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";
+import { attempt } from "../disk/disk.ts";
 
 /** Whether a side has the base's contents. Undefined if that cannot be told yet. */
 export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
@@ -124,11 +126,14 @@ async function databasesInUse(
   const inUse = new Set<string>();
   const groups = Map.groupBy(listed?.keys() ?? disk.list(dir), (name) => splitCompanion(name).database);
   for (const [database, names] of groups) {
+    if (side === "folder" && attempt(() => mayBeOpenDatabase(disk, childOf(dir, database)))) {
+      inUse.add(database);
+    }
     if (names.length === 1) continue;
     for (const name of names) {
       const child = childOn(pass, dir, name, side, listed);
       if (child[side]?.kind !== "file") continue;
-      const isOpen = side === "folder" && disk.isOpenForWriting(child.path);
+      const isOpen = side === "folder" && databaseUse(disk, [child.path]) === "open";
       if (isOpen || !name.endsWith("-shm") && !(child.base && await isUnchanged(pass, child, side))) {
         inUse.add(database);
       }

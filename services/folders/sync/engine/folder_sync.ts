@@ -19,6 +19,8 @@ import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 import { ContentChecks } from "./content_checks.ts";
+import { shellWord } from "../../../../lib/text/shell_word.ts";
+import { forgetRemovedHolds } from "./held_files.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit"> {
   readonly hasAdmit: boolean;
@@ -138,11 +140,17 @@ export class FolderSync implements Watcher {
     return new Promise((done) => this.#waiters.add({ done, rounds: 0 }));
   }
 
-  /** Lets the held deletions go, or accepts another directory at the folder's path. */
+  /** Lets the held deletions go, or else other changes that wait for the user, or accepts another directory at the folder's path. */
   confirm(): Promise<void> {
     const held = { ...this.#held };
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
+    const { question, paths = [] } = this.#unconfirmed() ?? {};
     this.#orders.push(async (index) => {
+      for (const path of paths) {
+        if (question === "replace database") this.#backlog.released.add(path);
+        else index.setHold(path, "released");
+        this.#marks.add(path, Look.ALL);
+      }
       for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
       this.#deletionsDueMs = 0;
       if (held.tree === 0) return;
@@ -193,6 +201,7 @@ export class FolderSync implements Watcher {
       unsynced,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
+      unconfirmed: this.#unconfirmed()?.paths.length,
       notice: this.#sides.notice,
       scanSeconds,
     };
@@ -212,6 +221,11 @@ export class FolderSync implements Watcher {
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
   }
 
+  #unconfirmed(): ReturnType<Backlog["unconfirmed"]> {
+    const isHeld = SIDES.some((side) => this.#held[side] > 0);
+    return this.#failure || isHeld ? undefined : this.#backlog.unconfirmed();
+  }
+
   #troubled(): { state?: FolderStatus["state"]; reason: string } | undefined {
     const { folder } = this.#options;
     const error = this.#failure?.error;
@@ -228,6 +242,16 @@ export class FolderSync implements Watcher {
         state: "held",
         reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back`,
       };
+    }
+    const unconfirmed = this.#unconfirmed();
+    if (unconfirmed) {
+      const { question, paths } = unconfirmed;
+      const names = paths.length > 1 ? `${paths[0]} and ${paths.length - 1} more` : paths[0];
+      const command = `lux9 folder confirm ${shellWord(folder)}`;
+      const reason = question === "replace database"
+        ? `Changes wait for databases that may be in use: ${names}. Close their programs, and then run ${command}`
+        : `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`;
+      return { state: "incomplete", reason };
     }
     const { count, first: [first] } = this.#backlog.notes("problems");
     if (count === 0) return undefined;
@@ -344,6 +368,7 @@ export class FolderSync implements Watcher {
     if (isScan) this.#isUnwatched = disk.isShared;
     const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
     const wasUnwatched = this.#isUnwatched;
+    if (isFull) forgetRemovedHolds(disk, index);
     await this.#pass(disk, index, new Map());
     if (isFull) noteJournalsSeen(index);
     if (isFull || this.#isUnwatched && !wasUnwatched) {

@@ -8,6 +8,9 @@ import type { Entry, Side } from "../types.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import type { Name } from "./seen.ts";
+import { mayBeOpenDatabase } from "./database_files.ts";
+import { holdIgnored } from "./held_files.ts";
+import { holdsRules } from "../ignore/ignore_rules.ts";
 
 /** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
 export async function followRename(pass: Pass, name: Name, side: Side): Promise<boolean> {
@@ -29,7 +32,10 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
     if (side === "folder") await pass.sendNow({ op: "rename", from, path });
     else {
+      // These are copied and deleted instead, since a deletion has the checks that they need.
+      if (holdsRules(split(from)[1]) || mayBeOpenDatabase(disk, from)) continue;
       if (!await pass.mayReceive(path, "rename", entry.stamp)) return true;
+      if (entry.kind === "directory") await holdIgnored(pass, from, path);
       await pass.drainStaged();
       // On other file systems the name may be refused only after the move, so the file is copied instead.
       if (!disk.keepsNames && /[^\w]$/.test(path)) return false;

@@ -10,7 +10,7 @@ import {
 import { childOf, parseTime, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { findInTree } from "./follow_rename.ts";
-import type { IgnoreRules } from "./ignore_rules.ts";
+import type { IgnoreRules } from "../ignore/ignore_rules.ts";
 import type { Pass } from "./pass.ts";
 
 /** Objects, refs and their logs. The log of `refs/stash` is the only list of the stashes. */

@@ -42,7 +42,7 @@ export async function fillPart(
   entry: Entry,
 ): Promise<{ part: string; hashes: string }> {
   const { tree } = pass.options;
-  const part = await tree.beginPart(path);
+  const part = await tree.beginPart(path, entry.size);
   try {
     const writer = await pass.openSpool(entry.size, { maySplit: true });
     const blocks = blocksOfFile(pass, path, entry);
@@ -99,14 +99,14 @@ async function bySpools(
 
 /** For format 7, and for a disk that is nearly full. Blocks of zeros become holes. */
 async function byWrites(
-  { options: { tree } }: Pass,
+  { options: { tree, longPath } }: Pass,
   part: string,
   blocks: AsyncIterable<Uint8Array>,
 ): Promise<string> {
   let [hashes, offset] = ["", 0];
   for await (const block of blocks) {
     const hash = hashOf(block);
-    if (!isHashOfZeros(hash)) await tree.writePart(part, offset, block.slice());
+    if (!isHashOfZeros(hash)) await tree.writePart(part, offset, block.slice(), longPath);
     hashes += hash;
     offset += block.length;
   }

@@ -1,6 +1,6 @@
 import { childOf } from "../entry.ts";
 import { gitPathOf, noteSentObject } from "./git.ts";
-import { keepLostRefs } from "./lost_refs.ts";
+import { findLostLog, keepLoggedCommits, keepLostRefs, type LostLog } from "./lost_refs.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { reconcile } from "./reconcile.ts";
@@ -53,10 +53,13 @@ export class ObjectsFirst {
     const retries = backlog.retries().filter(({ path }) =>
       OBJECT.test(gitPathOf(pass, path)?.rest ?? "") && !index.stamps(path)
     );
+    const lostLogs: LostLog[] = [];
     for (const [objects, names] of this.#deferred) {
       const missing = retries.filter(({ path }) => path.startsWith(`${objects}/`));
       const isStuck = missing.some(({ reason }) => reason !== undefined);
-      for (const name of names) {
+      // A conflict file is recognised as this folder's by the base that its original name had before the pass.
+      const isConflict = ({ path }: Name) => Number(path.includes(".conflict-"));
+      for (const name of names.sort((a, b) => isConflict(b) - isConflict(a))) {
         const { path } = name;
         try {
           if (isStuck) backlog.postpone(path, LATER_MS, "It waits for the objects of its repository");
@@ -66,12 +69,22 @@ export class ObjectsFirst {
           else if (name.base && !index.stamps(path)) mark(path, Look.ALL);
           else {
             await keepLostRefs(pass, name);
+            const lostLog = await findLostLog(pass, name);
+            if (lostLog) lostLogs.push(lostLog);
             if (await reconcile(pass, name)) mark(path, Look.ALL);
           }
         } catch (thrown) {
           pass.failed(path, thrown);
         }
         await pass.pace();
+      }
+    }
+    for (const log of lostLogs) {
+      await pass.drainStaged();
+      try {
+        keepLoggedCommits(pass, log);
+      } catch (thrown) {
+        pass.failed(log.path, thrown);
       }
     }
   }

@@ -14,7 +14,7 @@ import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts
 import { SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
-import { BLOCK_BYTES, changedMeanwhile } from "../entry.ts";
+import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "./send_notes.ts";
 
 export interface PassOptions {
@@ -35,6 +35,8 @@ export interface PassOptions {
   /** The deletions that may be made now. */
   readonly deleting: ReadonlyMap<string, Deletion>;
   readonly signal: AbortSignal;
+  /** In the pass of a long job: its file. */
+  readonly longPath?: string;
   /** Has a later pass look at a path. */
   mark(path: string, look: number): void;
   /** The paths that have changed since this pass began. */
@@ -87,6 +89,7 @@ export class Pass {
   #staged: Staged[] = [];
   #stagedBytes = 0;
   #room = 0;
+  #cacheFull: NineError | undefined;
   #commitDueMs = performance.now() + COMMIT_MS;
   #breathedMs = performance.now();
 
@@ -122,7 +125,7 @@ export class Pass {
   /** Undefined if the volume takes no spool of this size. */
   async openSpool(bytes: number, { maySplit = false } = {}): Promise<Spool | undefined> {
     const { tree, signal } = this.options;
-    const lending = tree.lendSpool(bytes, maySplit);
+    const lending = tree.lendSpool(bytes, maySplit, this.options.longPath);
     // A bounded volume may have no room for days.
     const lent = await orAborted(lending, signal).catch((thrown) => {
       lending.then((late) => late && tree.releaseSpool(late.spool)).catch(() => {});
@@ -145,7 +148,7 @@ export class Pass {
       using disk = new Disk(options.disk.root);
       if (disk.identity !== options.disk.identity) throw changedMeanwhile(job.path);
       const onStep = (bytes: number) => (options.onStep(bytes), onBytes(bytes));
-      return await run(new Pass({ ...options, disk, signal, onStep }));
+      return await run(new Pass({ ...options, disk, signal, onStep, longPath: job.path }));
     });
   }
 
@@ -165,6 +168,11 @@ export class Pass {
     if (needed > this.#room) this.#room = Math.min(this.options.disk.room(), Math.max(needed, BATCH_BYTES));
     if (needed > this.#room) throw withoutStack(Errno.ENOSPC, "The folder's disk is full");
     this.#room -= needed;
+  }
+
+  /** Once the volume's cache has refused a file in this pass, further large ones fail without being read. */
+  checkCacheRoom(bytes: number): void {
+    if (this.#cacheFull && bytes > SPOOLED_BYTES_MIN) throw this.#cacheFull;
   }
 
   /** False, with a note, if the change must not reach the tree. */
@@ -187,6 +195,7 @@ export class Pass {
   /** Notes the failure of one path. Any other error, such as one of the index, ends the pass. */
   failed(path: string, thrown: unknown): void {
     if (!(thrown instanceof NineError)) throw thrown;
+    if (thrown.errno === CACHE_FULL) this.#cacheFull = thrown;
     if (thrown instanceof Unfinished) this.options.backlog.unfinished(path);
     else this.options.backlog.failed(path, thrown);
   }

@@ -10,6 +10,8 @@ import { named, receiveFile } from "./receive.ts";
 import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import { sendFile } from "./send.ts";
 import { blocksOf } from "../block_hashes.ts";
+import { holdIgnored } from "./held_files.ts";
+import { move } from "../disk/replacer.ts";
 
 /** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
 export interface Descent {
@@ -149,7 +151,9 @@ async function conflict(pass: Pass, { path, folder, tree }: Name): Promise<void>
     if (!await pass.mayReceive(path, tree!.kind === "directory" ? "mkdir" : "write", tree!.stamp)) return;
     // A program may open its file again by name.
     if (folder!.kind === "file" && disk.isOpenForWriting(path)) throw openForWriting();
-    aside = replacer.setAside(disk, path);
+    aside = replacer.conflictPath(path);
+    if (folder!.kind === "directory") await holdIgnored(pass, path, aside);
+    move(disk, path, aside);
     pass.touched.add(split(path)[0]);
   }
   index.forget(path);
@@ -161,6 +165,7 @@ async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, base } = name;
   const { index } = pass.options;
   if (!pass.maySend(path)) return;
+  if (folder!.kind === "file") pass.checkCacheRoom(folder!.size);
   const local = await seeLocal(pass, name, folder!.nlink > 1);
   if (local === undefined) return;
   // Old bases below a new directory would make its missing files look deleted.

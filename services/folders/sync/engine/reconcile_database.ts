@@ -1,5 +1,5 @@
 import { isHot } from "../../../../state/store/sqlite_files.ts";
-import { openForWriting, racyMs } from "../disk/local_file.ts";
+import { racyMs } from "../disk/local_file.ts";
 import { move } from "../disk/replacer.ts";
 import { changedMeanwhile, split } from "../entry.ts";
 import type { TreeChange } from "../tree/tree_writer.ts";
@@ -8,6 +8,7 @@ import { syncAttributes } from "./attributes.ts";
 import {
   type DatabaseFile,
   type DatabaseName,
+  databaseUse,
   findDatabase,
   headOf,
   readDatabase,
@@ -21,6 +22,9 @@ import { addsNothing, markOtherNames } from "./reconcile.ts";
 import { waitForWriter, waitsForRest } from "./seen.ts";
 import { type Outgoing, prepareSend } from "./send.ts";
 import { isFromBeforeRule, isLeftBehind } from "./stale_journal.ts";
+import type { Use } from "../../../../os/libc/file_use.ts";
+import { NineError } from "../../../../os/mod.ts";
+import { Unconfirmed } from "../pending/backlog.ts";
 
 type Files = readonly DatabaseFile[];
 type Ignores = (path: string) => boolean;
@@ -74,7 +78,8 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   ) return;
   const isLoneAndNew = !base && names.flatMap((one) => [one.folder, one.tree]).filter(Boolean).length === 1;
   if (isLoneAndNew && await followRename(pass, names[0], folder ? "folder" : "tree")) return;
-  const isOpen = isInUse(pass, names);
+  const use = useIn(pass, names);
+  const isOpen = use === "open";
   if (await waitsForProgram(pass, names, isOpen)) return;
   if (folder && tree) markOtherNames(pass, names[0]);
   let files = await readDatabase(pass, names);
@@ -86,7 +91,8 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
     return void await conflict(pass, files);
   }
   // A program that only reads makes a `-shm` and an empty log. Its close has an event.
-  if (!hasSameData || !isOpen && !isKeptBack && files.some(differs)) {
+  const mayTidy = use === "idle" || use === "unknown" && source === "folder";
+  if (!hasSameData || mayTidy && !isKeptBack && files.some(differs)) {
     if (!names[0][source] && !await mayDelete(pass, names[0], OTHER[source])) return;
     if (source === "folder" && !folder) {
       files = files.map((file) => ({
@@ -315,16 +321,25 @@ function applyTogether(
   return pass.options.tree.applyTogether(split(files[0].path)[0], expected, changes);
 }
 
-/** Throws if a program has one of the folder's files open, or has changed or made one since they were found. */
+/** Throws if a program may have one of the folder's files open, or has changed or made one since they were found. */
 function checkIdle(pass: Pass, files: Files): void {
-  if (isInUse(pass, files)) throw openForWriting();
+  const use = useIn(pass, files);
+  if (use === "open") {
+    throw new NineError("ETXTBSY", "A program has the database open: the change waits until it is closed");
+  }
+  if (use === "unknown" && !pass.options.backlog.released.has(files[0].path)) {
+    throw new Unconfirmed(
+      "replace database",
+      "The node cannot tell whether this database is open, as it belongs to another user or is on a network file system",
+    );
+  }
   for (const { path, folder } of files) {
     if (pass.options.disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
   }
 }
 
-function isInUse({ options: { disk } }: Pass, names: readonly DatabaseName[]): boolean {
-  return names.some(({ path, folder }) => folder && disk.isOpenForWriting(path));
+function useIn({ options: { disk } }: Pass, names: readonly DatabaseName[]): Use {
+  return databaseUse(disk, names.filter(({ folder }) => folder).map(({ path }) => path));
 }
 
 function differs({ seen }: DatabaseFile): boolean {

@@ -1,4 +1,3 @@
-import { textOf } from "../../../../lib/text/saved_text.ts";
 import { NineError } from "../../../../os/mod.ts";
 import {
   COMPANIONS,
@@ -12,13 +11,16 @@ import { BLOCK_BYTES, childOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "./base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
-import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
+import { holdsRules, IGNORE_FILE, IgnoreRules } from "../ignore/ignore_rules.ts";
 import { Look, type Marks } from "../pending/marks.ts";
 import { ObjectsFirst } from "./objects_first.ts";
 import type { Pass } from "./pass.ts";
 import { type Descent, reconcile } from "./reconcile.ts";
 import { reconcileDatabase } from "./reconcile_database.ts";
 import { type Name, REST_MS } from "./seen.ts";
+import { decodeRules, SYNCTHING_FILE, syncthingRulesIn } from "../ignore/rule_files.ts";
+import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
+import { checkNotHeld, holdIgnored } from "./held_files.ts";
 
 const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
 /** The names that are asked about, and the bytes that are read ahead, in one message. */
@@ -33,6 +35,7 @@ interface Directory extends Partial<Descent> {
   readonly marks: Marks | undefined;
   readonly look: number;
   readonly rules: IgnoreRules | undefined;
+  readonly syncthing: readonly SyncthingRules[];
 }
 
 /** The rules behind a symlink are not read, and without them private files would be sent. */
@@ -50,7 +53,14 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
   const { disk } = pass.options;
   const objectsFirst = new ObjectsFirst(pass);
   const made: Directory[] = [];
-  const waiting: Directory[] = [{ path: "", depth: 0, marks, look: marks.look, rules: undefined }];
+  const waiting: Directory[] = [{
+    path: "",
+    depth: 0,
+    marks,
+    look: marks.look,
+    rules: undefined,
+    syncthing: [],
+  }];
   for (let dir = waiting.pop(); dir !== undefined; dir = waiting.pop()) {
     try {
       if (dir.depth > DEPTH_MAX) {
@@ -86,6 +96,7 @@ class Visit {
   readonly #databases = new Map<string, boolean>();
   #look: number;
   #rules: IgnoreRules | undefined;
+  #syncthing: readonly SyncthingRules[];
   #local = new Set<string>();
   /** Set if the tree was listed. Otherwise it is asked only about names that may have changed. */
   #listed: Map<string, Entry> | undefined;
@@ -98,13 +109,14 @@ class Visit {
     this.#waiting = waiting;
     this.#look = dir.look;
     this.#rules = dir.rules;
+    this.#syncthing = dir.syncthing;
   }
 
   async run(): Promise<void> {
     const { disk, tree, index, only, watch, replacer } = this.#pass.options;
     const { path, marks, madeIn } = this.#dir;
     const single = path === "" ? only : undefined;
-    if (marks?.children.keys().some(holdsRules) && single === undefined) this.#look |= BELOW;
+    if (marks?.children.keys().some(mayChangeRules) && single === undefined) this.#look |= BELOW;
     disk.release();
     // Before the listing, so that no change falls between the two.
     watch(path);
@@ -137,6 +149,7 @@ class Visit {
     }
     // The rules come first, so that a new folder does not send what they exclude.
     await this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
+    this.#syncthing = [...this.#syncthing, ...syncthingRulesIn(disk, path, this.#local)];
     // A journal comes before its database, which could otherwise be copied alone.
     const all = [
       ...names.values().filter(isCompanion),
@@ -190,9 +203,7 @@ class Visit {
     // Later rules decide first.
     for (const bytes of all.reverse()) {
       if (!bytes) continue;
-      // Read as UTF-8, a file from PowerShell would match nothing, and private files would be sent.
-      const text = textOf(bytes)?.text ?? new TextDecoder().decode(bytes);
-      this.#rules = new IgnoreRules(text, this.#dir.path, this.#rules);
+      this.#rules = new IgnoreRules(decodeRules(bytes), this.#dir.path, this.#rules);
     }
   }
 
@@ -217,7 +228,8 @@ class Visit {
       try {
         const folder = this.#local.has(name) ? disk.stat(path) : undefined;
         const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
-        const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
+        const isDirectory = folder?.kind === "mount" ||
+          (folder ?? this.#listed?.get(name))?.kind === "directory";
         if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) {
           pass.options.unwatch(path);
         }
@@ -230,6 +242,8 @@ class Visit {
           pass.options.unwatch(path);
           // Without a base, the name is not taken for deleted when the rule goes.
           if (stamps) index.forget(path);
+          index.setHold(path, undefined);
+          backlog.ignored(path, isDirectory && stamps !== undefined);
           continue;
         }
         const isTreeAsBase = this.#listed
@@ -238,7 +252,7 @@ class Visit {
             !(this.#look & Look.TREE_BELOW);
         if (!stamps || folder?.stamp !== stamps[1] || !isTreeAsBase) {
           open.push({ name, path, folder, stamps });
-        } else if (isDirectory) {
+        } else if (folder?.kind === "directory") {
           backlog.resolved(path);
           this.#descend(name, { isDeep: false });
         }
@@ -278,6 +292,12 @@ class Visit {
     const pass = this.#pass;
     const { path, folder, tree, base } = found;
     const { database, suffix } = splitCompanion(name);
+    if (holdsRules(name) && tree?.stamp !== base?.tree.stamp) await holdIgnored(pass, this.#dir.path);
+    // A journal is sent with its database, so it waits with it too.
+    if (suffix !== "" && this.#local.has(database)) {
+      const at = childOf(this.#dir.path, database);
+      if (!pass.options.index.stamps(at)) checkNotHeld(pass, at, this.#syncthing);
+    } else if (suffix === "" && folder && !base) checkNotHeld(pass, path, this.#syncthing);
     if (!this.#databases.has(database) && (suffix !== "" || this.#mayBeDatabase(name, found))) {
       const at = childOf(this.#dir.path, database);
       try {
@@ -291,8 +311,10 @@ class Visit {
     if (this.#databases.get(database)) return;
     if (suffix !== "" && this.#ignores(path, (folder ?? tree)?.kind === "directory")) {
       if (base) pass.options.index.forget(path);
+      pass.options.index.setHold(path, undefined);
       return;
     }
+    if (suffix !== "" && folder && !base) checkNotHeld(pass, path, this.#syncthing);
     const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
       tree?.stamp === base.tree.stamp;
     if (isAsBase || this.#objectsFirst.defers(found)) return;
@@ -355,10 +377,15 @@ class Visit {
       marks,
       look,
       rules: this.#rules,
+      syncthing: this.#syncthing,
     });
   }
 }
 
 function isCompanion(name: string): boolean {
   return splitCompanion(name).suffix !== "";
+}
+
+function mayChangeRules(name: string): boolean {
+  return holdsRules(name) || name === SYNCTHING_FILE;
 }

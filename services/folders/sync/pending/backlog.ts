@@ -23,8 +23,13 @@ export type Item =
     readonly reason: string;
     readonly isFailure?: boolean;
     readonly isMount?: boolean;
+    readonly question?: Question;
   }
   | Deletion;
+
+/** The changes other than deletions that only the user can allow, in the order in which they are asked about. */
+const QUESTIONS = ["replace database", "send ignored"] as const;
+export type Question = typeof QUESTIONS[number];
 
 export interface Deletion {
   readonly kind: "deletion";
@@ -58,6 +63,13 @@ export class UnfitName extends NineError {
   }
 }
 
+/** A change waits for `lux9 folder confirm`. */
+export class Unconfirmed extends NineError {
+  constructor(readonly question: Question, reason: string) {
+    super("EBUSY", reason);
+  }
+}
+
 /** A long job for the path has not ended yet. */
 export class Unfinished extends NineError {
   constructor() {
@@ -69,6 +81,8 @@ export class Unfinished extends NineError {
 export class Backlog {
   /** The paths whose item stands for a database with its journals. */
   readonly databases = new Set<string>();
+  /** The databases that the user has declared closed. That holds until their waiting change is made. */
+  readonly released = new Set<string>();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
   readonly #reviewed = new Map<string, Item>();
@@ -85,11 +99,23 @@ export class Backlog {
 
   end(): void {
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
+    for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
     this.#reviewed.clear();
   }
 
   failed(path: string, error: NineError): void {
     const { errno, message } = error;
+    if (error instanceof Unconfirmed) {
+      const { question } = error;
+      // As with an ignore rule, a file that stays out is no failure of the sync.
+      this.#items.set(path, {
+        kind: "skipped",
+        reason: message,
+        question,
+        isFailure: question !== "send ignored",
+      });
+      return;
+    }
     const { tries, sinceMs } = this.#retried(path);
     const isRace = RACES.includes(errno);
     const dueMs = performance.now() + Math.max(isRace ? 0 : 1000, backOffMs(RETRY, tries));
@@ -161,6 +187,14 @@ export class Backlog {
     if (this.#items.get(path)?.kind === "deletion") this.#items.delete(path);
   }
 
+  /** Drops the problems of a path that is ignored now. Only a directory that was synced can have some below it. */
+  ignored(path: string, wasSyncedDirectory: boolean): void {
+    const below = wasSyncedDirectory
+      ? this.pathsOf("skipped").filter((one) => one.startsWith(`${path}/`))
+      : [];
+    for (const one of [path, ...below]) if (this.#items.get(one)?.kind === "skipped") this.#items.delete(one);
+  }
+
   /** The deletions that wait, without those below a directory that is among them. */
   deletions(side: Side): Map<string, Deletion> {
     const found = new Map<string, Deletion>();
@@ -208,6 +242,17 @@ export class Backlog {
       }
     }
     return { failures, sinceMs };
+  }
+
+  /** The paths that the next confirmation is about. One answer must not allow changes of another kind unseen. */
+  unconfirmed(): { question: Question; paths: string[] } | undefined {
+    for (const question of QUESTIONS) {
+      const asking = this.#all().entries().filter(([, item]) =>
+        "question" in item && item.question === question
+      );
+      const paths = Array.from(asking, ([path]) => path);
+      if (paths.length > 0) return { question, paths };
+    }
   }
 
   /** The first paths at which other file systems are skipped. */

@@ -1,23 +1,61 @@
-import { NineError } from "../../../../os/mod.ts";
-import { BLOCK_BYTES } from "../entry.ts";
-import type { FolderStatus } from "../types.ts";
+import { NineError, withoutStack } from "../../../../os/mod.ts";
+import { BLOCK_BYTES, CACHE_FULL } from "../entry.ts";
 import type { TreeFiles } from "./tree_files.ts";
 import type { TreeChange } from "./tree_writer.ts";
+import { SMALL_FILE_BYTES } from "../../../../servers/volume/absent_contents.ts";
+import { onAbort } from "../../../../lib/async/or_aborted.ts";
+import type { FolderProgress, FolderStatus } from "../types.ts";
+
+const LOOK_MS = 250;
+const WAITING = "It waits for room in the volume's cache";
+/** A database changes its first block with every commit. */
+const SMALL_PATCH_BLOCKS = 2;
+
+interface Wait {
+  readonly isSmallEdit?: boolean;
+  /** The file of a long job. Such a job holds up no pass, and would lose its progress by giving up. */
+  readonly longPath?: string;
+}
 
 /** Makes a folder wait for a bounded volume before each change. Within one, others would see half a file meanwhile. */
 export class CacheRoom {
   readonly #stopping = new AbortController();
   readonly signal = this.#stopping.signal;
-  readonly #waits = new Set<{ trouble(): string | undefined }>();
+  readonly #waits = new Set<{ readonly longPath?: string; trouble(): string | undefined }>();
 
   constructor(readonly files: TreeFiles) {}
 
-  /** The folder's state while it waits. */
-  get status(): Partial<Pick<FolderStatus, "state" | "reason">> | undefined {
-    const [wait] = this.#waits;
-    if (wait === undefined) return undefined;
-    const [reason, trouble] = ["It waits for room in the volume's cache", wait.trouble()];
-    return trouble ? { state: "failing", reason: `${reason}. ${trouble}` } : { state: "syncing", reason };
+  /** Adds the waits to the engine's report, since the engine does not know why a call takes long. */
+  amendStatus(status: FolderStatus): FolderStatus {
+    const { blocked } = this;
+    if (!blocked) return this.#amend(status);
+    const { count, first } = status.problems;
+    return { ...this.#amend(status), problems: { count: count + 1, first: [blocked, ...first] } };
+  }
+
+  amendProgress(progress: FolderProgress): FolderProgress {
+    return { ...this.#amend(progress), copiedMs: this.blocked ? progress.lookedMs : progress.copiedMs };
+  }
+
+  #amend<T extends Pick<FolderStatus, "state" | "reason" | "failures">>(own: T): T {
+    const { blocked } = this;
+    if (blocked && (own.state === "syncing" || own.state === "incomplete")) {
+      return {
+        ...own,
+        state: "incomplete",
+        reason: `${blocked.path}: ${blocked.reason}`,
+        failures: own.failures + 1,
+      };
+    }
+    return own.state === "syncing" && this.#waits.size > 0 ? { ...own, reason: WAITING } : own;
+  }
+
+  /** The large file that waits in the middle of its copy while nothing can be evicted. */
+  get blocked(): { path: string; reason: string } | undefined {
+    for (const { longPath, trouble } of this.#waits) {
+      if (longPath !== undefined && trouble()) return { path: longPath, reason: `${WAITING}. ${trouble()}` };
+    }
+    return undefined;
   }
 
   /** One spool is filled while another is appended. */
@@ -25,21 +63,44 @@ export class CacheRoom {
     return Math.max(BLOCK_BYTES, Math.floor(this.files.volume.cache.marginBytes / 2));
   }
 
-  wait(): Promise<void> | undefined {
+  /** Throws CACHE_FULL if no room is to be expected, so that the pass goes on with other changes. */
+  wait(wait: Wait = {}): Promise<void> | undefined {
+    return this.files.volume.cache.isFull ? this.#waitFor(wait) : undefined;
+  }
+
+  async #waitFor({ isSmallEdit, longPath }: Wait): Promise<void> {
     const { cache } = this.files.volume;
-    const room = cache.roomToWrite(this);
-    if (room === undefined) return undefined;
-    const wait = { trouble: () => cache.status()?.trouble };
-    this.#waits.add(wait);
-    return room.finally(() => this.#waits.delete(wait));
+    const waiting = { longPath, trouble: () => cache.troubles.eviction };
+    const over = new AbortController();
+    using _stopping = onAbort(this.signal, () => over.abort(this.signal.reason));
+    const giveUpIfHopeless = () => {
+      if (longPath === undefined && waiting.trouble()) {
+        over.abort(withoutStack(CACHE_FULL, `${WAITING}. ${waiting.trouble()}`));
+      }
+    };
+    using _looking = setInterval(giveUpIfHopeless, LOOK_MS);
+    this.#waits.add(waiting);
+    try {
+      for (let room; (room = cache.roomToWrite(over, isSmallEdit));) {
+        giveUpIfHopeless();
+        await room;
+      }
+    } finally {
+      this.#waits.delete(waiting);
+    }
   }
 
   /** Waits for the room that a change needs, and for the absent contents around a patch. */
   prepare(change: TreeChange): Promise<void> | undefined {
-    if (change.op === "put" && "bytes" in change.source) return this.wait();
+    if (change.op === "put" && "bytes" in change.source) {
+      // Such a source has at most one block. New files of that size, such as photos, would use up the room for edits.
+      return this.wait({
+        isSmallEdit: change.expected !== undefined || change.source.bytes.length <= SMALL_FILE_BYTES,
+      });
+    }
     if (change.op !== "patch") return undefined;
     return this.files.at(change.path, async (node, { size }) => {
-      await this.wait();
+      await this.wait({ isSmallEdit: change.blocks.size <= SMALL_PATCH_BLOCKS });
       const starts = [...change.blocks.keys().map((block) => block * BLOCK_BYTES)];
       for (const start of change.size === size ? starts : [...starts, change.size]) {
         await this.files.volume.fetchAround(node, [start, start + BLOCK_BYTES], this.signal);

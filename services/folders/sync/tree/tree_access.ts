@@ -27,7 +27,10 @@ export interface VolumeAccess {
   readonly spools: LentSpools;
   /** False while the volume has format 7, or its disk has little more room than this. */
   takesSpool(bytes: number): boolean;
-  readonly cache: Pick<VolumeStore["cache"], "marginBytes" | "status" | "roomToWrite" | "reserve">;
+  readonly cache: Pick<
+    VolumeStore["cache"],
+    "marginBytes" | "isFull" | "troubles" | "roomToWrite" | "reserve"
+  >;
   /** Whether reading the file would fetch contents on demand. */
   isAbsent(node: object): boolean;
   /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */

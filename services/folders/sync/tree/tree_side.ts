@@ -255,12 +255,17 @@ export class TreeSide {
   }
 
   /** An empty spool, if the volume takes one of this size. If the bytes `maySplit`, it may take only `bytesMax` of them. */
-  async lendSpool(bytes: number, maySplit: boolean): Promise<LentSpool & { bytesMax: number } | undefined> {
+  async lendSpool(
+    bytes: number,
+    maySplit: boolean,
+    longPath?: string,
+  ): Promise<LentSpool & { bytesMax: number } | undefined> {
     const bytesMax = this.room.spoolBytesMax;
-    if (bytes > bytesMax && !maySplit) return undefined;
+    // Files that share a spool would all wait for it, small edits too.
+    if (!maySplit && (bytes > bytesMax || this.#files.volume.cache.troubles.eviction)) return undefined;
     using reserved = new DisposableStack();
     reserved.use(this.#files.volume.cache.reserve(Math.min(bytes, bytesMax)));
-    await this.room.wait();
+    await this.room.wait({ longPath });
     await this.#files.volume.ready();
     const { takesSpool, spools } = this.#files.volume;
     if (!takesSpool(Math.min(bytes, bytesMax))) return undefined;
@@ -286,12 +291,15 @@ export class TreeSide {
   }
 
   /** Begins a hidden file beside `path`, which a `put` moves there. Returns its name. */
-  beginPart(path: string): Promise<string> {
-    return this.#writer.beginPart(path);
+  async beginPart(path: string, bytes: number): Promise<string> {
+    // With the room of its first spool, so that a retry does not make and remove a file each time.
+    using _reserved = this.#files.volume.cache.reserve(Math.min(bytes, this.room.spoolBytesMax));
+    await this.room.wait();
+    return await this.#writer.beginPart(path);
   }
 
-  async writePart(part: string, offset: number, bytes: Uint8Array): Promise<void> {
-    await this.room.wait();
+  async writePart(part: string, offset: number, bytes: Uint8Array, longPath?: string): Promise<void> {
+    await this.room.wait({ longPath });
     await this.#writer.writePart(part, offset, bytes);
   }
 

@@ -1,0 +1,98 @@
+/**
+ * Keeps files on this node that their user believes to be ignored: those whose rule another node has ended, and those that
+ * Syncthing's rules exclude. A sent file cannot be taken back, so they wait until they are ignored again or confirmed.
+ */
+import { attempt, type Disk } from "../disk/disk.ts";
+import { childOf, split } from "../entry.ts";
+import type { IgnoreRules } from "../ignore/ignore_rules.ts";
+import { rulesIn, syncthingRulesIn } from "../ignore/rule_files.ts";
+import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
+import { Unconfirmed } from "../pending/backlog.ts";
+import type { BaseIndex } from "./base_index.ts";
+import { isIgnoredByChance } from "./git.ts";
+import type { Pass } from "./pass.ts";
+
+const REASONS = {
+  "was ignored": "It was ignored until a change from the volume ended its rule, and is not sent",
+  syncthing:
+    "A rule in Syncthing's syntax has excluded it, so it is not sent. Lux9 follows .lux9ignore, in git's syntax",
+};
+
+/** Throws if a name of the folder that has never been synced must wait for the user. */
+export function checkNotHeld(
+  { options: { index, direction } }: Pass,
+  path: string,
+  syncthing: readonly SyncthingRules[],
+): void {
+  if (direction === "receive-only") return;
+  const excluding = index.holds.has(path) ? undefined : excludingRules(index, path, syncthing);
+  if (excluding?.unreadable !== undefined) {
+    throw new Unconfirmed(
+      "send ignored",
+      `Syncthing's rules in ${excluding.unreadable} cannot be read, and may exclude it: mend or remove ${excluding.file}`,
+    );
+  }
+  // Stored, since other nodes can change these rules too.
+  if (excluding) index.setHold(path, "syncthing");
+  const hold = index.holds.get(path);
+  if (hold !== undefined && hold !== "released") throw new Unconfirmed("send ignored", REASONS[hold]);
+}
+
+/**
+ * Call it before the tree changes the rules of the directory `top`, or moves it to `movedTo`. It durably holds all names below
+ * that are ignored now. The next visit ends the holds of those that still are.
+ */
+export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promise<void> {
+  const { disk, index, only } = pass.options;
+  let hasHeld = false;
+  async function visit(
+    dir: string,
+    rules: IgnoreRules | undefined,
+    syncthing: readonly SyncthingRules[],
+  ): Promise<void> {
+    const names = attempt(() => disk.list(dir)) ?? new Set<string>();
+    // The neighbours of a single linked name have no say.
+    if (dir !== "" || only === undefined) {
+      rules = rulesIn(disk, dir, names, rules);
+      syncthing = [...syncthing, ...syncthingRulesIn(disk, dir, names)];
+    }
+    if (dir.length < top.length) {
+      const end = top.indexOf("/", dir.length + 1);
+      return await visit(end < 0 ? top : top.slice(0, end), rules, syncthing);
+    }
+    for (const name of names) {
+      await pass.breathe();
+      const path = childOf(dir, name);
+      const isDirectory = attempt(() => disk.stat(path))?.kind === "directory";
+      const isIgnored = rules?.ignores(path, isDirectory) &&
+        !isIgnoredByChance(pass, rules, path, isDirectory);
+      let hold = isIgnored ? "was ignored" as const : index.holds.get(path);
+      if (!hold && excludingRules(index, path, syncthing) && !index.stamps(path)) hold = "syncthing";
+      if (hold !== undefined && hold !== "released") {
+        index.setHold(movedTo + path.slice(top.length), hold);
+        hasHeld = true;
+      } else if (isDirectory) await visit(path, rules, syncthing);
+    }
+  }
+  await visit("", undefined, []);
+  if (hasHeld) await pass.commit();
+}
+
+export function forgetRemovedHolds(disk: Disk, index: BaseIndex): void {
+  for (const path of index.holds.keys()) {
+    if (attempt(() => disk.find(path) === undefined)) index.setHold(path, undefined);
+  }
+}
+
+/** The confirmation of a directory covers everything in it. */
+function excludingRules(
+  index: BaseIndex,
+  path: string,
+  all: readonly SyncthingRules[],
+): SyncthingRules | undefined {
+  const found = all.find((rules) => rules.excludes(path));
+  for (let above = path; found && above !== ""; above = split(above)[0]) {
+    if (index.holds.get(above) === "released") return undefined;
+  }
+  return found;
+}

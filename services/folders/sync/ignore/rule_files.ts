@@ -1,0 +1,56 @@
+/** Reads the ignore files of a folder. */
+import { posix } from "node:path";
+import { textOf } from "../../../../lib/text/saved_text.ts";
+import { attempt, type Disk } from "../disk/disk.ts";
+import { BLOCK_BYTES, childOf } from "../entry.ts";
+import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
+import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
+
+export const SYNCTHING_FILE = ".stignore";
+const SYNCTHING_MARKER = ".stfolder";
+
+/** Read as UTF-8, a file from PowerShell would match nothing, and private files would be sent. */
+export function decodeRules(bytes: Uint8Array): string {
+  return textOf(bytes)?.text ?? new TextDecoder().decode(bytes);
+}
+
+/** Adds the rules that a directory with these names has on the disk now. */
+export function rulesIn(
+  disk: Disk,
+  dir: string,
+  names: ReadonlySet<string>,
+  above: IgnoreRules | undefined,
+): IgnoreRules | undefined {
+  let rules = above;
+  for (const name of [...names].filter(holdsRules).sort().reverse()) {
+    rules = new IgnoreRules(readText(disk, childOf(dir, name)) ?? "", dir, rules);
+  }
+  return rules;
+}
+
+/** A directory's `.stignore`, and its `.lux9ignore` if that seems to be a renamed one. */
+export function syncthingRulesIn(disk: Disk, dir: string, names: ReadonlySet<string>): SyncthingRules[] {
+  const files = names.has(SYNCTHING_FILE) ? [SYNCTHING_FILE] : [];
+  if (names.has(IGNORE_FILE)) {
+    const text = readText(disk, childOf(dir, IGNORE_FILE)) ?? "";
+    // Plain rules match more in Syncthing, as `a/b` does at any depth. But git's negations would lose their effect.
+    const mayBeRenamed = names.has(SYNCTHING_MARKER) && files.length === 0 && !/^!/m.test(text);
+    if (mayBeRenamed || hasSyncthingSyntax(text)) files.push(IGNORE_FILE);
+  }
+  return files.map((name) => new SyncthingRules(childOf(dir, name), (path) => readText(disk, path)));
+}
+
+/** Follows one symlink. Undefined unless that leads to a readable file of at most one block inside the folder. */
+function readText(disk: Disk, path: string, followsLink = true): string | undefined {
+  if (path.split("/").includes("..")) return undefined;
+  return attempt(() => {
+    const entry = disk.stat(path);
+    if (entry?.kind === "symlink" && followsLink) {
+      const target = posix.resolve(disk.root, posix.dirname(path), disk.readlink(path));
+      return readText(disk, posix.relative(disk.root, target), false);
+    }
+    return entry?.kind === "file" && entry.size <= BLOCK_BYTES
+      ? decodeRules(disk.head(path, BLOCK_BYTES))
+      : undefined;
+  });
+}
