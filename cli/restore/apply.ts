@@ -5,7 +5,7 @@ import { joinPath } from "../../os/mod.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import type { Past } from "./past.ts";
+import type { Moment, Past } from "./past.ts";
 import type { Change } from "./plan.ts";
 
 /** Makes the changes. `before` is the name of the snapshot that undoes them. */
@@ -18,15 +18,17 @@ export async function applyChanges(
   const { tree } = files;
   const [{ action, below, source }] = changes;
   // The node restores atomically and copies no contents. It insists on a snapshot of its own each time.
-  const restoreInNode = async (moment: string, below: string) => {
+  const restoreInNode = async (moment: Moment, below: string, formerBelow = below) => {
+    const former = (moment.inside + formerBelow).slice(1);
     const inside = (past.inside + below).slice(1);
     await order(tree, [
       "snapshot",
       "restore",
       past.volume,
-      moment,
+      moment.name,
       `${before}.step`,
       ...inside ? [inside] : [],
+      ...former === inside ? [] : [former],
     ], "/ctl");
     await order(tree, ["snapshot", "rm", past.volume, `${before}.step`], "/ctl");
   };
@@ -36,14 +38,14 @@ export async function applyChanges(
   }
   const isRemoval = action === "remove" && below === "";
   if (isExact && !isRemoval) return await restoreInNode(source.moment, "");
-  for (const { action, below, source } of isRemoval ? changes.toReversed() : changes) {
+  for (const { action, below, source, formerBelow } of isRemoval ? changes.toReversed() : changes) {
     signal.throwIfAborted();
     const path = past.path + below;
     progress.tell(visible(path));
     if (action === "remove") await onPath(path, () => tree.remove(path));
     // A file may have come back with its folder.
     else if (action === "replace" || !await files.find(path, { follow: false })) {
-      await restoreInNode(source.moment!, below);
+      await restoreInNode(source.moment!, below, formerBelow);
     }
   }
 }

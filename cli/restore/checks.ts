@@ -29,9 +29,20 @@ export async function checkDatabases(
     if (action === "create") continue;
     await checkNoJournal(files, past.path + below).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.EBUSY || action === "remove" || source.moment === undefined) throw thrown;
+      if (source.moment.inside !== past.inside) {
+        // `snapshot restore` would not find the database under its present path.
+        throw new Exit(
+          "failed",
+          visible(
+            `The journal of the SQLite database ${
+              past.path + below
+            } holds changes: close its programs, or add --to NEW for a copy`,
+          ),
+        );
+      }
       // The reason ends with the name of the command.
       // That command takes no record, whose number could be mistaken for a version's.
-      const when = source.moment.startsWith("@") ? "TIME" : source.moment;
+      const when = source.moment.name.startsWith("@") ? "TIME" : source.moment.name;
       const words = [past.volume, when, past.path + below].map((word) => printedWord(word));
       throw new Exit("failed", visible(`${reasonOf(thrown)} ${words.join(" ")}${whereWords(where)}`));
     });
@@ -55,7 +66,7 @@ export async function checkLinkTarget(
   );
   // The link may dangle, loop or leave the volume.
   const [then, now] = await Promise.all(
-    [source.path, pathAt(past, past.moments[0].name)].map((link) => files.find(link).catch(() => undefined)),
+    [source.path, pathAt(past, past.moments[0])].map((link) => files.find(link).catch(() => undefined)),
   );
   if (!then || target.startsWith("/")) note(message);
   else if ((await compareEntries(files, then, now)).some(({ from }) => from)) {

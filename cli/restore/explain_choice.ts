@@ -1,37 +1,137 @@
-import type { Files } from "../../faces/files/mod.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+import { versionsOf } from "../../faces/client/history/mod.ts";
+import type { FileInfo, Files } from "../../faces/files/mod.ts";
+import { isEqual, isSameVersion } from "../../faces/restore/mod.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import { unless } from "../../os/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import type { Past } from "./past.ts";
-import { removedBefore, type Source } from "./plan.ts";
+import { type Moment, type Past, pathAt } from "./past.ts";
+import { lastMoment, removedBefore, type Source } from "./plan.ts";
 
 const NAMED_MAX = 3;
+/** How far back the explanations look: in versions of a file, and in changes of a folder. */
+const VERSIONS_MAX = 30;
+const CHANGES_MAX = 300;
+/** The name that `findMoment` gives to a time. */
+const TIME = /^\d{4}-\d\d-\d\dT[\d:]{8}Z$/;
 
-/** Says which version `restore` chose where the user named none, and which files of a removed folder that version lacks. */
-export async function explainChoice(files: Files, past: Past, source: Source, where: Where): Promise<void> {
-  const { type, modified } = await files.stat(source.path, { follow: false });
-  const target = printedWord(past.path) + whereWords(where);
-  if (type !== "directory") {
-    return note(
+/** Says which state `restore` chose, where the user may have meant another one, and what that state lacks. */
+export async function explainChoice(
+  files: Files,
+  past: Past,
+  source: Source | undefined,
+  when: string | undefined,
+  where: Where,
+): Promise<void> {
+  const chosen = await files.find(source?.path ?? past.path, { follow: false });
+  if (!chosen) return;
+  const moment = source?.moment;
+  const isTime = moment !== undefined && TIME.test(moment.name);
+  if (isTime) {
+    note(`Chose the state of ${momentText(moment.time)}, the last one that is kept up to that time`);
+  } else if (source && when === undefined) {
+    if (chosen.type === "directory") await explainFolder(files, past, moment!, where);
+    else await explainFile(files, past, chosen, where);
+  }
+  if (moment && moment.inside !== past.inside) {
+    note(visible(`Its path in the volume ${past.volume} was ${moment.inside} then`));
+  }
+  // Snapshots are whole, whatever the limit is.
+  if (chosen.type === "directory" && (isTime || when === undefined)) await noteSizeLimit(files, past);
+}
+
+async function explainFile(files: Files, past: Past, chosen: FileInfo, where: Where): Promise<void> {
+  const versions = await latestVersions(files, past);
+  const indexOf = (wanted: FileInfo): number => versions.findIndex(({ info }) => isSameVersion(info, wanted));
+  const command = (name: string, ...words: string[]): string =>
+    ["lux9", name, printedWord(past.path), ...words].join(" ") + whereWords(where);
+  const at = indexOf(chosen);
+  const number = at < 0 ? "" : ` (${versions[at].number})`;
+  note(visible(
+    `Chose the version last modified ${momentText(chosen.modified)}${number}. To see the others: ${
+      command("history")
+    }`,
+  ));
+  const present = await files.find(past.path, { follow: false });
+  if (!present || at < 0) return;
+
+  // After `conflicts resolve --keep` or `mv`, the versions of two files are mixed in the order of their writing.
+  const before = await lastMoment(files, past, (info) => !isSameVersion(info, present));
+  const replaced = before && versions[indexOf(await files.stat(pathAt(past, before), { follow: false }))];
+  if (replaced && versions.indexOf(replaced) > at) {
+    return warn(visible(
+      `Another file was moved onto this path, and the chosen version is one of its own. To get the file that it replaced: ${
+        command("restore", replaced.number)
+      }`,
+    ));
+  }
+  for (let i = versions.length - 1; i > at; i--) {
+    if (!await hasSameContents(files, present, versions[i].info)) continue;
+    const older = versions.at(i + 1);
+    const advice = older ? `. To go further back: ${command("restore", older.number)}` : "";
+    return warn(
       visible(
-        `Chose the version last modified ${momentText(modified)}. To see the others: lux9 history ${target}`,
+        `The file had gone back to version ${versions[i].number} before, and this undoes that${advice}`,
       ),
     );
   }
-  const { time } = past.moments.find(({ name }) => name === source.moment)!;
-  note(`Chose the folder as it was before its removal began, last changed ${momentText(time)}`);
-  const left = await removedBefore(files, past, source);
+}
+
+/** Only the owner reads versions by their number, so others get none. */
+async function latestVersions(files: Files, past: Past): Promise<{ number: string; info: FileInfo }[]> {
+  const history = await unless(
+    ["ENOENT", "ENODATA", "EACCES", "EOPNOTSUPP", "ELOOP"],
+    versionsOf(files.tree, past.path),
+  );
+  const found = await Promise.all(
+    (history?.versions ?? []).slice(0, VERSIONS_MAX).map(async ({ version, at }) => {
+      const info = await unless(["EACCES"], files.find(`/snap/${past.volume}/${at}`));
+      return info ? [{ number: `@${version}`, info }] : [];
+    }),
+  );
+  return found.flat();
+}
+
+/** Old contents may be out of reach, which must not stop the restore of another version. */
+async function hasSameContents(files: Files, present: FileInfo, version: FileInfo): Promise<boolean> {
+  if (present.size === 0) return false;
+  return await unless(["EIO"], isEqual(files, present, { ...version, mode: present.mode })) ?? false;
+}
+
+async function explainFolder(files: Files, past: Past, moment: Moment, where: Where): Promise<void> {
+  note(`Chose the folder as it was before its removal began, last changed ${momentText(moment.time)}`);
+  const earlier = past.moments.slice(past.moments.indexOf(moment));
+  const moments = earlier.slice(0, CHANGES_MAX);
+  const left = await removedBefore(files, { ...past, moments });
   if (left.length > 0) {
-    const names = left.slice(0, NAMED_MAX).map((path) => path.slice(1)).join(", ");
+    const names = left.slice(0, NAMED_MAX).map((path) => path.slice(1));
+    if (left.length > NAMED_MAX) names.push("…");
+    // A second restore searches only the latest changes, which a long removal has used up.
+    const advice = past.moments.length < CHANGES_MAX - 1
+      ? `Once the folder is back, this restores removed files too: lux9 restore ${printedWord(past.path)}`
+      : `Name an earlier time for all of them, or restore one by its path: lux9 restore ${
+        printedWord(past.path + left[0])
+      }`;
     warn(visible(
-      `That leaves out ${plural(left.length, "name")} removed earlier (${names}${
-        left.length > NAMED_MAX ? ", …" : ""
-      }). ` +
-        `Once the folder is back, this restores removed files too: lux9 restore ${target}`,
+      `That leaves out ${plural(left.length, "name")} removed earlier (${names.join(", ")}). ${advice}${
+        whereWords(where)
+      }`,
     ));
   }
-  if (past.more) {
-    warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
+  if (past.more || earlier.length > moments.length) {
+    warn(`Changes before ${momentText(moments.at(-1)!.time)} were not searched: name a time for older files`);
   }
+}
+
+async function noteSizeLimit({ tree }: Files, { volume }: Past): Promise<void> {
+  const bytesMax = (await unless(["EACCES"], volumeOf(tree, volume)))?.retention?.bytesMax;
+  if (typeof bytesMax !== "number") return;
+  note(visible(
+    `The history of ${volume} is limited to ${
+      bytesText(bytesMax)
+    }, so it may lack removed or replaced files that were larger`,
+  ));
 }

@@ -8,7 +8,7 @@ import { Exit } from "../exit.ts";
 import { findMoment } from "../history/moment.ts";
 import { onPath } from "../on_path.ts";
 import { note, shellWord, visible, warn } from "../output.ts";
-import { type Past, pathAt, renameTargets, stepsOf } from "./past.ts";
+import { type Moment, type Past, pastBelow, pathAt, renameTargets, resolveMoments, stepsOf } from "./past.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,
@@ -25,7 +25,7 @@ const SAVE_MS = 60_000;
 /** A state of the path, below `/snap`. A version of a file may belong to no kept moment. */
 export interface Source {
   readonly path: string;
-  readonly moment?: string;
+  readonly moment?: Moment;
 }
 
 export interface Change {
@@ -33,11 +33,13 @@ export interface Change {
   /** Empty for the restored path itself, else with a slash in front. */
   readonly below: string;
   readonly source: Source;
+  /** Replaces `below` in the source, if a folder on the way was renamed since. */
+  readonly formerBelow?: string;
 }
 
 const lstat = (files: Files, path: string): Promise<FileInfo | undefined> =>
   files.find(path, { follow: false });
-const sourceAt = (past: Past, moment: string): Source => ({ path: pathAt(past, moment), moment });
+const sourceAt = (past: Past, moment: Moment): Source => ({ path: pathAt(past, moment), moment });
 
 /** The state that WHEN names, or the default one. Undefined for an existing folder without WHEN, which has no single one. */
 export async function sourceOf(
@@ -49,7 +51,9 @@ export async function sourceOf(
   const { path, volume } = past;
   const present = await lstat(files, path);
   if (when !== undefined && !/^@\d{1,15}$/.test(when)) {
-    return sourceAt(past, await findMoment(tree, volume, when, (await volumeOf(tree, volume)).snapshots));
+    const name = await findMoment(tree, volume, when, (await volumeOf(tree, volume)).snapshots);
+    const [moment] = await resolveMoments(tree, past, [{ name, time: name }]);
+    return sourceAt(past, moment);
   }
   if (present?.type === "symlink") {
     throw new Exit(
@@ -92,7 +96,7 @@ export async function sourceOf(
     `History has no earlier version of ${visible(path)}${
       past.more ? " among its latest changes: name a time" : ""
     }. ` +
-      (present ? "If it was renamed, try its old name. " : "") +
+      (present ? "If it was moved by copying, try its old name. " : "") +
       "lux9 restore lists the files that were removed lately. After a lost disk, use lux9 vault restore",
   );
 }
@@ -116,44 +120,48 @@ async function withMoment(files: Files, past: Past, path: string, { isNamed = fa
   return { path };
 }
 
-async function lastMoment(
+export async function lastMoment(
   files: Files,
   past: Past,
   fits: (info: FileInfo) => boolean,
-): Promise<string | undefined> {
-  for (const { name } of past.moments) {
-    const info = await lstat(files, pathAt(past, name));
-    if (info && fits(info)) return name;
+): Promise<Moment | undefined> {
+  for (const moment of past.moments) {
+    const info = await lstat(files, pathAt(past, moment));
+    if (info && fits(info)) return moment;
   }
 }
 
 /** A folder is emptied before it is removed, so its very last state may lack most files. That may have taken any time. */
-async function beforeRemoval({ tree }: Files, past: Past, last: string): Promise<string> {
-  const moments = past.moments.slice(Math.max(0, past.moments.findIndex(({ name }) => name === last) - 1));
-  let [found, laterMs] = [last, Date.parse(moments[0].time)];
+async function beforeRemoval({ tree }: Files, past: Past, last: Moment): Promise<Moment> {
+  const moments = past.moments.slice(Math.max(0, past.moments.indexOf(last) - 1));
+  let found = last;
+  let laterMs = Date.parse(moments[0].time);
   for await (const { before, time, differences } of stepsOf(tree, { ...past, moments })) {
     if (differences.some(({ kind }) => kind !== "removed")) break;
-    const isHousekeeping = differences.some(({ path }) => isManagedFile(past.path + path));
-    if (isHousekeeping && laterMs - Date.parse(time) > REMOVAL_GAP_MS) break;
-    [found, laterMs] = [before, Date.parse(time)];
+    const isHousekeeping = differences.every(({ path }) => isManagedFile(past.path + path));
+    // It belongs to the removal after all if other files had gone before it.
+    if (isHousekeeping && laterMs - Date.parse(time) > REMOVAL_GAP_MS) continue;
+    found = before;
+    laterMs = Date.parse(time);
   }
   return found;
 }
 
 /** An old ref or lock of git, or an old journal of SQLite, would undo later work if it came back. */
 function isManagedFile(path: string): boolean {
-  return splitGitPath(path) !== undefined || splitCompanion(path).suffix !== "";
+  const git = splitGitPath(path);
+  return git ? STATE.test(git.rest) || SCRATCH.test(git.rest) : splitCompanion(path).suffix !== "";
 }
 
-/** The paths below a folder that were removed before this state of it, and so do not come back with it. */
-export async function removedBefore(files: Files, past: Past, source: Source): Promise<string[]> {
-  const moments = past.moments.slice(past.moments.findIndex(({ name }) => name === source.moment));
+/** The paths that were removed from a folder before the first of its moments, and so do not come back with that state. */
+export async function removedBefore(files: Files, past: Past): Promise<string[]> {
+  const state = pathAt(past, past.moments[0]);
   const removed = new Set<string>();
-  for await (const { differences } of stepsOf(files.tree, { ...past, moments })) {
+  for await (const { differences, presentPath } of stepsOf(files.tree, past)) {
+    const targets = renameTargets(differences);
     for (const { kind, path } of differences) {
-      if (kind === "removed" && !await unless(["ENOTDIR"], lstat(files, source.path + path))) {
-        removed.add(path);
-      }
+      if (kind !== "removed" || targets.has(path) || isManagedFile(past.path + path)) continue;
+      if (!await lstat(files, state + presentPath(path))) removed.add(presentPath(path));
     }
   }
   return [...removed].sort();
@@ -167,7 +175,7 @@ export async function changesTo(
   isExact: boolean,
 ): Promise<Change[]> {
   // The live folder may also show mounts and local folders, which have no history and must stay.
-  const base = pathAt(past, past.moments[0].name);
+  const base = pathAt(past, past.moments[0]);
   const [from, to] = [await lstat(files, source.path), await lstat(files, base)];
   if (!from && !(to && isExact)) {
     throw new Exit(
@@ -222,21 +230,22 @@ async function journalsDiffer(files: Files, source: Source, base: string): Promi
 /** The files that were removed from a folder, each as it last was. Renamed ones are not among them. */
 export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
   const changes = new Map<string, Change | undefined>();
-  for await (const { before, differences } of stepsOf(files.tree, past)) {
+  for await (const { before, differences, presentPath } of stepsOf(files.tree, past)) {
     const source = sourceAt(past, before);
     const targets = renameTargets(differences);
     for (const one of differences) {
-      const { kind, path: below } = one;
+      const { kind, path: formerBelow } = one;
+      const below = presentPath(formerBelow);
       const isOtherKind = one.kind === "changed" && one.what.includes("kind");
       if (kind !== "removed" && !isOtherKind || changes.has(below)) continue;
       // An old journal would undo later transactions of its database.
-      const isWanted = !targets.has(below) && await files.tree.stat(past.path + below).then(() =>
+      const isWanted = !targets.has(formerBelow) && await files.tree.stat(past.path + below).then(() =>
         false, (thrown) =>
         errnoOf(thrown) === Errno.ENOENT) &&
-        await databaseOf(files, source.path, below) === undefined;
-      changes.set(below, isWanted ? { action: "create", below, source } : undefined);
+        await databaseOf(files, source.path, formerBelow) === undefined;
+      changes.set(below, isWanted ? { action: "create", below, source, formerBelow } : undefined);
       if (!isWanted) {
-        await warnIfNameIsTaken(files, past.path + below, source.path + below);
+        await warnIfNameIsTaken(files, past.path + below, source.path + formerBelow);
       }
     }
   }
@@ -253,16 +262,18 @@ export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
 /** git removes these files by itself. An old ref would hide its packed successor, and `MERGE_HEAD` would begin a merge. */
 async function withoutOldGitState(files: Files, past: Past, changes: readonly Change[]): Promise<Change[]> {
   const wanted: Change[] = [];
-  const moments = new Map<string, Promise<string | undefined>>();
+  const moments = new Map<string, Promise<Moment | undefined>>();
   const skipped = new Set<string>();
   for (const change of changes) {
     const git = splitGitPath(past.path + change.below);
     // git leaves its locks in history when it runs in a mount. One that came back would stop every commit.
     if (git && SCRATCH.test(git.rest)) continue;
     if (git && isWithin(git.dir, past.path) && STATE.test(git.rest)) {
-      const repository = { ...past, path: git.dir, inside: past.inside + git.dir.slice(past.path.length) };
-      const moment = await moments.getOrInsertComputed(git.dir, () => lastWholeMoment(files, repository));
-      if (moment && !await unless(["ENOTDIR"], lstat(files, pathAt(past, moment) + change.below))) {
+      const moment = await moments.getOrInsertComputed(
+        git.dir,
+        () => lastWholeMoment(files, pastBelow(past, git.dir.slice(past.path.length))),
+      );
+      if (moment && !await unless(["ENOTDIR"], lstat(files, `${pathAt(past, moment)}/${git.rest}`))) {
         skipped.add(git.dir);
         continue;
       }
@@ -276,12 +287,12 @@ async function withoutOldGitState(files: Files, past: Past, changes: readonly Ch
 }
 
 /** The present if the repository is still there, or else the moment before its removal began. */
-async function lastWholeMoment(files: Files, repository: Past): Promise<string | undefined> {
-  for (const [i, { name }] of repository.moments.entries()) {
+async function lastWholeMoment(files: Files, repository: Past): Promise<Moment | undefined> {
+  for (const [i, moment] of repository.moments.entries()) {
     const found = await Promise.all(
-      ESSENTIAL.map((part) => unless(["ENOTDIR"], lstat(files, `${pathAt(repository, name)}/${part}`))),
+      ESSENTIAL.map((part) => unless(["ENOTDIR"], lstat(files, `${pathAt(repository, moment)}/${part}`))),
     );
-    if (found.every(Boolean)) return i === 0 ? name : await beforeRemoval(files, repository, name);
+    if (found.every(Boolean)) return i === 0 ? moment : await beforeRemoval(files, repository, moment);
   }
 }
 

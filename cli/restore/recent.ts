@@ -41,10 +41,10 @@ async function lossesIn(files: Files, root: string): Promise<Loss[]> {
   const seen = new Set<string>();
   const gone = new Set<string>();
   const past = await pastOf(files, root);
-  for await (const { time, differences } of stepsOf(files.tree, past)) {
+  for await (const { time, differences, presentPath } of stepsOf(files.tree, past)) {
     const targets = renameTargets(differences);
     for (const one of differences) {
-      const path = joinPath(root, one.path);
+      const path = joinPath(root, presentPath(one.path));
       const isRemoved = one.kind === "removed" && !targets.has(one.path);
       const isLoss = one.kind === "removed" || one.kind === "changed" && one.what.includes("contents");
       if (seen.has(path) || !isLoss || isGitsOwn(path)) continue;

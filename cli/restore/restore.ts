@@ -101,7 +101,7 @@ async function run(given: string | undefined, when: string | undefined, typed: O
     );
   }
   const source = await sourceOf(files, past, when);
-  if (source && when === undefined) await explainChoice(files, past, source, options);
+  await explainChoice(files, past, source, when, options);
   const report = to === undefined
     ? await inPlace(files, past, source, when, options)
     : await asCopy(files, past, source, to, options);

@@ -4,10 +4,14 @@ import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Volumes } from "./volumes.ts";
 import { retentionBounds } from "./retention_bounds.ts";
 
+/** An idle node has not loaded the server of volumes. */
+const loadServer = (): Promise<typeof import("../../servers/volume/mod.ts")> =>
+  import(import.meta.resolve("../../servers/volume/mod.ts"));
+
 export const VOLUME_USAGE =
   "volume create|serve|gc|rm NAME, volume purge NAME PATH, volume retention NAME reset|KEY=VALUE…, " +
   "volume local|unlocal NAME GLOB…, snapshot create|rm VOLUME NAME or " +
-  "snapshot restore VOLUME NAME BACKUP-NAME [PATH]";
+  "snapshot restore VOLUME NAME BACKUP-NAME [PATH [FORMER-PATH]]";
 
 export interface VolumeLinesOptions {
   readonly volumes: Volumes;
@@ -38,11 +42,11 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
   const { volumes } = options;
 
   async function restore(words: string[], by: Call): Promise<void> {
-    const [volume, name, before, path = ""] = words;
+    const [volume, name, before, path = "", former = path] = words;
     checkSnapshotName(before);
     const names = namesIn(path);
     const store = await volumes.store(volume);
-    await options.change(volume, by, () => store.restore(name, names, before, by.user.name));
+    await options.change(volume, by, () => store.restore(name, names, before, by.user.name, namesIn(former)));
     for (const at of options.placesOf(volume)) {
       await options.restored([at.replace(/\/$/, ""), ...names].join("/") || "/", by);
     }
@@ -93,6 +97,7 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
         return await (await volumes.store(name)).unsnapshot(snapshot, by.user.name);
       case "snapshot restore 3":
       case "snapshot restore 4":
+      case "snapshot restore 5":
         return await restore(words, by);
     }
     throw new NineError(
@@ -105,8 +110,19 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
 /** The answer of `/volumes.query` to a line, as JSON. Nothing changes by it. */
 export async function answerQuery(volumes: Volumes, line: string): Promise<unknown> {
   const [about, name, path, ...more] = splitWords(line);
+  if (about === "moments" && path !== undefined) {
+    const { momentsNamed } = await loadServer();
+    return await momentsNamed(await volumes.store(name), namesIn(path), more);
+  }
+  if (about === "removed" && path !== undefined && more.length === 0) {
+    const { momentsOfRemoved } = await loadServer();
+    return await momentsOfRemoved(await volumes.store(name), namesIn(path));
+  }
   if (about !== "usage" && about !== "purge" || path === undefined || more.length > 0) {
-    throw new NineError("EINVAL", `${JSON.stringify(line)}: write usage|purge VOLUME PATH`);
+    throw new NineError(
+      "EINVAL",
+      `${JSON.stringify(line)}: write usage|purge|removed VOLUME PATH, or moments VOLUME PATH WHEN…`,
+    );
   }
   return await (await volumes.store(name)).report(about, namesIn(path));
 }

@@ -64,6 +64,8 @@ class Restorer {
   readonly #options: RestoreTo;
   readonly #operation: Restore;
   readonly #place: Logged;
+  /** The path in the snapshot. */
+  readonly #source: readonly string[];
   readonly #held: ReadonlySet<number>;
   /** The inode that the path led to in the snapshot, and a cache of which inodes were at or below it. */
   #target = ROOT_INO;
@@ -85,6 +87,7 @@ class Restorer {
     this.#options = options;
     this.#operation = operation;
     this.#place = place;
+    this.#source = (operation.source ?? operation.path).split("/").filter((name) => name !== "");
     this.#held = new Set(operation.held);
   }
 
@@ -132,7 +135,7 @@ class Restorer {
   #locate(names: string[]): { readonly parent: number; readonly name: string } | "everything" | undefined {
     const { past, index, seq } = this.#options;
     const then = [ROOT_INO];
-    for (const name of names) {
+    for (const name of this.#source) {
       const edge = past.edge(then[then.length - 1], name, seq);
       if (edge === undefined) return undefined;
       then.push(edge.ino);
@@ -146,8 +149,10 @@ class Restorer {
     for (const [i, folder] of names.entries()) {
       let ino = index.edge(parent, folder)?.ino;
       if (ino === undefined) {
-        ino = this.#create(parent, folder, past.node(then[i + 1], seq)!);
-        this.#toRestore.set(ino, then[i + 1]);
+        // It is made like the folder that was as far above the target in the snapshot.
+        const model = then.at(i - names.length - 1) ?? this.#targetParent;
+        ino = this.#create(parent, folder, past.node(model, seq)!);
+        this.#toRestore.set(ino, model);
       }
       if (!isDirectory(index.node(ino)!)) return undefined;
       parent = ino;
@@ -162,7 +167,8 @@ class Restorer {
     if (target === undefined) return;
     const companions = COMPANIONS.map((suffix) => {
       const name = database + suffix;
-      const [now, then] = [index.edge(parent, name), past.edge(this.#targetParent, name, seq)];
+      const now = index.edge(parent, name);
+      const then = past.edge(this.#targetParent, this.#source.at(-1) + suffix, seq);
       return { name, now: now && index.node(now.ino), then: regular(then && past.node(then.ino, seq)) };
     }).filter(({ now, then }) => now ? regular(now) : then);
     if (companions.length === 0) return;
@@ -293,7 +299,7 @@ class Restorer {
     // A directory has only one name, which is now outside the path. The path's parent may have moved with it.
     if (isDirectory(row)) return false;
     // Look for another link that was outside the path in the snapshot, and is unchanged. The path's own name is none, even if its folder has moved.
-    const own = this.#operation.path.split("/").at(-1);
+    const own = this.#source.at(-1);
     return changes.namesOf(ino, index.seq).some(({ parent, name, since }) =>
       since <= this.#options.seq && !this.#wasBelow(parent, 0) &&
       !(parent === this.#targetParent && name === own)

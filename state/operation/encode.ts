@@ -61,6 +61,7 @@ export function encode(operation: Operation): Encoded {
     case "restore":
       packer.text(operation.snapshot).text(operation.path).u32(operation.held.length);
       for (const ino of operation.held) packer.integer(ino);
+      if (operation.source !== undefined) packer.text(operation.source);
       break;
     case "receive":
       break;
@@ -165,7 +166,15 @@ export function decode(type: number, payload: Uint8Array): Operation {
     case RECORD_TYPES.unsnapshot:
       return { kind: "unsnapshot", by, time, name: from.text() };
     case RECORD_TYPES.restore:
-      return { kind: "restore", by, time, snapshot: from.text(), path: from.text(), held: integersOf(from) };
+      return {
+        kind: "restore",
+        by,
+        time,
+        snapshot: from.text(),
+        path: from.text(),
+        held: integersOf(from),
+        source: from.left > 0 ? from.text() : undefined,
+      };
     case RECORD_TYPES.receive:
       return { kind: "receive", by, time };
   }

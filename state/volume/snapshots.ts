@@ -58,7 +58,13 @@ export class Snapshots {
   }
 
   /** `name` is a snapshot's name, or a time. */
-  async restore(name: string, path: readonly string[], before: string, by: Principal): Promise<void> {
+  async restore(
+    name: string,
+    path: readonly string[],
+    before: string,
+    by: Principal,
+    former: readonly string[],
+  ): Promise<void> {
     const { index, gate, progress, append, caughtUp, collecting, heldFiles } = this.#options;
     // One restore at a time, and none during a garbage collection, which could delete the history that it
     // needs.
@@ -76,7 +82,7 @@ export class Snapshots {
       // The log names the record: a time could mean a later one when the operation is applied.
       const snapshot = past.snapshot(name) ? name : `@${seq}`;
       if (past.snapshot(before)) throw new NineError("EEXIST", `The snapshot ${before} already exists`);
-      checkRestorable(index(), path, { name, seq });
+      checkRestorable(index(), path, former, { name, seq });
       checkNoOpenDatabase(path, this.#options.openDatabases());
       const held = heldFiles();
       if (held.length > HELD_MAX) {
@@ -87,7 +93,8 @@ export class Snapshots {
       }
       const time = now();
       this.#name(before, by, time);
-      restoring.number = append({ kind: "restore", snapshot, path: path.join("/"), held, by, time });
+      const source = former.join("/") === path.join("/") ? undefined : former.join("/");
+      restoring.number = append({ kind: "restore", snapshot, path: path.join("/"), source, held, by, time });
     } catch (thrown) {
       gate.open();
       throw thrown;

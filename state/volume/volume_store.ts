@@ -426,8 +426,14 @@ export class VolumeStore {
    * Restores a path (names from the root on) from a snapshot. It is atomic for readers and across a crash,
    * and other changes wait for it. The previous state is saved as the snapshot `before`.
    */
-  restore(snapshot: string, path: readonly string[], before: string, by: Principal): Promise<void> {
-    return this.#snapshots.restore(snapshot, path, before, by);
+  restore(
+    snapshot: string,
+    path: readonly string[],
+    before: string,
+    by: Principal,
+    former: readonly string[] = path,
+  ): Promise<void> {
+    return this.#snapshots.restore(snapshot, path, before, by, former);
   }
 
   /** Sets who may write; undefined allows every admitted replica. Records that are already here stay. */

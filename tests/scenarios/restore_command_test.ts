@@ -2,6 +2,10 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
+import { Tree } from "../../9p/mod.ts";
+import { versionsOf } from "../../faces/client/history/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import { processClaim } from "../../node/users/mod.ts";
 
 Deno.test("commands in a synced folder", async (t) => {
   await using stack = new AsyncDisposableStack();
@@ -27,6 +31,7 @@ Deno.test("commands in a synced folder", async (t) => {
   await sh(
     "mkdir -p d/e data; for f in a other d/b d/c d/e/f data/x; do echo one > $f; done; lux9 folder add . /data/p; lux9 snapshot create data first",
   );
+  await using tree = await Tree.dial({ net: "unix", path: socketOf(`${top}/home/lux9`) }, processClaim());
 
   await t.step("a file goes back, and the way back keeps an unsynced edit and later work", async () => {
     const output = await sh("echo two > a; lux9 restore a");
@@ -202,6 +207,60 @@ Deno.test("commands in a synced folder", async (t) => {
       );
     },
   );
+
+  await t.step(
+    "a second restore says that it undoes the first, and its advice goes further back",
+    async () => {
+      await sh("for text in good bad worse; do echo $text > twice; lux9 folder scan .; done");
+      assert.doesNotMatch(await sh("lux9 restore twice"), /undoes/);
+      await sh(/undoes that. To go further back: (.*)/.exec(await sh("lux9 restore twice"))![1]);
+      assert.equal(await sh("cat twice"), "good\n");
+    },
+  );
+
+  await t.step("after a move onto a file, restore names the file that was replaced", async () => {
+    for (const [name, text] of [["ours", "won\n"], ["theirs", "draft\n"], ["theirs", "lost\n"]]) {
+      await tree.writeFile(`/data/p/${name}`, text, 0o644);
+      await versionsOf(tree, `/data/p/${name}`);
+    }
+    await tree.rename("/data/p/theirs", "/data/p/ours");
+    const output = await sh("lux9 restore /data/p/ours");
+    await sh(/the file that it replaced: (.*)/.exec(output)![1]);
+    assert.equal(await sh("cat ours"), "won\n");
+  });
+
+  await t.step("history follows the renames of a file and of the folders above it", async () => {
+    const step = (script: string) => sh(`${script}; lux9 folder scan .`);
+    await step("mkdir -p trips/unsorted; for f in 1 2 3 letter; do echo $f > trips/unsorted/$f; done");
+    await step("lux9 snapshot create data trip; (cd trips/unsorted; rm 1 2; echo bad > new; mv new letter)");
+    await step("mv trips/unsorted trips/oslo");
+    await step("mv trips travel");
+    await step("mv travel/oslo/letter travel/sent");
+    assert.match(
+      await sh("lux9 restore travel/sent; cat travel/sent"),
+      /unsorted\/letter then\n.*\nletter\n$/s,
+    );
+    await undo(await sh("lux9 restore travel/oslo/1; grep 1 travel/oslo/1"));
+    assert.equal(await sh("ls travel/oslo"), "3\n");
+    await sh("lux9 restore travel");
+    assert.equal(await sh("ls travel; cat travel/oslo/*"), "oslo\nsent\n1\n2\n3\n");
+    await sh(
+      "echo bad > travel/oslo/3; echo new > travel/oslo/4; lux9 restore travel/oslo trip --exact --yes",
+    );
+    assert.equal(await sh("cat travel/oslo/*; test ! -e trips"), "1\n2\n3\nletter\n");
+  });
+
+  await t.step("a folder comes back whole after a removal of more changes than history lists", async () => {
+    await sh("mkdir ../many; (cd ../many; touch $(seq 320)); lux9 put -r ../many /data/many");
+    for (let i = 1; i <= 320; i++) {
+      // Asking for versions waits for the index, so each removal gets a record of its own.
+      await versionsOf(tree, `/data/many/${i}`);
+      await tree.remove(`/data/many/${i}`);
+    }
+    await tree.remove("/data/many");
+    await sh("lux9 restore /data/many");
+    assert.equal((await Array.fromAsync(tree.list("/data/many"))).length, 320);
+  });
 
   await t.step("the advice after a restore that removes many files completes it", async () => {
     await sh(

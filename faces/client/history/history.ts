@@ -41,9 +41,9 @@ async function momentsOf(tree: Tree, path: string): Promise<History> {
     throw isWithout(thrown) ? noHistory(path) : thrown;
   });
   const { volume, path: inside, moments, more }: Moments = JSON.parse(new TextDecoder().decode(bytes));
-  const versions = moments.map(({ record, ...rest }) => ({
+  const versions = moments.map(({ record, path: then = inside, ...rest }) => ({
     ...rest,
-    source: `/snap/${volume}/@${record}${inside}`,
+    source: `/snap/${volume}/@${record}${then}`,
   }));
   return { type: file.isDirectory ? "directory" : "file", versions, more };
 }

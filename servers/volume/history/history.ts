@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, S } from "../../../9p/mod.ts";
+import { type Call, type Later, NineError, S, type User } from "../../../9p/mod.ts";
 import {
   type IndexReader,
   isPartName,
@@ -10,6 +10,7 @@ import {
 } from "../../../state/store/mod.ts";
 import type { Place } from "../tree/place.ts";
 import type { Tree } from "../tree/tree.ts";
+import { filesOf, lineageOf } from "./lineage.ts";
 
 /**
  * The read-only, unlisted attribute that holds a file's versions as JSON. With `/PATH` appended, it holds the
@@ -79,8 +80,7 @@ export function historyOf(tree: Tree, place: Place, before: number, call: Call):
 
 function shownHistory(tree: Tree, place: Place, before: number, { user }: Call): Uint8Array {
   const { inode } = place;
-  const { past } = tree.store.index;
-  const files = place.removed ? new Map() : filesAt(past, namesTo(place));
+  const files = place.removed ? new Map() : filesFor(tree.store.index, namesTo(place), user);
   // Include all versions of this file, whatever names it had.
   files.set(inode.ino, Infinity);
   const mayRead = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
@@ -107,8 +107,8 @@ export async function historyBelow(
   }
   // A recent removal may not be in the index yet.
   await tree.store.lag();
-  const { past } = tree.store.index;
-  const files = place.removed ? new Map() : filesAt(past, [...namesTo(place), ...path.split("/")]);
+  const names = [...namesTo(place), ...path.split("/")];
+  const files = place.removed ? new Map() : filesFor(tree.store.index, names, user);
   const found = versionsOf(tree, files, before, () => true);
   if (found.versions.length === 0 && !found.more) {
     throw new NineError("ENODATA", `There are no versions of a file at ${place.pathTo(path)}`);
@@ -127,6 +127,15 @@ export function namesTo(place: Place): string[] {
   return names;
 }
 
+/** Former paths may lie in folders that are closed to other users, or outside a token's scopes. */
+export function followsRenames(user: User): boolean {
+  return user.standing === "owner" && user.scopes === undefined;
+}
+
+function filesFor(index: IndexReader, names: readonly string[], user: User): Map<number, number> {
+  return followsRenames(user) ? filesOf(lineageOf(index, names)) : filesAt(index.past, names);
+}
+
 /** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
 export function filesAt(past: PastReader, names: readonly string[]): Map<number, number> {
   let at: readonly NameTarget[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
@@ -139,9 +148,7 @@ export function filesAt(past: PastReader, names: readonly string[]): Map<number,
       })
     ).sort((a, b) => b.since - a.since).slice(0, FILES_MAX);
   }
-  const files = new Map<number, number>();
-  for (const { ino, until } of at) files.set(ino, Math.max(until, files.get(ino) ?? 0));
-  return files;
+  return filesOf(at);
 }
 
 /**

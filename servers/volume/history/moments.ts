@@ -1,13 +1,17 @@
 import { type Call, NineError } from "../../../9p/mod.ts";
-import { type NodeRow, type PastReader, ROOT_INO } from "../../../state/store/mod.ts";
+import { isDirectory, ROOT_INO } from "../../../state/store/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
-import { filesAt, namesTo } from "./history.ts";
+import { filesAt, followsRenames, namesTo } from "./history.ts";
 import type { Place } from "../tree/place.ts";
 import type { Tree } from "../tree/tree.ts";
+import { inoAfter, lineageOf, namesAt, type PastName } from "./lineage.ts";
+import type { VolumeStore } from "../store.ts";
 
 /** The unlisted attribute that tells when a file, or anything below a directory, changed. */
 export const MOMENTS_XATTR = "user.lux9.moments";
 const MOMENTS_MAX = 300;
+/** Each file of a removed folder may have gone in a record of its own. */
+const REMOVED_MOMENTS_MAX = 100_000;
 /** A larger directory gets the moments of the whole volume. */
 const FILES_MAX = 10_000;
 
@@ -26,6 +30,8 @@ interface Moment {
   readonly time: string;
   readonly by?: string;
   readonly size?: number;
+  /** Replaces the common `path` for a moment before a rename. */
+  readonly path?: string;
 }
 
 /** EACCES for all but the node's owner and the file's, as with versions. */
@@ -35,19 +41,17 @@ export async function momentsOf(tree: Tree, place: Place, { user }: Call): Promi
   if (!mayRead(uid)) throw new NineError("EACCES", `Only ${uid} may read the history of ${place.path}`);
   await tree.store.lag();
   const names = namesTo(place);
-  const slice = new Slice();
-  const records = await changingRecords(tree, names, slice);
+  const { store } = tree;
+  const lineage = followsRenames(user) ? lineageOf(store.index, names) : [];
+  const records = await changingRecords(store, names, lineage, MOMENTS_MAX);
   // A file has several records for one version of its contents.
   const moments = new Map<string | number, Moment>();
-  for (const [i, seq] of records.slice(0, MOMENTS_MAX).entries()) {
-    await slice.breathe();
-    const { past, seq: last } = tree.store.index;
-    // Where history was thinned, a change shows in a later record that is kept.
-    const kept = [seq, i === 0 ? last : records[i - 1] - 1].map((one) => past.keptUpTo(one))
-      .find((one) => one !== undefined && one.seq >= seq);
-    const row = kept && rowAt(past, names, kept.seq);
+  for await (const kept of keptAmong(store, records.slice(0, MOMENTS_MAX))) {
+    const then = namesAt(store.index, names, lineage, kept.seq);
+    const ino = inoAfter(store.index, then, kept.seq);
+    const row = ino === undefined ? undefined : store.index.past.node(ino, kept.seq);
     if (!row || !mayRead(row.uid)) continue;
-    const moment = { record: kept.seq, time: new Date(kept.sec * 1000).toISOString() };
+    const moment = momentOf(kept, names, then);
     const key = isDirectory ? kept.seq : `${row.ino}.${row.version}`;
     if (!moments.has(key)) {
       moments.set(key, isDirectory ? moment : { ...moment, by: row.muid, size: row.size });
@@ -55,16 +59,87 @@ export async function momentsOf(tree: Tree, place: Place, { user }: Call): Promi
   }
   const all: Moments = {
     volume: tree.name,
-    path: names.map((name) => `/${name}`).join(""),
+    path: insideOf(names),
     moments: [...moments.values()],
     more: records.length > MOMENTS_MAX,
   };
   return new TextEncoder().encode(JSON.stringify(all));
 }
 
-/** The records that changed anything that ever was at or below a path, newest first. */
-async function changingRecords({ store }: Tree, names: readonly string[], slice: Slice): Promise<number[]> {
-  const files = new Set(filesAt(store.index.past, names).keys());
+/** The moments of a folder that is gone, beginning with the present. There are none if the path was no folder. */
+export async function momentsOfRemoved(
+  store: VolumeStore,
+  names: readonly string[],
+): Promise<Pick<Moments, "moments" | "more">> {
+  await store.lag();
+  const lineage = lineageOf(store.index, names);
+  const [last] = lineage.length === 0 ? [] : store.index.past.history(lineage[0].ino, 1);
+  if (!last || !isDirectory(last.node)) return { moments: [], more: false };
+  const changing = await changingRecords(store, names, lineage, REMOVED_MOMENTS_MAX);
+  const removals = lineage.map(({ until }) => until).filter(Number.isFinite);
+  const records = [...new Set([store.index.seq, ...removals, ...changing])].sort((a, b) => b - a);
+  const moments: Moment[] = [];
+  for await (const kept of keptAmong(store, records.slice(0, REMOVED_MOMENTS_MAX))) {
+    moments.push(momentOf(kept, names, namesAt(store.index, names, lineage, kept.seq)));
+  }
+  return { moments, more: records.length > REMOVED_MOMENTS_MAX };
+}
+
+/** Resolves snapshots, times and `@RECORD`s for a path. A state that is not kept gives null. */
+export async function momentsNamed(
+  store: VolumeStore,
+  names: readonly string[],
+  states: readonly string[],
+): Promise<(Moment | null)[]> {
+  await store.lag();
+  const lineage = lineageOf(store.index, names);
+  const slice = new Slice();
+  const moments: (Moment | null)[] = [];
+  for (const state of states) {
+    await slice.breathe();
+    const { index } = store;
+    const seq = index.past.recordNamed(state);
+    const kept = seq === undefined ? undefined : index.past.keptUpTo(seq);
+    moments.push(kept ? momentOf(kept, names, namesAt(index, names, lineage, kept.seq)) : null);
+  }
+  return moments;
+}
+
+interface KeptRecord {
+  readonly seq: number;
+  readonly sec: number;
+}
+
+function momentOf({ seq, sec }: KeptRecord, names: readonly string[], then: readonly string[]): Moment {
+  const path = then === names ? undefined : insideOf(then);
+  return { record: seq, time: new Date(sec * 1000).toISOString(), path };
+}
+
+function insideOf(names: readonly string[]): string {
+  return names.map((name) => `/${name}`).join("");
+}
+
+/** Where history was thinned, a change shows in a later record that is kept. */
+async function* keptAmong(store: VolumeStore, records: readonly number[]): AsyncGenerator<KeptRecord> {
+  const slice = new Slice();
+  for (const [i, seq] of records.entries()) {
+    await slice.breathe();
+    const { past, seq: last } = store.index;
+    const kept = [seq, i === 0 ? last : records[i - 1] - 1].map((one) => past.keptUpTo(one))
+      .find((one) => one !== undefined && one.seq >= seq);
+    if (kept) yield kept;
+  }
+}
+
+/** The records that changed anything that ever was at or below a path, newest first. The first `max` are complete. */
+async function changingRecords(
+  store: VolumeStore,
+  names: readonly string[],
+  lineage: readonly PastName[],
+  max: number,
+): Promise<number[]> {
+  const slice = new Slice();
+  const files = new Set([...filesAt(store.index.past, names).keys(), ...lineage.map(({ ino }) => ino)]);
   const records = new Set<number>();
   // The path begins to exist when it, or a directory above it, gets its name.
   let named = 0;
@@ -80,21 +155,11 @@ async function changingRecords({ store }: Tree, names: readonly string[], slice:
     const { changes, seq } = store.index;
     const inside = changes.everIn(ino, FILES_MAX);
     if (files.size + inside.length > FILES_MAX) {
-      return Array.from({ length: Math.min(seq, MOMENTS_MAX + 1) }, (_, i) => seq - i);
+      return Array.from({ length: Math.min(seq, max + 1) }, (_, i) => seq - i);
     }
     for (const child of inside) files.add(child);
-    for (const record of changes.recordsOf(ino, MOMENTS_MAX)) records.add(record);
+    for (const record of changes.recordsOf(ino, max)) records.add(record);
     await slice.breathe();
   }
   return [...records].sort((a, b) => b - a);
-}
-
-function rowAt(past: PastReader, names: readonly string[], seq: number): NodeRow | undefined {
-  let ino = ROOT_INO;
-  for (const name of names) {
-    const edge = past.edge(ino, name, seq);
-    if (edge === undefined) return undefined;
-    ino = edge.ino;
-  }
-  return past.node(ino, seq);
 }

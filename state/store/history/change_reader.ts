@@ -74,6 +74,12 @@ export class ChangeReader {
     return (this.#sql.lastNamed.get(ino) as { seq: number | null }).seq ?? undefined;
   }
 
+  /** The last name that a file lost up to record `seq`, with the records that added and removed it. */
+  lastLost(ino: number, seq: number): (Named & Gone) | undefined {
+    const row = this.#sql.lastLost.get(ino, seq) as NameGone | undefined;
+    return row && { ...checked(row), since: row.since, until: row.until };
+  }
+
   /** The names of a file after record `seq`, each with the record that added it. */
   namesOf(ino: number, seq: number): (Named & { readonly since: number })[] {
     const rows = this.#sql.namesOf.all(ino, seq, ino, seq, seq) as unknown as (NameRow & { since: number })[];
@@ -108,6 +114,8 @@ const SQL = {
   come: `SELECT ${EDGE} FROM edge WHERE parent = ? AND since > ? AND since <= ? UNION ALL ` +
     `SELECT ${EDGE} FROM edge_past WHERE parent = ? AND since > ? AND since <= ? AND until > ?`,
   lastNamed: "SELECT max(until) - 1 AS seq FROM edge_past WHERE ino = ?",
+  lastLost: `SELECT since, until, ${EDGE} FROM edge_past WHERE ino = ? AND +until <= ? AND since < until ` +
+    "ORDER BY +until DESC LIMIT 1",
   namesOf: `SELECT ${EDGE}, since FROM edge WHERE ino = ? AND since <= ? UNION ALL ` +
     `SELECT ${EDGE}, since FROM edge_past WHERE ino = ? AND since <= ? AND until > ? ORDER BY eid`,
 } as const;
