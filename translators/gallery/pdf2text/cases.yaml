@@ -24,3 +24,13 @@
   inputFile: "testdata/overprint.pdf"
   output: "Invoice\nTotal 1200\nfill 1100\nnarrow hill\nScanned twice\nDue 1200 1300\nup\n\f"
   message: "beyond its edges"
+- name: a form field with an appearance is in the text
+  with: { pages: "1" }
+  inputFile: testdata/form.pdf
+  output: "Name Ada\n\f"
+  quiet: true
+- name: a form field without an appearance is noted
+  with: { pages: "2" }
+  inputFile: testdata/form.pdf
+  output: "Name\n\f"
+  message: Page 2 has form fields

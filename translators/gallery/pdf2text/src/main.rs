@@ -1,5 +1,6 @@
 //! The text of a PDF, in the order in which it is drawn. A form feed ends each page, as with `pdftotext`.
 
+mod forms;
 mod glyphs;
 mod lines;
 mod overprint;
@@ -24,6 +25,7 @@ fn main() -> ExitCode {
         }
         let cache = InterpreterCache::new();
         let (mut first_unknown, mut first_cropped, mut has_text) = (None, None, false);
+        let mut first_form = None;
         for (number, page) in (1..).zip(pdf.pages().iter()).filter(|(number, _)| wanted.contains(number)) {
             let (width, height) = page.render_dimensions();
             let area = kurbo::Rect::new(0.0, 0.0, width.into(), height.into());
@@ -36,6 +38,7 @@ fn main() -> ExitCode {
             );
             let text = lines::text_of(&overprint::without_hidden_copies(glyphs.placed));
             first_cropped = first_cropped.or(glyphs.is_cropped.then_some(number));
+            first_form = first_form.or_else(|| forms::lacks_values(page, &text).then_some(number));
             has_text |= !text.is_empty();
             first_unknown = first_unknown.or(text.contains(char::REPLACEMENT_CHARACTER).then_some(number));
             write!(output, "{text}\x0c")?;
@@ -47,6 +50,11 @@ fn main() -> ExitCode {
         }
         if let Some(number) = first_cropped {
             eprintln!("Page {number} has text beyond its edges, which was left out");
+        }
+        if let Some(number) = first_form {
+            eprintln!("Page {number} has form fields whose values are not in the text: use a PDF viewer");
+        } else if forms::is_xfa(&pdf) {
+            eprintln!("The PDF is an XFA form, whose values may not be in the text: use a PDF viewer");
         }
         if !has_text {
             eprintln!("The pages have no text. If they are scans, a program for OCR can add it");
