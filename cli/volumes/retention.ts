@@ -57,6 +57,11 @@ async function retention(name: string, options: Options): Promise<void> {
       "The size counts only contents on this node. Those that have left its cache are limited by the days",
     );
   }
+  if (options.size !== undefined && !options.json && typeof retention.bytesMax === "number") {
+    note(
+      "Removing many files, or overwriting a large one in place, can fill this size at once and end all earlier history. Snapshots are kept",
+    );
+  }
   if (options.json) return printJson(retention);
   const { bytesMax, ...days } = retention;
   printTable(Object.entries({ ...days, bytesMax }).map(([key, value]) => rowOf(key, value)));

@@ -32,6 +32,7 @@ export class Checkpoints {
   #durable: number;
   #isComplete = false;
   #needless = 0;
+  #replayAfter = 0;
   /** The work since the last checkpoint. */
   #bytes = 0;
   #operations = 0;
@@ -51,6 +52,11 @@ export class Checkpoints {
   /** The operation log may drop the operations up to this number. */
   get needless(): number {
     return this.#needless;
+  }
+
+  /** The database needs no operation up to this number, as long as its WAL stays intact. */
+  get replayAfter(): number {
+    return this.#replayAfter;
   }
 
   /** Whether enough was applied since the last checkpoint to make another. */
@@ -104,13 +110,14 @@ export class Checkpoints {
     this.#bytes = this.#operations = this.#transactions = 0;
     this.#walBytes = this.#walSize();
     this.#boundWal();
-    // Otherwise the database file, and the reader that held it back, may still need writes from before `first`.
-    if (this.#isComplete) this.keepLogFrom(first);
+    this.keepLogFrom(first);
   }
 
   /** Makes the operation log keep the operations from `first` on, and all that are not checkpointed yet. */
   keepLogFrom(first: number): void {
-    this.#needless = Math.min(this.#durable, first - 1);
+    this.#replayAfter = Math.min(this.#durable, first - 1);
+    // Otherwise the database file, and the reader that held it back, may still need writes from before `first`.
+    if (this.#isComplete) this.#needless = this.#replayAfter;
   }
 
   /** Truncates the WAL after a complete checkpoint. False if a reader still uses an older state. */

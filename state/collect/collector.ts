@@ -17,7 +17,7 @@ import { dropAbandonedParts } from "./abandoned_parts.ts";
 import { ChunkList } from "./chunk_list.ts";
 import { diskUsage } from "./disk_usage.ts";
 import { keptForCopies } from "./file_rows.ts";
-import { historyFloor } from "./history_bound.ts";
+import { dropFromHistory, excessOf } from "./history_bound.ts";
 import { LiveIds } from "./live_ids.ts";
 import { Purge } from "./purge.ts";
 import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
@@ -83,11 +83,15 @@ export class Collector {
    * been thinned out by an earlier run. So the rule chooses among the records that were kept before or never
    * thinned, and its choice is stored.
    */
-  thin({ everything, hourly, daily, bytesMax }: Retention, nowSec: number): number {
+  thin(
+    { everything, hourly, daily, bytesMax }: Retention,
+    nowSec: number,
+    warn?: (message: string) => void,
+  ): number {
     const lastOlderThan = recordsByAge(this.#db, nowSec);
-    const floor = bytesMax === undefined ? 0 : historyFloor(this.#db, this.#contents, bytesMax);
+    const excess = bytesMax === undefined ? undefined : excessOf(this.#db, this.#contents, bytesMax);
     const [horizon, endOfHours, endOfDays] = [everything, hourly, daily].map((days) =>
-      Math.max(floor, lastOlderThan(days))
+      Math.max(excess?.floor ?? 0, lastOlderThan(days))
     );
     return transaction(this.#db, () => {
       this.#db.exec(
@@ -118,7 +122,13 @@ export class Collector {
         packKept({ from, points: (points as { seq: number }[]).map(({ seq }) => seq) }),
       );
       if (!this.#isMore) this.#forgetMoments(from);
-      if (gone > 0) this.#countThinning();
+      for (const ino of excess?.oversized ?? []) {
+        const name = JSON.stringify(dropFromHistory(this.#db, ino));
+        warn?.(
+          `The removed or replaced file ${name} is larger than the size limit of history, and is not kept`,
+        );
+      }
+      if (gone > 0 || excess?.oversized.size) this.#countThinning();
       this.#db.exec("DROP TABLE kept; DROP TABLE whole");
       return gone;
     });

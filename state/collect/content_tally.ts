@@ -11,8 +11,11 @@ export class ContentTally {
   readonly #ids = new LiveIds();
   /** Versions of a file share most of their lists, and none is walked twice. */
   readonly #entered = new Set<string>();
+  readonly #counted: LiveIds | undefined;
 
-  constructor(contents: ContentWriter) {
+  /** The chunks that `beside` has counted are left out. */
+  constructor(contents: ContentWriter, beside?: ContentTally) {
+    this.#counted = beside && beside.#ids;
     this.#contents = contents;
   }
 
@@ -22,7 +25,7 @@ export class ContentTally {
     const { reader, store } = this.#contents;
     let bytes = 0;
     for (const id of reader.ids(decodeDescriptor(content), this.#entered)) {
-      if (this.#ids.has(id)) continue;
+      if (this.#ids.has(id) || this.#counted?.has(id)) continue;
       this.#ids.add(id);
       const place = store.index.find(id);
       if (place) bytes += place.length;

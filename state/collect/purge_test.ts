@@ -174,3 +174,16 @@ Deno.test("a failed upload is not kept for other copies", () =>
     a.check();
     assert.deepEqual(meet([a, b]), ["twin = also a file"]);
   }, (first) => first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey)));
+
+Deno.test("a removed file that is larger than the bound of history does not end earlier history", () =>
+  World.with(1, ([copy]) => {
+    copy.write("video", randomBytes(50_000).toString("hex"));
+    copy.write("thesis", "good");
+    const { seq } = copy.index;
+    copy.write("thesis", "bad");
+    copy.rm("video");
+    collect(copy, { ...RETENTION, bytesMax: 35_000 });
+    assert.equal(copy.index.past.keptUpTo(seq)?.seq, seq);
+    assert.deepEqual(copy.tree(seq), ["thesis = good"]);
+    assert.equal(usageOf(copy).history, 4);
+  }));

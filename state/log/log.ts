@@ -12,6 +12,8 @@ import { SPOOLED, type SpoolPlace, Spools } from "./spools.ts";
 export interface LogOptions {
   /** Records up to this number are no longer needed, and the log continues after it. The default is 0. */
   readonly after?: number;
+  /** If this is below `after`, the files of earlier records stay on the disk until `drop` reaches `after`. */
+  readonly needless?: number;
   /** The size at which a new segment begins. The default is 64 MiB. */
   readonly segmentBytes?: number;
   /** Returns a different 32-bit salt for each segment. The default is random. */
@@ -51,6 +53,8 @@ export class Log {
   readonly damage: readonly LogDamage[];
   readonly #disk: Disk;
   readonly #folder: string;
+  /** The segments from before the opening point, which are not read, and the last record that they may hold. */
+  readonly #skipped: { readonly paths: string[]; readonly last: number };
   readonly #segmentBytes: number;
   readonly #salt: () => number;
   readonly #segments = new Map<number, KeptSegment>();
@@ -77,21 +81,25 @@ export class Log {
   constructor(
     disk: Disk,
     folder: string,
-    { after = 0, segmentBytes = SEGMENT_BYTES, salt }: LogOptions = {},
+    { after = 0, needless = after, segmentBytes = SEGMENT_BYTES, salt }: LogOptions = {},
   ) {
     this.#disk = disk;
     this.#folder = folder;
     this.#segmentBytes = segmentBytes;
     this.#salt = salt ?? (() => crypto.getRandomValues(new Uint32Array(1))[0]);
     disk.makeFolder(folder);
-    const found = recover(disk, folder, after);
+    this.#skipped = { paths: [], last: after };
+    const found = recover(disk, folder, after, (path) => {
+      if (needless < after) this.#skipped.paths.push(path);
+      else disk.remove(path);
+    });
     this.torn = found.torn;
     this.damage = found.damage;
     this.#nextSegment = found.nextSegment;
     this.#last = Math.max(found.last, after);
     this.#synced = found.synced;
     this.#spools = new Spools(disk, folder, this.#last, this.#synced);
-    this.#spools.drop(after);
+    this.#spools.drop(needless);
     for (const segment of found.segments) this.#segments.set(segment.index, segment);
     const last = found.segments.at(-1);
     if (last === undefined || last.last < this.#last) {
@@ -256,6 +264,9 @@ export class Log {
   /** Removes the segments in which no record has a number above `upTo`. The current one stays. */
   drop(upTo: number): void {
     this.#spools.drop(upTo);
+    if (upTo >= this.#skipped.last) {
+      for (const path of this.#skipped.paths.splice(0)) this.#disk.remove(path);
+    }
     for (const segment of [...this.#segments.values()]) {
       if (segment === this.#current || segment.last > upTo) return;
       this.#remove(segment);

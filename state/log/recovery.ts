@@ -65,7 +65,12 @@ interface Found {
  * torn tail, which is truncated. The truncation is durable on return: otherwise old records could reappear
  * after a new one.
  */
-export function recover(disk: Disk, folder: string, after: number): Recovered {
+export function recover(
+  disk: Disk,
+  folder: string,
+  after: number,
+  onApplied: (path: string) => void,
+): Recovered {
   const all = segmentsIn(disk, folder).map((index): Found => {
     const path = `${folder}/${segmentName(index)}`;
     const file = disk.open(path);
@@ -74,7 +79,7 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
     return { index, path, file, size: file.size(), header, synced: readMark(file) };
   });
   const nextSegment = (all.at(-1)?.index ?? 0) + 1;
-  const found = withoutApplied(disk, all, after);
+  const found = withoutApplied(all, after, onApplied);
   const synced = Math.max(0, ...found.map(({ synced }) => synced));
   using spools = new SpoolReader(disk, folder);
   const state: State = { segments: [], damage: [], torn: undefined, after, expected: undefined, spools };
@@ -92,15 +97,15 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
   return { ...state, last: Math.max(last, synced), synced, nextSegment };
 }
 
-/** Removes the segments that hold only records up to `after`. */
-function withoutApplied(disk: Disk, all: readonly Found[], after: number): Found[] {
+/** Closes the segments that hold only records up to `after`, and passes each to `onApplied`. */
+function withoutApplied(all: readonly Found[], after: number, onApplied: (path: string) => void): Found[] {
   const start = Math.max(
     0,
     all.findLastIndex(({ header }) => header !== undefined && header.first <= after + 1),
   );
   for (const { path, file } of all.slice(0, start)) {
     file.close();
-    disk.remove(path);
+    onApplied(path);
   }
   return all.slice(start);
 }

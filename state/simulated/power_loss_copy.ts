@@ -258,7 +258,7 @@ async function openParts(wiring: Wiring, disk: PowerLossDisk): Promise<PowerLoss
       randomBytes: (size) => new Uint8Array(Buffer.alloc(size, `${number}.${wiring.draws++}.`)),
     });
     if (neglects === "shared") keeper.share = () => {};
-    log = openLog(wiring, disk, keeper.needless);
+    log = openLog(wiring, disk, keeper.replayAfter, keeper.needless);
     await log.sync();
     assert.deepEqual(keeper.recover(log.last), []);
     if (log.last < keeper.applied) {
@@ -273,9 +273,9 @@ async function openParts(wiring: Wiring, disk: PowerLossDisk): Promise<PowerLoss
   }
 }
 
-function openLog(wiring: Wiring, disk: PowerLossDisk, after: number): Log {
+function openLog(wiring: Wiring, disk: PowerLossDisk, after: number, needless = after): Log {
   const salt = () => Math.imul(++wiring.draws, 0x9e3779b1);
-  return new Log(disk, LOG, { after, segmentBytes: SEGMENT_BYTES, salt });
+  return new Log(disk, LOG, { after, needless, segmentBytes: SEGMENT_BYTES, salt });
 }
 
 /** Closing fails after a power loss, which is expected. The database is closed first. */

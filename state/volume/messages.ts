@@ -200,6 +200,8 @@ export type FromWorker =
   | {
     readonly kind: "opened";
     readonly needless: number;
+    /** The log is opened after this number. */
+    readonly replayAfter: number;
     readonly applied: number;
     /** The damage that was repaired. */
     readonly damage: readonly string[];

@@ -80,9 +80,9 @@ async function openLocked<T>(
     if (log !== undefined && log.last === whole && log.torn === undefined && log.damage.length === 0) {
       return use({ log, left: [], lock, state, space, needless: whole });
     }
-    const { needless, applied, damage } = opened = await state.open();
+    const { needless, replayAfter, applied, damage } = opened = await state.open();
     for (const reason of damage) options.onTrouble?.(reason);
-    log ??= new Log(disk, LOG, { after: needless, segmentBytes });
+    log ??= new Log(disk, LOG, { after: replayAfter, needless, segmentBytes });
     const { left, waiting } = await recover(state, log, options);
     for (const [ino, bytes] of waiting) space.waiting.set(ino, bytes);
     if (log.last < applied) {

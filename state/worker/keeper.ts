@@ -205,6 +205,11 @@ export class Keeper implements Disposable {
     return Number(this.#index.meta("applied") ?? 0);
   }
 
+  /** The log is opened after this number. It is above `needless` if the start could make no checkpoint. */
+  get replayAfter(): number {
+    return this.#checkpoints.replayAfter;
+  }
+
   /** The log may drop the operations up to this number, which are durable in the database. */
   get needless(): number {
     return this.#checkpoints.needless;
@@ -426,7 +431,7 @@ export class Keeper implements Disposable {
     this.#collector.beginRound(this.#disk.room?.().available);
     if (purged !== undefined) this.#collector.purge(purged);
     if (!this.#collector.isMore) this.#collector.dropParts();
-    if (!this.#collector.isMore) this.#collector.thin(retention, nowSec);
+    if (!this.#collector.isMore) this.#collector.thin(retention, nowSec, (text) => problems.push(text));
     if (!mayBeBehind(this.#db, nowSec)) this.#transactions.write(() => this.#copies.noteNow(nowSec));
     const packs = this.#collector.move((reason) => problems.push(reason));
     const { isMore } = this.#collector;

@@ -100,6 +100,38 @@ Deno.test("a killed process's commits are synced before the log drops their oper
   });
 });
 
+Deno.test("a start without a checkpoint keeps the writes that the database file needs if its WAL is lost", async () => {
+  await withFolder(async (folder) => {
+    const options = { segmentBytes: 8192 };
+    const store = await VolumeStore.open(folder, options);
+    const ino = create(store, "file");
+    for (let i = 0; i < 8; i++) write(store, ino, i * 5000, 5000);
+    await store.sync();
+    await store.caughtUp();
+    store.abandon();
+    {
+      // The database file lists the file as unsettled.
+      using guard = new DatabaseGuard(realDisk(folder));
+      guard.open(Infinity);
+      using _keeper = new Keeper(realDisk(folder), folder, OPTIONS, guard);
+    }
+    const durable = durableOf(folder);
+    // A reader holds checkpoints back, as a full disk does. So only the WAL says that the next start settled the file.
+    using reader = new DatabaseSync(`${folder}/${DATABASE}`);
+    reader.exec("BEGIN");
+    assert.equal(reader.prepare("SELECT * FROM unsettled").all().length, 1);
+    for (let start = 0; start < 2; start++) (await VolumeStore.open(folder, options)).abandon();
+    takeBack(folder, `${folder}/damaged`, durable);
+    const troubles: string[] = [];
+    const again = await VolumeStore.open(`${folder}/damaged`, {
+      onTrouble: (reason) => void troubles.push(reason),
+    });
+    const { size } = again.index.node(ino)!;
+    await again.close();
+    assert.deepEqual([size, troubles], [40_000, []]);
+  });
+});
+
 Deno.test("settling at start is synced before later operations, since the log does not record it", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder);

@@ -102,7 +102,13 @@ function take(message: ToWorker): void {
       keeper = message.isWaking ? currentKeeper() : open();
       logged = keeper.applied;
       checks.continueLater();
-      scope.postMessage({ kind: "opened", needless: keeper.needless, applied: logged, damage });
+      scope.postMessage({
+        kind: "opened",
+        needless: keeper.needless,
+        replayAfter: keeper.replayAfter,
+        applied: logged,
+        damage,
+      });
       damage = [];
       return;
     case "recover":
