@@ -8,6 +8,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
 import { machinePathRefusals } from "../paths/tree_only.ts";
+import { checkConflictClosed } from "./check_conflict_closed.ts";
 
 export function define(command: Command): void {
   withCopyFlags(withWhere(command))
@@ -65,6 +66,7 @@ async function move(
   }
   // A missing source is reported under its own path.
   await onPath(from, () => tree.stat(from));
+  await checkConflictClosed(tree, to);
   if (dryRun) {
     return print(`Would move ${visible(from)} to ${visible(to)}${areBothThere ? ", and replace it" : ""}`);
   }

@@ -7,6 +7,7 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath, removeTree } from "../tree_paths.ts";
 import { failureOn } from "../on_path.ts";
 import { machinePathRefusals } from "../paths/tree_only.ts";
+import { checkConflictClosed } from "./check_conflict_closed.ts";
 
 interface Options extends Where {
   recursive?: boolean;
@@ -54,6 +55,7 @@ async function rm(paths: string[], options: Options): Promise<void> {
       if (isDirectory && !options.recursive) {
         throw new Exit("failed", "It is a directory: add -r to remove it with everything in it");
       }
+      await checkConflictClosed(tree, path);
       if (options.dryRun) {
         print(`Would remove ${visible(path)}${isDirectory ? " with everything in it" : ""}`);
         continue;

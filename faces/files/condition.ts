@@ -34,7 +34,7 @@ export function checkCondition(condition: Condition, path: string, info: FileInf
 
 const turns = new Map<string, Promise<unknown>>();
 
-/** 9P has no conditional rename. So changes of one path take turns here, from their check to their effect. */
+/** Only volumes have a conditional rename. So changes of one path take turns here, from their check to their effect. */
 export async function inTurn<T>(path: string, change: () => Promise<T>): Promise<T> {
   const done = turns.get(path)?.then(change, change) ?? change();
   turns.set(path, done);

@@ -16,10 +16,11 @@ import {
 import { unless } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { checkCondition, type Condition, inTurn } from "./condition.ts";
+import { checkCondition, type Condition, ConditionFailed, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { partBeside, type PartJournal, removePart } from "./part.ts";
+import { GUARD_XATTR } from "../../state/store/file_use.ts";
 
 /** A piece has to stay as it is only until the next one is asked for. */
 export type Contents = Uint8Array | AsyncIterable<Uint8Array>;
@@ -149,7 +150,7 @@ export class Draft {
     });
   }
 
-  async #move(old: FileInfo | undefined, { modified }: WriteOptions): Promise<void> {
+  async #move(old: FileInfo | undefined, { modified, ...condition }: WriteOptions): Promise<void> {
     const { tree, path, part } = this;
     if (modified) await tree.setattr(part, { mtime: timestampOf(modified) });
     if (old?.size) {
@@ -171,7 +172,23 @@ export class Draft {
     if (old?.created && old.size > 0 && Date.now() - Date.parse(old.created) < UNINDEXED_MS) {
       await awaitHistory(tree, path);
     }
-    await tree.rename(part, path);
+    const { ifMatch, ifNoneMatch, ifUnmodifiedSince } = condition;
+    if ((ifMatch ?? ifNoneMatch ?? ifUnmodifiedSince) === undefined) await tree.rename(part, path);
+    else await this.#renameIf(condition);
+  }
+
+  /** Checks again, as other clients may have written during the fsync. A volume also refuses a write that follows the check. */
+  async #renameIf(condition: Condition): Promise<void> {
+    const { tree, path, part } = this;
+    await using guarded = await tree.walk(part);
+    // Other servers have no guard, and say so with various errors.
+    await guarded.getxattr(GUARD_XATTR + splitPath(path).name).catch(() => {});
+    checkCondition(condition, path, await find(tree, path, false));
+    await tree.rename(part, path).catch((thrown) => {
+      throw errnoOf(thrown) === Errno.ESTALE
+        ? new ConditionFailed(`${path} has changed: read it again`)
+        : thrown;
+    });
   }
 
   /** `dir` is a fid of the part's directory, which finds it also after somebody has moved that. */

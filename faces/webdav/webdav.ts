@@ -15,6 +15,7 @@ import { put } from "./methods/put.ts";
 import { checkHttpConditions, checkIf } from "./preconditions.ts";
 import type { DavRequest } from "./request.ts";
 import { resourceAt } from "./resource.ts";
+import { FailedUploads } from "./failed_uploads.ts";
 
 const METHODS = new Map<string, (request: DavRequest) => Promise<Response>>([
   ["GET", get],
@@ -35,18 +36,25 @@ const { Allow } = allowBut();
 export function webdav(node: FaceNode): Hono<FaceEnv> {
   const locks = new Locks(join(node.folder, "locks"), new Tokens(node.folder));
   const checksums = new Checksums(join(node.folder, "checksums.sqlite"));
+  const failedUploads = new FailedUploads();
   const app = faceApp();
   // Office opens a document read-only without MS-Author-Via.
   app.options("*", () => new Response(null, { headers: { Allow, DAV: "1, 2, 3", "MS-Author-Via": "DAV" } }));
-  app.all("*", (c) =>
-    answer({ ...c.env, raw: c.req.raw, locks, checksums }).catch((thrown) => {
-      if (thrown instanceof DavError) return errorAnswer(thrown, c.env.base);
-      throw thrown;
-    }));
+  app.all(
+    "*",
+    (c) =>
+      answer({ ...c.env, raw: c.req.raw, locks, checksums }, failedUploads).catch((thrown) => {
+        if (thrown instanceof DavError) return errorAnswer(thrown, c.env.base);
+        throw thrown;
+      }),
+  );
   return app;
 }
 
-async function answer(given: Omit<DavRequest, "files" | "ifLists" | "resource">): Promise<Response> {
+async function answer(
+  given: Omit<DavRequest, "files" | "ifLists" | "resource">,
+  failedUploads: FailedUploads,
+): Promise<Response> {
   const { raw, caller } = given;
   const method = METHODS.get(raw.method);
   if (!method) throw new HttpError(405, "EOPNOTSUPP", `WebDAV has the methods ${Allow}`, { Allow });
@@ -56,7 +64,7 @@ async function answer(given: Omit<DavRequest, "files" | "ifLists" | "resource">)
   // Joplin sends a made-up If-None-Match with PROPFIND, to get past the cache of iOS.
   if (method !== get && method !== propfind) checkHttpConditions(request);
   await checkIf(request);
-  return await method(request);
+  return await failedUploads.answer(request, method);
 }
 
 async function get({ raw, files, resource: { path, info } }: DavRequest): Promise<Response> {

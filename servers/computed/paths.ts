@@ -429,6 +429,11 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   return withTemporaryFiles<Node>(server, {
     drafts,
     contentsOf: (dir) => then(hasViews(dir), (has) => has ? dir.computed ? "members" : "views" : undefined),
+    async changedMs({ target }, call) {
+      // The ctime would count a chmod too. The time of birth shows a replacement that has an old mtime.
+      const { mtimeSec, mtimeNsec, btimeSec, btimeNsec } = await files.getattr(target!.node, undefined, call);
+      return Math.floor(Math.max(mtimeSec * 1000 + mtimeNsec / 1e6, btimeSec * 1000 + btimeNsec / 1e6));
+    },
     newNode: (dir, name) => node(dir, name, dir.pipeline, undefined, undefined),
   }) as FileServer<object, unknown>;
 }

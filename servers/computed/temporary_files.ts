@@ -31,6 +31,8 @@ interface Options<N> {
   readonly drafts: () => Promise<Drafts>;
   /** Whether the files of a directory are views, or the members of one. */
   readonly contentsOf: (dir: N) => Later<"views" | "members" | undefined>;
+  /** When the source of a view last changed, in milliseconds since 1970. */
+  readonly changedMs: (view: N, call: Call) => Promise<number>;
   readonly newNode: (dir: N, name: string) => N;
 }
 
@@ -41,6 +43,8 @@ interface Temporary {
   readonly timer: NodeJS.Timeout;
   readonly attr: { mode: number; uid: Principal; gid: Principal; mtimeSec: number };
   holds: number;
+  /** When it was created or last emptied. Its program reads the view at about that time. */
+  begunMs: number;
 }
 
 /** A file that is not renamed so long after its last write goes to the refused texts. */
@@ -94,13 +98,28 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
     return file.text;
   }
 
-  async function save({ text }: Temporary, view: N, call: Call): Promise<void> {
+  function truncate(file: Temporary, size: number): void {
+    changing(file).truncate(size);
+    if (size === 0) file.begunMs = Date.now();
+  }
+
+  async function save({ text, begunMs }: Temporary, view: N, call: Call): Promise<void> {
     const handle = await inner.open!(view, O.WRONLY | O.TRUNC, call);
     try {
       for (let offset = 0; offset < text.size; offset += PIECE_BYTES) {
         const piece = new Uint8Array(PIECE_BYTES);
         await inner.write!(view, handle, offset, piece.subarray(0, text.read(offset, piece)), call);
         await new Promise((resume) => setImmediate(resume));
+      }
+      // The view itself notices the changes after its open. A time in the future comes from another clock, and tells nothing.
+      const changedMs = await options.changedMs(view, call);
+      if (changedMs > begunMs && changedMs <= Date.now()) {
+        throw new NineError(
+          "ESTALE",
+          `The source of ${
+            inner.name(view)
+          } has changed since the temporary file was begun: read the view again`,
+        );
       }
     } catch (thrown) {
       // A close of a dropped connection saves nothing.
@@ -146,6 +165,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
       temporaries.set(node, {
         key,
         holds: 0,
+        begunMs: Date.now(),
         text: drafts.temporary(call.user.name),
         qid: { type: Qt.FILE, version: 1, path: computedPath(0, crypto.randomUUID()) },
         timer: setTimeout(() => end(node, name).catch(() => {}), IDLE_MS).unref(),
@@ -176,12 +196,12 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
       if (!file) return inner.setattr!(shown(node), change, handle, call);
       // The source keeps its own owner and mode.
       file.attr.mode = change.mode ?? file.attr.mode;
-      if (change.size !== undefined) changing(file).truncate(change.size);
+      if (change.size !== undefined) truncate(file, change.size);
     },
     open(node, flags, call) {
       const file = unsaved(node);
       if (!file) return inner.open!(shown(node), flags, call);
-      if (flags & O.TRUNC) changing(file).truncate(0);
+      if (flags & O.TRUNC) truncate(file, 0);
       return handleFor(flags);
     },
     close: (node, handle, call) => isOwn(handle) ? undefined : inner.close!(shown(node), handle, call),

@@ -29,6 +29,7 @@ import { isWithin, type Place } from "./tree/place.ts";
 import type { VolumeStore } from "./store.ts";
 import { Tree, type VolumeOptions } from "./tree/tree.ts";
 import { dropCapability, getxattr, listxattr, setxattr } from "./xattr.ts";
+import { checkGuard } from "./rename_guard.ts";
 
 export type { VolumeOptions } from "./tree/tree.ts";
 
@@ -341,6 +342,7 @@ function rename(tree: Tree, place: Place, dir: Place, name: string, noReplace: b
   checkNamed(place, "renamed");
   if (isWithin(dir, place)) throw new NineError("EINVAL", `${place.path} cannot move below itself`);
   const onto = tree.child(dir, name);
+  checkGuard(place, name, onto);
   if (onto && noReplace) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
   // rename(2): two names of one file stay as they are.
   if (onto?.inode === place.inode) return;
@@ -382,6 +384,7 @@ function end(tree: Tree, place: Place, logged: Logged, by: string, now: Timestam
   tree.leaving(place, logged, by, now);
   place.inode.ctime = now;
   place.removed = true;
+  tree.open.unlinked(place);
   if (place.inode.nlink === 0 && place.inode.holds === 0) tree.forgotten(place.inode);
   tree.places.detach(place);
 }

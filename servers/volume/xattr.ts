@@ -10,13 +10,14 @@ import {
   OTHERS_CHANGE_XATTR,
   UPTIME_XATTR,
 } from "../../9p/mod.ts";
-import { WRITING_XATTR } from "../../state/store/file_use.ts";
+import { GUARD_XATTR, WRITING_XATTR } from "../../state/store/file_use.ts";
 import { othersChange } from "./history/changes_since.ts";
 import { historyBelow, historyOf, parseHistoryXattr } from "./history/history.ts";
 import type { Inode } from "./tree/inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./history/moments.ts";
 import type { Place } from "./tree/place.ts";
 import type { Tree } from "./tree/tree.ts";
+import { guardRename } from "./rename_guard.ts";
 
 /** The prefix of the volume's own attributes: those that it computes, and those that its documents hold. */
 const RESERVED = "lux9.";
@@ -33,6 +34,10 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
+  if (name.startsWith(GUARD_XATTR)) {
+    guardRename(tree, place, name.slice(GUARD_XATTR.length));
+    return new Uint8Array();
+  }
   const asked = parseHistoryXattr(name);
   if (asked !== undefined) {
     const { before, path } = asked;

@@ -18,3 +18,9 @@ export type HeldFiles = ReadonlySet<number> & { readonly uses?: ReadonlyMap<numb
 
 /** A volume's file has this attribute while a client of this node has it open for writing. It is empty, and in no list. */
 export const WRITING_XATTR = "lux9.writing";
+
+/**
+ * Reading `lux9.guard/NAME` of an unfinished upload makes its next rename to NAME fail with ESTALE if the file of that name changes
+ * meanwhile. It is read and not set, since other servers would store a value.
+ */
+export const GUARD_XATTR = "lux9.guard/";

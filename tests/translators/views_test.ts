@@ -5,6 +5,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { O, Qt, Tree } from "../../9p/mod.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
 import { names, text, whyNot } from "./computing_node.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 const reason = whyNot();
 if (reason) console.log(`SKIP views: ${reason}`);
@@ -218,6 +219,21 @@ export:
       for (const path of ["/x/sort/data/c.tmp", "/x/json/data/c.json/template"]) {
         await rejects(owner.writeFile(path, "1"), { code: "EROFS" });
       }
+    },
+  );
+
+  await step(
+    "a rename does not overwrite a change that came after its temporary file was begun",
+    async () => {
+      const view = "/x/yaml2json/data/open/c.yaml";
+      await owner.writeFile(`${view}.tmp`, '{"a": 3}');
+      await pause(5);
+      await owner.writeFile("/data/open/c.yaml", "a: 2\nb: 1\n");
+      await rejects(owner.rename(`${view}.tmp`, view), { code: "ESTALE" });
+      strictEqual(await read("/data/open/c.yaml"), "a: 2\nb: 1\n");
+      await owner.writeFile(`${view}.tmp`, '{"a": 3, "b": 1}');
+      await owner.rename(`${view}.tmp`, view);
+      strictEqual(await read("/data/open/c.yaml"), "a: 3\nb: 1\n");
     },
   );
 

@@ -7,6 +7,7 @@ import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { until } from "../slowness.ts";
 import { DavClient } from "./client.ts";
 import { replay } from "./trace.ts";
+import { ConditionFailed, Files } from "../../faces/files/mod.ts";
 
 const WHOLE_FILE = { type: "write", start: 0, length: 0, procId: 1, clientId: "test" } as const;
 const utf8 = new TextEncoder();
@@ -29,6 +30,28 @@ Deno.test("WebDAV", async (t) => {
       async () => await replay(me, await Deno.readTextFile(new URL(`testdata/${name}.txt`, import.meta.url))),
     );
   }
+
+  await t.step("rclone's cleanup after a failed upload does not delete the old file", async () => {
+    const rclone = { "User-Agent": "rclone/v1.60.1" };
+    await me.expect(201, "PUT /data/kept", rclone, "good");
+    await me.expect(400, "PUT /data/kept", { ...rclone, "X-Expected-Entity-Length": "99" }, "cut");
+    await me.expect(403, "DELETE /data/kept", rclone);
+    assert.equal(await tree.readText("/data/kept"), "good");
+    await me.expect(204, "DELETE /data/kept", rclone);
+  });
+
+  await t.step("If-Match notices a 9P write that comes after its last check", async () => {
+    await using slow = await Tree.dial(rig.node.socket, processClaim());
+    const files = new Files(slow);
+    const { info } = await files.write("/data/overtaken", utf8.encode("first"));
+    const rename = slow.rename.bind(slow);
+    slow.rename = (from, to) => tree.writeFile(to, "theirs").then(() => rename(from, to));
+    await assert.rejects(
+      files.write(info.path, utf8.encode("ours"), { ifMatch: [info.etag!] }),
+      ConditionFailed,
+    );
+    assert.equal(await tree.readText(info.path), "theirs");
+  });
 
   await t.step("Windows finds the server without a token, and is asked for one", async () => {
     const found = await rig.fetch("/", { method: "OPTIONS", token: null });

@@ -109,6 +109,18 @@ export class OpenFiles {
     return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused?.() : undefined;
   }
 
+  /**
+   * Call when a client has removed or replaced a name. The user who tidies up a conflict file cannot know that a program has
+   * followed its file to that name, so the file comes back at the next write. A database is of no use without its other files.
+   */
+  unlinked({ inode, parent, name }: Place): void {
+    const open = this.#open.get(inode);
+    if (!open || inode.nlink > 0 || open.isLocked || lostName(name) === undefined) return;
+    if (splitCompanion(name).suffix !== "") return;
+    open.former = { dir: parent, name };
+    open.stranded = [open];
+  }
+
   /** Call before the file is written or truncated. */
   beforeWriting(place: Place, by: Principal): void {
     const open = this.#open.get(place.inode);

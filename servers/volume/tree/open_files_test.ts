@@ -328,3 +328,16 @@ Deno.test("open files: other files with the suffixes of SQLite are left alone", 
     overwrite(pair.b, "work", "b");
     assert.deepEqual(await meet(pair), ["work = b", "work-journal = a"]);
   }));
+
+Deno.test("open files: a conflict file that was removed while it was open comes back at its next write", () =>
+  withPair(({ server, root }) => {
+    for (const name of ["lost", "plain"]) put(server, root, name, "");
+  }, async (pair) => {
+    const opened = ["lost", "plain"].map((name) => new Descriptor(pair.a, name).write("A"));
+    overwrite(pair.b, "lost", ...Array(20).fill("BBB"));
+    await meet(pair);
+    remove(pair.a, ...opened.map(({ path }) => path));
+    assert.deepEqual(await meet(pair), ["lost = BBB"]);
+    for (const descriptor of opened) descriptor.write("2").close();
+    assert.deepEqual(await meet(pair), ["lost = BBB", "lost.conflict = A2"]);
+  }));
