@@ -12,8 +12,12 @@ import { note, print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { warnOfStaleVolumes } from "./stale_volumes.ts";
 
 const TTL_SECONDS = 30;
+/** The exit after a short command waits this long at most for the check of the volumes. */
+const CHECK_MS_MAX = 3000;
 
 interface Options extends Where {
   readonly ttl?: number;
@@ -90,18 +94,20 @@ async function lock(given: string | undefined, words: string[], options: Options
     }
     if (free) await freeLock(tree, waiter, force);
   }
-  if (job) return await run(job, waiter, (options.ttl ?? TTL_SECONDS) * 1000);
+  if (job) return await run(job, waiter, (options.ttl ?? TTL_SECONDS) * 1000, options);
   await using tree = await reach(options);
   const { lease } = await ask(tree, { kind: "show", name: `lock/${name}` });
   if (json) printJson(lease ? { ...lease, name } : null);
   else print(lockText(name, lease));
 }
 
-async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> {
+async function run(job: Job, waiter: LockWaiter, ttlMs: number, where: Where): Promise<never> {
   const { held, fence } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
   held.changed.subscribe(() =>
     job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" })
   );
+  // The check runs beside the command, so that the lock is held no longer for it.
+  const checked = Promise.race([warnOfStaleVolumes(where, waiter.lastHolder), pause(CHECK_MS_MAX)]);
   const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
     ttlMs,
     sentMs: held.sentMs,
@@ -111,6 +117,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> 
   }
   held.waiting.subscribe(() => job[Symbol.dispose]());
   await held.release(ttlMs);
+  await checked;
   job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }
 

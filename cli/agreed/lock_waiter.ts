@@ -26,6 +26,8 @@ export class LockWaiter {
   readonly #endMs: number;
   /** Why the lock is not held yet. */
   obstacle = "";
+  /** The last node that was seen to hold the lock. */
+  lastHolder: string | undefined;
   #hasWarned = false;
 
   constructor(readonly where: Where, readonly lock: string, readonly patienceMs: number) {
@@ -105,6 +107,7 @@ export class LockWaiter {
 
   #heldBy(lease: LeaseStatus | undefined): void {
     this.#hasWarned = false;
+    if (lease) this.lastHolder = lease.node;
     progress.tell(this.obstacle = lockText(this.lock, lease));
   }
 

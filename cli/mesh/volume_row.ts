@@ -49,7 +49,7 @@ function hereText(here: Here): string {
     ...isEqual && [here, ...copies].some(({ missing }) => missing?.files) ? [completeText(here)] : [],
     ...isEqual ? copies.filter(({ isOutdated }) => isOutdated).map(outdatedText) : [],
     ...copies.filter(({ hasUnknownFolders }) => hasUnknownFolders).map(({ node }) =>
-      `synced folders on ${node} are unknown (older version)`
+      `synced folders on ${node} are unknown (older version), and it can lose conflict files and damage databases: upgrade it`
     ),
     ...hasLocalFiles ? ["local folders are on this node only"] : [],
     ...conflicts > 0 ? [`${plural(conflicts, "conflict")}: lux9 conflicts ls`] : [],

@@ -8,6 +8,9 @@ type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
 type Judgement = Pick<Line, "level" | "text" | "isSent" | "isPending">;
 const command = "lux9 mesh status";
+const OLD_VERSION_RISKS =
+  "until it is upgraded, that node can lose conflict files, damage SQLite databases in synced folders, " +
+  "call an outdated folder synced, and read ** in a recipe as *";
 
 /** A line for each other member, and for each shared volume that is not whole and running here. `backedUp` names the volumes with a current vault. */
 export function meshLines(
@@ -108,6 +111,7 @@ function nodeLine(
     text: [
       way === "away" && "away",
       ...texts,
+      copies.some(({ copy }) => copy.isOutdated || copy.hasUnknownFolders) && OLD_VERSION_RISKS,
       way === "relayed" && "reached through a relay",
       way !== "away" && trouble,
     ].filter(Boolean).join("; "),

@@ -102,3 +102,11 @@ Deno.test("overviewOf: a name that has arrived without its contents is no succes
     ["data lacks 1 file (12 B) and the contents of 2 files (40.0 MB)", undefined, undefined],
   );
 });
+
+Deno.test("overviewOf: the line of an old node says what it can lose, whatever its state", () => {
+  const textOf = (status: object) => overviewOf({ failures: [], ...copy(status) }).lines[0].text;
+  assert.doesNotMatch(textOf({}), /conflict files/);
+  for (const state of ["equal", "differs"]) {
+    assert.match(textOf({ state, hasUnknownFolders: true }), /lose conflict files/);
+  }
+});
