@@ -57,7 +57,7 @@ async function run(words: readonly string[], options: Options): Promise<void> {
   if (options.status) {
     return print((await tree.readText(`/search/status${options.json ? ".json" : ""}`)).trimEnd());
   }
-  const { hits, more, trouble, absent } = await searchAll(tree, words.join(" "), options);
+  const { hits, more, trouble, absent, cut } = await searchAll(tree, words.join(" "), options);
   if (trouble) warn(trouble);
   if (absent && !options.json) {
     note(
@@ -65,6 +65,9 @@ async function run(words: readonly string[], options: Options): Promise<void> {
         plural(absent, "file")
       }, which are not on this node: lux9 volume pin PATH fetches them`,
     );
+  }
+  if (cut && !options.json) {
+    note(`Searched only the first 4 MiB of ${plural(cut, "long file")}: use grep for the rest`);
   }
   if (more && !options.json) note("There are more: add words, or raise --limit");
   if (hits.length === 0 && !options.json) note("Nothing was found");

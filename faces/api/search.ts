@@ -16,6 +16,7 @@ const Hits = z.object({
   absent: z.int().optional().describe(
     "At least so many files were searched only by name: their contents are elsewhere",
   ),
+  cut: z.int().optional().describe("At least so many files were searched only in their first 4 MiB of text"),
   trouble: z.string().optional().describe("Why hits may be missing"),
 }).openapi("Hits");
 

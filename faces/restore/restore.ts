@@ -17,6 +17,8 @@ interface Restored {
   /** Absent where a removed file came back. */
   readonly undo?: Restore;
   readonly skipped: { path: string; reason: string }[];
+  /** Restored files that had hard links, and are separate files now. Absent if there are none. */
+  readonly separated?: string[];
 }
 
 /** Restores file by file. It replaces and removes only what the history has, so nothing is lost. ESTALE for a file that is not at `base`. */
@@ -29,15 +31,15 @@ export async function restore(files: Files, { path, source, base: given }: Resto
   if (present?.type !== "directory") await checkNoJournal(files, path);
   if (!present && given === undefined) {
     await files.copy(source, path);
-    return { skipped: [] };
+    return { skipped: [], separated: await hasLinks(files, await files.stat(source)) ? [path] : undefined };
   }
   const before = await latest();
   const base = given ?? before;
   if (base === undefined) throw new NineError("ENODATA", `No version of ${path} is kept yet`);
-  let skipped: Restored["skipped"] = [];
-  if (present?.type === "directory") skipped = await restoreFolder(files, path, source, base);
-  else await replace(files, path, await files.stat(source), await files.stat(base));
-  return { skipped, undo: { path, source: before ?? base, base: await latest() } };
+  const outcome = present?.type === "directory"
+    ? await restoreFolder(files, path, source, base)
+    : await restoreFile(files, path, await files.stat(source), await files.stat(base));
+  return { ...outcome, undo: { path, source: before ?? base, base: await latest() } };
 }
 
 /** SQLite would apply the present journal or WAL to the restored database. */
@@ -56,14 +58,29 @@ export async function checkNoJournal(files: Files, path: string): Promise<void> 
   }
 }
 
+async function restoreFile(files: Files, path: string, source: FileInfo, base: FileInfo): Promise<Restored> {
+  const wasLinked = await hasLinks(files, source, base);
+  await replace(files, path, source, base);
+  return { skipped: [], separated: wasLinked ? [path] : undefined };
+}
+
+/** Whether any of these versions is a file with several names. */
+async function hasLinks({ tree }: Files, ...versions: (FileInfo | undefined)[]): Promise<boolean> {
+  for (const version of versions) {
+    if (version?.type === "file" && (await tree.stat(version.path)).nlink > 1) return true;
+  }
+  return false;
+}
+
 async function restoreFolder(
   files: Files,
   folder: string,
   source: string,
   base: string,
-): Promise<Restored["skipped"]> {
+): Promise<Restored> {
   const differences = await compare(files, source, base);
   const skipped: Restored["skipped"] = [];
+  const separated: string[] = [];
   const attempt = (path: string, work: Promise<void>) =>
     work.catch((thrown) => skipped.push({ path, reason: reasonOf(thrown) }));
   const stays = (from?: FileInfo, to?: FileInfo) => from?.type === to?.type && from?.type !== "symlink";
@@ -72,11 +89,16 @@ async function restoreFolder(
   }
   for (const { path: below, from, to } of differences) {
     const path = folder + below;
-    if (from) {
-      await attempt(path, stays(from, to) ? replace(files, path, from, to!) : create(files, path, from));
-    }
+    if (!from) continue;
+    const work = stays(from, to) ? replace(files, path, from, to!) : create(files, path, from);
+    await attempt(
+      path,
+      work.then(async () => {
+        if (await hasLinks(files, from, to)) separated.push(path);
+      }),
+    );
   }
-  return skipped;
+  return { skipped, separated: separated.length > 0 ? separated : undefined };
 }
 
 async function remove(files: Files, path: string, base: FileInfo): Promise<void> {

@@ -17,6 +17,12 @@ export interface Health {
   /** The live tokens that have scopes. */
   readonly tokens: readonly TokenHealth[];
   readonly hasUnappliedEdits: boolean;
+  /** The computed files that were read without their notes, newest first. */
+  readonly unseenNotes?: readonly {
+    readonly path: string;
+    readonly notes: readonly string[];
+    readonly readMs: number;
+  }[];
   /** When `lux9.yaml`, a quota, a policy or a token last changed; 0 if there are none. */
   readonly rulesChangedMs: number;
 }

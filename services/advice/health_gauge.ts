@@ -51,6 +51,7 @@ export interface Gauged {
   isServer(child: object): boolean;
   httpListeners(): readonly string[];
   hasUnappliedEdits(): boolean;
+  unseenNotes(): Health["unseenNotes"];
 }
 
 /** How long a measurement waits for a volume's index to catch up with its log. */
@@ -127,6 +128,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
       ...mesh && { translators: await node.translatorDifferences(isQuick) },
       tokens: tokensOf(node),
       hasUnappliedEdits: node.hasUnappliedEdits(),
+      unseenNotes: node.unseenNotes(),
       rulesChangedMs: rulesChangedMs(home),
     };
   };

@@ -15,6 +15,7 @@ import { repeatedRefusal } from "./checks/repeated_refusal.ts";
 import { translatorVersions } from "./checks/translator_versions.ts";
 import { unappliedEdits } from "./checks/unapplied_edits.ts";
 import type { Health } from "./health.ts";
+import { unseenNotes } from "./checks/unseen_notes.ts";
 
 /** Findings of one severity are shown in this order. */
 export const CHECKS: readonly Check[] = [
@@ -28,6 +29,7 @@ export const CHECKS: readonly Check[] = [
   repeatedRefusal,
   translatorVersions,
   unappliedEdits,
+  unseenNotes,
 ];
 
 /** Runs all checks. `muted` has ids of findings and names of checks. Without `measured`, it reads `/health.json`. */

@@ -11,6 +11,7 @@ import { publishers } from "../publishers/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { translators } from "../translators/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -20,7 +21,7 @@ const ROOMY_BYTES = 1e9;
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
-  needs: { volumes, mesh, agreed, servers, vaults, folders, publishers },
+  needs: { volumes, mesh, agreed, servers, vaults, folders, publishers, translators },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
@@ -28,7 +29,10 @@ export const advice = declareService({
     "health.json": { kind: "control" },
   },
   home: ["advice.muted"],
-  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers }) {
+  start(
+    node,
+    { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers, translators },
+  ) {
     let samples: readonly DiskSample[] = [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
@@ -46,6 +50,7 @@ export const advice = declareService({
     /** The observer takes some megabytes, so a mere count does not load it into a node where nothing has happened. */
     const isIdle = () =>
       volumes.opened().length === 0 && !hasUnappliedEdits() && roomAt(node.home).free >= ROOMY_BYTES &&
+      translators.computed.unseenNotes().length === 0 &&
       !httpListeners().some((listener) => listener.includes(",cert=")) &&
       [...children.values()].every(({ crashTimesMs }) => crashTimesMs.length === 0);
 
@@ -69,6 +74,7 @@ export const advice = declareService({
           hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
           ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
           translatorDifferences: publishers.differences,
+          unseenNotes: translators.computed.unseenNotes,
           mesh: () => mesh.running,
           voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
           ...{ httpListeners, hasUnappliedEdits },

@@ -231,9 +231,9 @@ function findingLines({ volumes = [], health, advice }: Facts, backups: readonly
     ...health?.volumes.filter(({ conflicts }) => conflicts > 0).map(({ name, conflicts }): Line => (
       { kind: "conflicts", name, level, text: counted(conflicts, "conflict"), command: "lux9 conflicts ls" }
     )) ?? [],
-    // The findings that are left out have lines of their own.
+    // The findings that are left out have lines of their own, or say nothing about the safety of stored files.
     ...advice?.findings.filter(({ check, id }) =>
-      check !== "not-synced" && check !== "old-conflicts" &&
+      check !== "not-synced" && check !== "old-conflicts" && check !== "unseen-notes" &&
       !backups.some(({ name }) => id === `only-copy:${name}`)
     ).map((finding): Line => (
       { kind: "advice", name: finding.check, level, text: finding.summary, command: remedyText(finding) }

@@ -14,7 +14,7 @@ import {
 import { isEvicted, isOutput, isPartName } from "../../faces/files/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { joinPath } from "../../os/mod.ts";
-import { documentReader, plainText } from "./file_text.ts";
+import { documentReader, type FileText, plainText, TEXT_BYTES_MAX } from "./file_text.ts";
 import { isStored, namesToStored, type Place, stampOf } from "./places.ts";
 import { type Row, type SearchIndex, State } from "./search_index.ts";
 import { coarseRacyMs } from "../../lib/time/racy_times.ts";
@@ -92,7 +92,7 @@ export class Crawler {
     this.index.remove(row);
     if (attr instanceof Failure || stampOf(attr) !== stamp) return void this.uncertain.add(path);
     if (text instanceof Failure) this.index.add(path, stamp, State.REFUSED);
-    else this.index.add(path, stamp, text === undefined ? State.ABSENT : State.DONE, text);
+    else this.index.add(path, stamp, stateOf(text), text?.text);
     await this.onWritten();
   }
 
@@ -119,12 +119,15 @@ export class Crawler {
       }
       if (file.isDirectory) return "folder";
       const stamp = stampOf(attr);
+      if (row?.state === State.DONE && attr.size > TEXT_BYTES_MAX && !documentReader(path)) {
+        this.index.markCut(row);
+      }
       if (row?.stamp === stamp && row.state !== State.UNREAD && row.state !== State.ABSENT) return;
       // A search must not make a copy with contents on demand fetch them all.
       if (mayBeAbsent && (attr.mode & S.IFMT) === S.IFREG && await this.#isAbsent(file)) {
         if (row?.stamp === stamp && row.state === State.ABSENT) return;
         const text = this.index.textLike(stamp);
-        return await this.#replace(path, stamp, text === undefined ? State.ABSENT : State.DONE, text);
+        return await this.#replace(path, stamp, stateOf(text), text?.text);
       }
       if (row && row.state !== State.ENTERED && !documentReader(path) && this.#isTooSoon(path, attr.size)) {
         this.index.markUnread(row);
@@ -154,7 +157,7 @@ export class Crawler {
     const late = new AbortController();
     using _timer = setTimeout(() => late.abort(), READ_MS_MAX);
     const text = await this.#ask(plainText(file, size, late.signal));
-    if (!(text instanceof Failure)) return [State.DONE, text];
+    if (!(text instanceof Failure)) return [stateOf(text), text.text];
     if (text.errno !== Errno.EACCES) this.uncertain.add(path);
     return [State.UNREAD];
   }
@@ -298,6 +301,11 @@ export class Crawler {
       return new Failure(errnoOf(thrown));
     });
   }
+}
+
+function stateOf(text: FileText | undefined): number {
+  if (text === undefined) return State.ABSENT;
+  return text.isCut ? State.CUT : State.DONE;
 }
 
 class Failure {

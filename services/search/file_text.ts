@@ -2,16 +2,25 @@
 import { O, pieces, type RemoteFile, type Tree } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { characterStart, formOf, textOf } from "../../lib/text/saved_text.ts";
+import { NOTES_XATTR } from "../../servers/computed/xattrs.ts";
 
 /** Of a longer text, only the beginning is indexed. */
-const TEXT_BYTES_MAX = 4 * 1024 * 1024;
+export const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 /** This much tells whether a file is text. */
 const HEAD_BYTES = 64 * 1024;
 
-type Reader = (tree: Tree, path: string, signal: AbortSignal) => Promise<string>;
+export interface FileText {
+  readonly text: string;
+  /** The file has more text than this. */
+  readonly isCut: boolean;
+}
 
-const fromXml = (member: string): Reader => async (tree, path, signal) =>
-  xmlText(await output(tree, `/x/zip${path}/${member}`, signal));
+type Reader = (tree: Tree, path: string, signal: AbortSignal) => Promise<FileText>;
+
+const fromXml = (member: string): Reader => async (tree, path, signal) => {
+  const { text, isCut } = await output(tree, `/x/zip${path}/${member}`, signal);
+  return { text: xmlText(text), isCut };
+};
 
 /** Documents that are read through translators, by the end of their name. */
 const DOCUMENTS = new Map<string, Reader>([
@@ -30,26 +39,30 @@ export function documentReader(path: string): Reader | undefined {
 }
 
 /** Opens the file and reads its text, which is empty for other data. It does not wait for a borrow. */
-export async function plainText(file: RemoteFile, size: number, signal: AbortSignal): Promise<string> {
+export async function plainText(file: RemoteFile, size: number, signal: AbortSignal): Promise<FileText> {
   await file.open(O.RDONLY | O.NONBLOCK, signal);
   const head = await file.readBytes(0, Math.min(size, HEAD_BYTES), signal);
   const text = textIn(head, head.length < size);
-  return text === "" || head.length >= size ? text : await readText(file, size, signal);
+  return text === "" || head.length >= size ? { text, isCut: false } : await readText(file, size, signal);
 }
 
-async function output(tree: Tree, path: string, signal: AbortSignal): Promise<string> {
+async function output(tree: Tree, path: string, signal: AbortSignal): Promise<FileText> {
   await using file = await tree.open(path, O.RDONLY, signal);
-  return await readText(file, 0, signal);
+  const read = await readText(file, 0, signal);
+  // Otherwise `lux9 advise` would report the notes as missed by a user's program. The text does not depend on the answer.
+  await file.getxattr(NOTES_XATTR).catch(() => {});
+  return read;
 }
 
-async function readText(file: RemoteFile, size: number, signal: AbortSignal): Promise<string> {
+async function readText(file: RemoteFile, size: number, signal: AbortSignal): Promise<FileText> {
   const parts: Uint8Array[] = [];
   let length = 0;
   for await (const piece of pieces(file, { size: Math.min(size, TEXT_BYTES_MAX), signal })) {
     parts.push(piece.slice());
     if ((length += piece.length) > TEXT_BYTES_MAX) break;
   }
-  return textIn(concatenate(parts).subarray(0, TEXT_BYTES_MAX), length > TEXT_BYTES_MAX);
+  const isCut = Math.max(size, length) > TEXT_BYTES_MAX;
+  return { text: textIn(concatenate(parts).subarray(0, TEXT_BYTES_MAX), isCut), isCut };
 }
 
 function textIn(bytes: Uint8Array, isCut: boolean): string {
@@ -60,13 +73,16 @@ function textIn(bytes: Uint8Array, isCut: boolean): string {
   return textOf(bytes.subarray(0, end))?.text ?? "";
 }
 
-async function workbookText(tree: Tree, path: string, signal: AbortSignal): Promise<string> {
+async function workbookText(tree: Tree, path: string, signal: AbortSignal): Promise<FileText> {
   let text = "";
+  let isCut = false;
   for (const { name } of await Array.fromAsync(tree.list(`/x/xlsx${path}`, signal))) {
-    if (text.length >= TEXT_BYTES_MAX) break;
-    text += `${name.replace(/\.csv$/, "")}\n${await output(tree, `/x/xlsx${path}/${name}`, signal)}\n`;
+    if (text.length > TEXT_BYTES_MAX) break;
+    const sheet = await output(tree, `/x/xlsx${path}/${name}`, signal);
+    isCut ||= sheet.isCut;
+    text += `${name.replace(/\.csv$/, "")}\n${sheet.text}\n`;
   }
-  return text.slice(0, TEXT_BYTES_MAX);
+  return { text: text.slice(0, TEXT_BYTES_MAX), isCut: isCut || text.length > TEXT_BYTES_MAX };
 }
 
 const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };

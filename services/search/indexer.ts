@@ -4,7 +4,7 @@ import { joinPath } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Crawler } from "./crawler.ts";
 import type { Changes, Progress } from "./messages.ts";
-import type { SearchIndex } from "./search_index.ts";
+import { type SearchIndex, State } from "./search_index.ts";
 
 const COMMIT_MS = 1000;
 /** How long a search waits for the index to catch up. */
@@ -69,7 +69,7 @@ export class Indexer {
       this.#uncertainMs = performance.now();
     }
     if (!this.#round && performance.now() > this.#absentDueMs) {
-      const { count, rows } = this.index.absent(["/"]);
+      const { count, rows } = this.index.inState(State.ABSENT, ["/"]);
       for (const { path } of rows) this.#mark(path, false);
       this.#absentDueMs = performance.now() + count * ABSENT_MS;
     }

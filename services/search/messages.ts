@@ -29,6 +29,7 @@ export interface Calls {
   settle(): Promise<Progress>;
   candidates(terms: readonly Term[], folders: readonly string[], cursor?: Cursor): Candidates;
   absent(folders: readonly string[], limit: number): { count: number; rows: Row[] };
+  cut(folders: readonly string[], limit: number): { count: number; rows: Row[] };
   excerpts(terms: readonly Term[], ids: readonly number[]): Excerpt[];
   status(): Progress & { names: number; waiting: number; unread: number };
 }

@@ -142,11 +142,15 @@ export class Search {
         return { path, name, type, size, modified, ...excerpts[i] };
       });
       const late = isLate ? "The search took too long: give more words, or a smaller folder" : undefined;
-      const absent = await this.#absent(path, call);
+      const [absent, cut] = await Promise.all([
+        this.#count("absent", path, call),
+        this.#count("cut", path, call),
+      ]);
       return {
         hits,
         more: found.length > limit,
         ...absent > 0 && { absent },
+        ...cut > 0 && { cut },
         complete: complete && !isLate,
         trouble: trouble ?? late,
       };
@@ -154,8 +158,8 @@ export class Search {
   }
 
   /** Other users learn only of files that they may read. */
-  async #absent(top: string, call: Call): Promise<number> {
-    const { count, rows } = await this.#worker.call("absent", foldersFor(top, call), ABSENT_CHECKED_MAX);
+  async #count(which: "absent" | "cut", top: string, call: Call): Promise<number> {
+    const { count, rows } = await this.#worker.call(which, foldersFor(top, call), ABSENT_CHECKED_MAX);
     if (count === 0 || isUnscopedOwner(call.user)) return count;
     const check = this.options.namespace.readCheck(top, call);
     let readable = 0;

@@ -2,6 +2,7 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { folded, nameWords, spaced, type Term } from "./terms.ts";
 import { asTyped, bothReadings } from "./typesetting.ts";
+import type { FileText } from "./file_text.ts";
 
 /** How far a name is indexed. */
 export const State = {
@@ -17,6 +18,8 @@ export const State = {
   REFUSED: 4,
   /** A file whose contents are not on this node. */
   ABSENT: 5,
+  /** A file of whose text only the beginning is indexed. */
+  CUT: 6,
 } as const;
 
 export interface Row {
@@ -101,9 +104,9 @@ export class SearchIndex {
     return this.#rows(`SELECT ${COLUMNS} FROM files WHERE ${UNFINISHED} AND state = ${State.UNREAD}`);
   }
 
-  /** The files below these folders whose contents were not here. */
-  absent(folders: readonly string[], limit = -1): { count: number; rows: Row[] } {
-    const from = `FROM files INDEXED BY unfinished WHERE ${UNFINISHED} AND state = ${State.ABSENT}
+  /** The files below these folders that are in the state `ABSENT` or `CUT`. */
+  inState(state: number, folders: readonly string[], limit = -1): { count: number; rows: Row[] } {
+    const from = `FROM files INDEXED BY unfinished WHERE ${UNFINISHED} AND state = ${state}
       AND (${folders.map(() => BELOW).join(" OR ") || "FALSE"})`;
     const values = folders.flatMap(below);
     return {
@@ -113,14 +116,16 @@ export class SearchIndex {
   }
 
   /** The text of the same version of a file, which was indexed under another name or time. */
-  textLike(stamp: string): string | undefined {
+  textLike(stamp: string): FileText | undefined {
     this.#begin();
     // Only a node that lacks contents pays for this index.
     this.#sql("CREATE INDEX IF NOT EXISTS stamps ON files (stamp)").run();
     const version = stamp.slice(0, stamp.lastIndexOf(" "));
-    const row = this.#sql(`SELECT id FROM files WHERE stamp > ? AND stamp < ? AND state = ${State.DONE}`)
+    const row = this.#sql(
+      `SELECT id, state FROM files WHERE stamp > ? AND stamp < ? AND state IN (${State.DONE}, ${State.CUT})`,
+    )
       .get(`${version} `, `${version}!`);
-    return row && this.text(Number(row.id));
+    return row && { text: this.text(Number(row.id)), isCut: row.state === State.CUT };
   }
 
   nextWaiting(): Row | undefined {
@@ -143,6 +148,12 @@ export class SearchIndex {
       spaced(bothReadings(normal)),
     );
     if (text) this.#sql("INSERT INTO texts VALUES (?, ?)").run(id, deflateRawSync(normal, { level: 1 }));
+  }
+
+  /** Version 0.2.0 did not mark long texts. A row without a text is that of other data, and stays as it is. */
+  markCut({ id }: Row): void {
+    this.#begin();
+    this.#sql(`UPDATE files SET state = ${State.CUT} WHERE id = (SELECT id FROM texts WHERE id = ?)`).run(id);
   }
 
   /** Keeps the row's text, which is out of date. */
@@ -214,7 +225,11 @@ export class SearchIndex {
   counts(): { names: number; waiting: number; unread: number } {
     const count = (where: string) => Number(this.#sql(`SELECT count(*) AS n FROM files ${where}`).get()!.n);
     const waiting = count(`WHERE ${UNFINISHED} AND state = ${State.WAITING}`);
-    return { names: count(""), waiting, unread: count(`WHERE ${UNFINISHED}`) - waiting };
+    return {
+      names: count(""),
+      waiting,
+      unread: count(`WHERE ${UNFINISHED} AND state <> ${State.CUT}`) - waiting,
+    };
   }
 
   #begin(): void {

@@ -71,6 +71,14 @@ Deno.test("search", async (t) => {
     await assert.rejects(found("rent", client, "/log"), /only those are indexed/);
   });
 
+  await t.step("a search counts the texts of which it has only the beginning", async () => {
+    await put("/m/big/log", `start${" ".repeat(4 << 20)}end`);
+    await put("/m/big/data", new Uint8Array(5 << 20));
+    const cutIn = async (path: string) => (await settled(() => search(client, { words: "end", path }))).cut;
+    assert.deepEqual([await cutIn("/m"), await cutIn("/data")], [1, undefined]);
+    for (const path of ["/m/big/log", "/m/big/data", "/m/big"]) await client.remove(path);
+  });
+
   await t.step("the next search sees writes, renames, removals, binds and .noindex", async () => {
     await put("/data/notes/lease.txt", "The deposit");
     assert.deepEqual([await found("deposit"), await found("rent due")], [["/data/notes/lease.txt"], []]);

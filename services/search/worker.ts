@@ -5,7 +5,7 @@ import { delegatedUname } from "../../node/users/mod.ts";
 import { NO_INDEX } from "./crawler.ts";
 import { Indexer } from "./indexer.ts";
 import type { Calls, Report, Request, Start } from "./messages.ts";
-import { ForeignIndex, SearchIndex } from "./search_index.ts";
+import { ForeignIndex, SearchIndex, State } from "./search_index.ts";
 import { excerptOf } from "./terms.ts";
 
 const port = self as unknown as {
@@ -32,7 +32,8 @@ async function serve({ socket, folder, isFirst }: Start): Promise<void> {
     take: (changes) => indexer.take(changes),
     settle: () => indexer.settle(),
     candidates: (...args) => index.candidates(...args),
-    absent: (...args) => index.absent(...args),
+    absent: (...args) => index.inState(State.ABSENT, ...args),
+    cut: (...args) => index.inState(State.CUT, ...args),
     excerpts: (terms, ids) => ids.map((id) => excerptOf(index.text(id), terms)),
     status: () => ({ ...indexer.progress, ...index.counts() }),
   };

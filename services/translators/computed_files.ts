@@ -9,7 +9,7 @@ import {
   withOutputs,
 } from "../../servers/computed/mod.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
-import type { Output, Peers } from "../../translators/compute/mod.ts";
+import type { Output, Peers, UnseenNote } from "../../translators/compute/mod.ts";
 import type { CallerTerms } from "../../translators/engine/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
@@ -73,6 +73,7 @@ export interface ComputedFiles {
   namesOf(node: object): readonly string[];
   /** The outputs that a change at a path makes stale, among those that were accessed. */
   staleBy(path: string): readonly string[];
+  unseenNotes(): readonly UnseenNote[];
   /** The module that the node uses under a name. */
   module(name: string): Promise<Module>;
   /** Sets where to look for modules that recipes name and the node lacks. */
@@ -221,6 +222,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     },
     namesOf: memberNames,
     staleBy: (path) => loaded?.outputs.dependents.staleBy(path) ?? [],
+    unseenNotes: () => loaded?.outputs.unseenNotes.list() ?? [],
     module: async (name) => await (await computing()).module(name),
     askForModules: (find) => void (findOffers = find),
     computeIn: (entered) => void (mesh = entered),

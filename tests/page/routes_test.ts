@@ -110,6 +110,22 @@ Deno.test("API: history and restore", async (t) => {
     assert.equal(await text("files/data/secret"), "hidden");
   });
 
+  await t.step(
+    "a renamed folder goes back to before the rename, and split hard links are named",
+    async () => {
+      await put("/data/before/one", "linked");
+      await tree.link("/data/before/one", "/data/before/two");
+      const source = await latest("/data/before");
+      await tree.remove("/data/before/two");
+      await tree.rename("/data/before", "/data/after");
+      assert.ok((await text("history?path=/data/after")).includes(source));
+      const token = await rig.newToken({ scopes: ["/data/after:write"] });
+      assert.doesNotMatch(await text("history?path=/data/after", { token }), /before/);
+      const { separated } = await json("restore", { json: { path: "/data/after", source } });
+      assert.deepEqual([separated, await text("files/data/after/two")], [["/data/after/two"], "linked"]);
+    },
+  );
+
   await t.step("snapshots and status", async () => {
     const all = "volumes/data/snapshots";
     await text(`${all}/it's one`, { method: "PUT" }, 201);

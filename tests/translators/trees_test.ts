@@ -100,6 +100,22 @@ Deno.test({ name: "tree translators", ignore: reason !== undefined }, async ({ s
     await rejects(read("/x/zip/host/large.zip/index.txt"), { code: "EIO" });
   });
 
+  await step(
+    "a glob notes the archives that lack its member, and advice has the notes that no reader saw",
+    async () => {
+      await owner.writeFile("/data/q1.zip", zip({ sales: "1\n" }));
+      await owner.writeFile("/data/q2.zip", zip({ other: "2\n" }));
+      await owner.writeFile("/data/sum.fn", "from: /x/zip/data/q*.zip/sales\npipe: sort\n");
+      const note = "/x/zip/data/q2.zip has no sales, and was left out";
+      strictEqual(await read("/data/sum"), "1\n");
+      ok((await read("/advice")).includes(note));
+      ok(!(await read("/overview.json")).includes("unseen-notes"), "status --check must not fail for it");
+      strictEqual(await xattr(owner, "/data/sum", NOTES_XATTR), note);
+      await read("/data/sum");
+      ok(!(await read("/advice")).includes(note));
+    },
+  );
+
   await step("the last bytes of a long member wait for its CRC", async () => {
     const size = 4 << 20;
     const archive = Buffer.from(zip({ long: new Uint8Array(size) }));

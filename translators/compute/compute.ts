@@ -126,7 +126,13 @@ export class Compute {
     const job = remote && !isFound ? Job.of(steps, inputs.list) : undefined;
     return then(isFound ? cache.get(found.key) : job && cache.get(job.id), (cached) => {
       if (!cached && !start) return undefined;
-      const evaluation = new Evaluation(path, user.name, inputs.list, steps.map(({ report }) => report));
+      const evaluation = new Evaluation(
+        path,
+        user.name,
+        inputs.list,
+        steps.map(({ report }) => report),
+        inputs.notes,
+      );
       if (cached) {
         this.#succeed(evaluation, cached);
         return evaluation;

@@ -53,10 +53,11 @@ export class Evaluation {
     readonly user: string,
     inputs: readonly Input[],
     readonly stages: readonly StageReport[],
+    leftOut: readonly string[] = [],
   ) {
     this.inputs = inputs.map(reportOf);
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
-    this.#inputNotes = fitNotes([...new Set(inputs.flatMap(({ notes }) => notes ?? []))]);
+    this.#inputNotes = fitNotes([...leftOut, ...new Set(inputs.flatMap(({ notes }) => notes ?? []))]);
   }
 
   /** Lines `MODULE: NOTE` from the standard error of the modules that have ended, those of computed inputs first. */

@@ -12,3 +12,4 @@ export { RemoteRuns } from "./remote/remote_runs.ts";
 export { ServedJobs } from "./served/served_jobs.ts";
 export { RefusedTexts } from "./views/refused_texts.ts";
 export { Views } from "./views/views.ts";
+export type { UnseenNote } from "./unseen_notes.ts";

@@ -197,7 +197,10 @@ export abstract class Output {
     const opened: Opened = {
       look: () => lookOf(evaluation),
       read: (offset, into, { signal }) => evaluation.read(offset, into, signal),
-      close: () => evaluation.release(),
+      close: () => {
+        if (evaluation.isEnded) this.outputs.unseenNotes.record(evaluation, false);
+        evaluation.release();
+      },
     };
     if (evaluation.isEnded) return opened;
     // This evaluation holds its run by now, even one that a listing started, so that run is not cancelled.
@@ -208,6 +211,7 @@ export abstract class Output {
   /** Its translators' notes, if the result is in the cache. Nothing runs for this. */
   async notes(call: Call): Promise<readonly string[]> {
     const evaluation = await this.evaluate(call, false);
+    if (evaluation) this.outputs.unseenNotes.record(evaluation, true);
     evaluation?.release();
     return evaluation?.notes ?? [];
   }
@@ -225,6 +229,7 @@ export abstract class Output {
       ({ about: { size, hash, node } }) => ({ size, hash, node }),
       (thrown) => failureOf(thrown, call),
     ).finally(() => evaluation.release());
+    if (!isSpread) this.outputs.unseenNotes.record(evaluation, true);
     const { path, inputs, stages, declined } = evaluation;
     return { path, inputs, stages, ...outcome, ...declined.length > 0 && { declined } };
   }

@@ -25,6 +25,7 @@ import type { Peers } from "./peers.ts";
 import { RecipeFile } from "./recipe_file.ts";
 import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
+import { UnseenNotes } from "./unseen_notes.ts";
 
 /** Parsed recipes are remembered up to this much text, where each counts a kilobyte more. */
 const PARSED_BYTES_MAX = 32 * 1024 * 1024;
@@ -62,6 +63,7 @@ export interface OutputsOptions {
 export class Outputs {
   readonly known: HashCache;
   readonly dependents = new Dependents();
+  readonly unseenNotes = new UnseenNotes();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
   readonly patience = new Patience(500, 100, 0.1);

@@ -25,6 +25,8 @@ export interface Search {
   breathe(): Promise<void>;
   /** Called with the answer's other dependencies: listed folders (ending in `/`), links and missing names. */
   onLook(path: string): void;
+  /** Called for an archive or workbook that a glob has matched, and that lacks the member which is named next. */
+  onLeftOut?(path: string, member: string): void;
 }
 
 /** How long the path of each may be, as PATH_MAX: thousands of them are kept at once. */
@@ -60,6 +62,7 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
     const next: object[] = [];
     for (const node of nodes) {
       await breathe();
+      const before = next.length;
       if (name === ANY_DEPTH) await addFolders(search, node, next);
       else if (isGlob(name)) {
         const wantsDirectories = i < names.length - 1;
@@ -71,6 +74,10 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
       } else {
         const found = await step(search, node, literal(name), nodes.length > 1);
         if (found) next.push(found);
+      }
+      // Most folders that `**` finds are expected to have no match.
+      if (next.length === before && names[i - 1] !== ANY_DEPTH && search.isComputed(node)) {
+        search.onLeftOut?.(pathOf(search.server, node), name);
       }
       if (next.length > FILES_MAX) {
         throw new NineError("E2BIG", `${text} matches more than ${FILES_MAX} files`);

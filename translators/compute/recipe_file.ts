@@ -68,7 +68,10 @@ export class RecipeFile {
   }
 
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
-  searchFor({ path, stages }: ReadRecipe, { call, asking }: Request): { search: Search; depends: string[] } {
+  searchFor(
+    { path, stages }: ReadRecipe,
+    { call, asking, inputs }: Request,
+  ): { search: Search; depends: string[] } {
     const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
     const depends = ownDependencies(path, stages);
     const search: Search = {
@@ -80,6 +83,7 @@ export class RecipeFile {
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
+      onLeftOut: (path, member) => void inputs.notes.push(`${path} has no ${member}, and was left out`),
     };
     return { search, depends };
   }

@@ -37,6 +37,9 @@ const Restore = z.strictObject({
 const Restored = z.object({
   undo: Restore.optional(),
   skipped: z.array(z.object({ path: z.string(), reason: z.string() }).openapi("Skipped")),
+  separated: z.array(z.string()).optional().describe(
+    "Restored files that had hard links, and are separate files now",
+  ),
 }).openapi("Restored");
 
 const HISTORY = createRoute({

@@ -34,6 +34,8 @@ export interface Hits {
   readonly trouble?: string;
   /** At least so many files were searched only by name, as their contents are not on the node. */
   readonly absent?: number;
+  /** At least so many files were searched only in their first 4 MiB of text. */
+  readonly cut?: number;
 }
 
 export const HITS_MAX = 1000;

@@ -52,6 +52,8 @@ const PIECE_BYTES = 256 * 1024;
  */
 export class Inputs {
   readonly list: Input[] = [];
+  /** About the files that a glob has left out. */
+  readonly notes: string[] = [];
   readonly #aborter = new AbortController();
   readonly #giveUp = () => this.#aborter.abort(UNWANTED);
   #holders = 1;

@@ -11,6 +11,7 @@ import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Block } from "./last_block.ts";
 import { openedInput, rangeInput } from "./range_input.ts";
 import type { Listed, OpenTree, Tree } from "./tree.ts";
+import { withZipCrc } from "./zip_crc.ts";
 
 /** A file, link or directory of a tree. It is known by its names, and so outlives changes of the tree's input. */
 export class MemberOutput extends Output {
@@ -207,7 +208,10 @@ export class MemberOutput extends Output {
   async #range(open: OpenTree, asking: Asking, call: Call, start: boolean): Promise<Input | undefined> {
     const member = this.#memberOf(open);
     const about = { path: this.path, version: open.version, mtimeSec: open.mtimeSec };
-    if (member.block === undefined) return await rangeInput(open.inputs, member, about);
+    if (member.block === undefined) {
+      const input = await rangeInput(open.inputs, member, about);
+      return open.stage.name === "zip" ? withZipCrc(input, member.key) : input;
+    }
     const evaluation = await this.evaluateFor(asking, call, start);
     if (!evaluation) return undefined;
     const block = new Inputs();

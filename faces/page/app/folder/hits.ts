@@ -21,8 +21,8 @@ export async function searchContents(
   linkTo: (path: string) => string,
   signal: AbortSignal,
 ): Promise<{ content: Child; count: string; isComplete: boolean }> {
-  const { hits, more, complete, trouble, absent } = await get<
-    { hits: Hit[]; more: boolean; complete: boolean; trouble?: string; absent?: number }
+  const { hits, more, complete, trouble, absent, cut } = await get<
+    { hits: Hit[]; more: boolean; complete: boolean; trouble?: string; absent?: number; cut?: number }
   >(
     "search/contents",
     { path: folder, words, limit: String(HITS_MAX) },
@@ -52,6 +52,7 @@ export async function searchContents(
         : complete && empty("files", "No file has these words", "End a word with * to match its beginning."),
       absent !== undefined &&
       note(`Skipped the contents of ${plural(absent, "file")}, which are not on this node.`),
+      cut !== undefined && note(`Searched only the first 4 MiB of ${plural(cut, "long file")}.`),
       note(
         trouble ?? (!complete ? "The node is still reading files." : more && "There are more. Add a word."),
       ),

@@ -3,8 +3,9 @@ import { withMarkers } from "../base/diff.ts";
 import { div, h, span } from "../base/dom.ts";
 import { mayLeave } from "../base/view.ts";
 import { readVersion, textComparison, type Version } from "./comparison.ts";
-import { button, toast } from "./controls.ts";
+import { button, lastingToast, toast } from "./controls.ts";
 import { dialog } from "./dialog.ts";
+import { evictionWarning } from "../base/eviction.ts";
 
 interface EditorOptions {
   /** The text to start with, if not the file's. */
@@ -52,7 +53,9 @@ export function editor(
     ({ etag } = await write(path, encode(value), replaced));
     saved = value;
     mark();
-    toast(isOffline() ? "Saved on this device, until the node is back" : "Saved");
+    const warning = isOffline() && await evictionWarning();
+    if (warning) lastingToast(`Saved on this device, until the node is back. ${warning}`);
+    else toast(isOffline() ? "Saved on this device, until the node is back" : "Saved");
     onSaved?.();
   }
 

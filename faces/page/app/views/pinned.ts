@@ -8,6 +8,7 @@ import type { Edit, Notice, Pin } from "../offline/store.ts";
 import { canPin } from "../offline/users.ts";
 import { button, empty, heading, iconButton, note } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
+import { evictionWarning } from "../base/eviction.ts";
 
 const ROWS_MAX = 200;
 
@@ -18,6 +19,7 @@ export const view: View = async ({ user, signal }) => {
   }
   const pinned = pinnedOf(user);
   const body = div("stack");
+  const warning = await evictionWarning();
 
   async function show(): Promise<void> {
     const { store } = pinned;
@@ -25,6 +27,7 @@ export const view: View = async ({ user, signal }) => {
     fill(
       body,
       section("Edits that wait for the node", edits, editRow),
+      edits.length > 0 && warning && note(warning),
       edits.some(({ trouble }) => trouble) && !isOffline() &&
         div("row", button("Try again", () => pinned.sync())),
       section("Edits that met other changes", notices, noticeRow),

@@ -21,6 +21,7 @@ interface Difference {
 interface Restored {
   readonly undo?: object;
   readonly skipped: { path: string; reason: string }[];
+  readonly separated?: string[];
 }
 
 const TITLES = ["Then", "Now"] as const;
@@ -92,7 +93,7 @@ export const view: View = async ({ path, signal }) => {
   }
 
   async function restore(wish: object, isUndo: boolean): Promise<void> {
-    const { undo, skipped } = await post<Restored>("restore", wish);
+    const { undo, skipped, separated = [] } = await post<Restored>("restore", wish);
     const undoButton = undo && !isUndo && button("Undo", () => restore(undo, true));
     const done = `${isUndo ? "Undone" : "Restored"}${skipped.length > 0 ? ", except for these:" : "."}`;
     fill(
@@ -104,6 +105,9 @@ export const view: View = async ({ path, signal }) => {
           done,
           skipped.slice(0, DIFFERENCES_MAX).map(({ path, reason }) =>
             h("p", {}, `${visible(path)}: ${reason}`)
+          ),
+          separated.slice(0, DIFFERENCES_MAX).map((path) =>
+            h("p", {}, `${visible(path)} had hard links, and is back as a separate file.`)
           ),
         ),
         undoButton,

@@ -8,7 +8,7 @@ use tree::Wanted;
 pub const LOCAL_HEADER_BYTES: u64 = 30;
 /// Stands in the key in place of a method. It is WinZip's number for AES.
 pub const ENCRYPTED: u64 = 99;
-/// An uncompressed member of this size would crowd the node's cache. It is read in place, so its CRC is not checked.
+/// An uncompressed member of this size would crowd the node's cache. It is read in place, and the node checks the CRC in its key.
 pub const DIRECT_BYTES_MIN: u64 = 512 << 20;
 
 /// Where and how a member is stored, by the central directory.
