@@ -13,7 +13,7 @@ export async function warnOfStaleVolumes(where: Where, lastHolder: string | unde
     for (const stale of text === undefined ? [] : staleVolumes(JSON.parse(text), lastHolder)) {
       warn(
         visible(
-          `${stale}, and a lock does not wait for them. To wait, begin the command with lux9 status --wait`,
+          `${stale}, and a lock does not wait for them. lux9 mesh status says why; between connected copies, lux9 status --wait waits`,
         ),
       );
     }

@@ -1,11 +1,10 @@
 import { order } from "../../faces/client/control/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
-import { restore } from "../../faces/restore/mod.ts";
+import { type Moment, type Past, restore } from "../../faces/restore/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import type { Moment, Past } from "./past.ts";
 import type { Change } from "./plan.ts";
 
 /** Makes the changes. `before` is the name of the snapshot that undoes them. */

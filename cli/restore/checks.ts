@@ -1,13 +1,12 @@
 /** The refusals of a restore, each with the command that helps. */
 import type { Files } from "../../faces/files/mod.ts";
-import { checkNoJournal, compareEntries } from "../../faces/restore/mod.ts";
+import { checkNoJournal, compareEntries, type Past, pathAt } from "../../faces/restore/mod.ts";
 import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { Exit } from "../exit.ts";
 import { checkReadable } from "../../faces/client/history/mod.ts";
 import { note, printedWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
-import { type Past, pathAt } from "./past.ts";
 import type { Change, Source } from "./plan.ts";
 
 /** Reads the named file, and each version that would replace a file. */

@@ -1,14 +1,13 @@
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import type { FileInfo, Files } from "../../faces/files/mod.ts";
-import { isEqual, isSameVersion } from "../../faces/restore/mod.ts";
+import { isEqual, isSameVersion, type Moment, type Past, pathAt } from "../../faces/restore/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { unless } from "../../os/mod.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import { type Moment, type Past, pathAt } from "./past.ts";
 import { lastMoment, removedBefore, type Source } from "./plan.ts";
 
 const NAMED_MAX = 3;

@@ -1,14 +1,24 @@
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { historyOf, versionPath } from "../../faces/client/history/mod.ts";
 import type { FileInfo, Files } from "../../faces/files/mod.ts";
-import { compareEntries, isEqual, isSameVersion } from "../../faces/restore/mod.ts";
+import {
+  compareEntries,
+  isEqual,
+  isSameVersion,
+  type Moment,
+  type Past,
+  pastBelow,
+  pathAt,
+  renameTargets,
+  resolveMoments,
+  stepsOf,
+} from "../../faces/restore/mod.ts";
 import { ESSENTIAL, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { findMoment } from "../history/moment.ts";
 import { onPath } from "../on_path.ts";
 import { note, shellWord, visible, warn } from "../output.ts";
-import { type Moment, type Past, pastBelow, pathAt, renameTargets, resolveMoments, stepsOf } from "./past.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,

@@ -6,7 +6,7 @@ import { joinPath, unless } from "../../os/mod.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
-import { pastOf, renameTargets, stepsOf } from "./past.ts";
+import { pastOf, renameTargets, stepsOf } from "../../faces/restore/mod.ts";
 
 const SHOWN_MAX = 30;
 

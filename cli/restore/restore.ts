@@ -19,7 +19,7 @@ import { applyChanges } from "./apply.ts";
 import { awaitFolders, scanLinks } from "./await_folders.ts";
 import { checkNotIgnored } from "./check_not_ignored.ts";
 import { checkContents, checkDatabases, checkLinkTarget } from "./checks.ts";
-import { type Past, pastOf } from "./past.ts";
+import { type Past, pastOf } from "../../faces/restore/mod.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";

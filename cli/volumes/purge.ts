@@ -9,6 +9,10 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "./volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { Files } from "../../faces/files/mod.ts";
+import { joinPath } from "../../os/mod.ts";
+import { pastOf } from "../../faces/restore/mod.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -59,6 +63,8 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
       `This permanently deletes the last contents of ${what} (${bytesText(bytes)})${others}: pass --yes`,
     );
   }
+  // History waits for the index, which a full disk can hold up.
+  const formerPaths = report.isBehind ? [] : await formerPathsOf(tree, path);
   // A file that was removed within a second has no history, but its bytes are in the log and in packs.
   await order(tree, ["volume", "purge", volume.name, inside], "/ctl");
   if (!isKnown && !report.isBehind) {
@@ -69,6 +75,10 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
     );
   }
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where));
+  for (const former of formerPaths) {
+    const command = `lux9 volume purge ${shellWord(joinPath(volume.at[0], former))}${whereWords(where)}`;
+    unreached.unshift(`files that were removed or replaced under a former path: run ${command}`);
+  }
   if (json) return printJson({ path, volume: volume.name, ...report, unreached });
   print(`Purged ${what}: ${bytesText(report.bytes)} erased`);
   if (evicted > 0) {
@@ -78,6 +88,13 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   print("Purge cannot reach:");
   for (const line of unreached) print(`  ${visible(line)}`);
+}
+
+/** The paths in the volume that this one was renamed from. History shows their versions, but a purge goes by one path. */
+async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
+  // Whatever keeps history from being listed must not prevent the purge.
+  const past = await pastOf(new Files(tree), path).catch(() => undefined);
+  return [...new Set(past?.moments.map(({ inside }) => inside))].filter((inside) => inside !== past?.inside);
 }
 
 function unreachedBy(

@@ -5,3 +5,13 @@
  */
 export { compare, compareEntries, isEqual, isSameVersion } from "./compare.ts";
 export { checkNoJournal, restore } from "./restore.ts";
+export {
+  type Moment,
+  type Past,
+  pastBelow,
+  pastOf,
+  pathAt,
+  renameTargets,
+  resolveMoments,
+  stepsOf,
+} from "./past.ts";

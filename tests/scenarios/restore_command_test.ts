@@ -248,6 +248,10 @@ Deno.test("commands in a synced folder", async (t) => {
       "echo bad > travel/oslo/3; echo new > travel/oslo/4; lux9 restore travel/oslo trip --exact --yes",
     );
     assert.equal(await sh("cat travel/oslo/*; test ! -e trips"), "1\n2\n3\nletter\n");
+    assert.match(
+      await sh("lux9 volume purge /data/p/travel --yes"),
+      /former path: run .* \/data\/p\/trips\n/,
+    );
   });
 
   await t.step("a folder comes back whole after a removal of more changes than history lists", async () => {

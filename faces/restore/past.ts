@@ -1,9 +1,9 @@
 import { namesOf, pathOf, type Tree } from "../../9p/mod.ts";
-import { differencesOf, historyOf } from "../../faces/client/history/mod.ts";
-import { type Files, isPartName } from "../../faces/files/mod.ts";
+import { differencesOf, historyOf } from "../client/history/mod.ts";
+import { type Files, isPartName } from "../files/mod.ts";
 import { isWithin, NineError, unless } from "../../os/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
-import { ask } from "../../faces/client/control/mod.ts";
+import { ask } from "../client/control/mod.ts";
 import type { Moments } from "../../servers/volume/mod.ts";
 
 /** So many moments fit into one line for the node, beside the longest path. */
