@@ -14,6 +14,9 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { OpenFile } from "./open_file.ts";
 
+/** SQLite's UNIX_SHM_DMS: each program holds a read lock on this byte of the `-shm` while it has the database open. */
+const WAL_MEMBERSHIP_BYTE = 128;
+
 /** How often a lock is asked for again that another client holds, ms. */
 const RETRY_MS = 50;
 /** How long an unlock waits for the server, ms. It goes on afterwards: a program that exits cannot be interrupted. */
@@ -55,7 +58,8 @@ export class Locks {
     const taking = this.#inTurn(inode, async () => {
       const lock = this.#lockOf(file, wanted);
       if (signal.aborted || this.#table.conflict(inode.id, lock)) return false;
-      if (!await this.#send(lock.through, wanted.type, wanted)) return false;
+      const type = isWalMembership(inode, wanted) ? await this.#joinWal(inode, wanted) : wanted.type;
+      if (!await this.#send(lock.through, type, wanted)) return false;
       if (signal.aborted || !inode.opens.includes(lock.through)) await this.#takeBack(lock.through, wanted);
       else this.#table.take(inode.id, lock);
       // It may have been a write lock until now.
@@ -111,6 +115,21 @@ export class Locks {
     return new Set((this.#table.on(inode.id) as Held[]).map(({ through }) => through));
   }
 
+  /**
+   * The programs of a database in WAL mode share its `-shm` by a mapping, which no other mount or machine sees: each side would
+   * overwrite the other's commits. So the first program of this mount takes the server's lock for writing, which fails while
+   * any other client has the database open. Further programs need it shared. Returns the type to ask the server for.
+   */
+  async #joinWal(inode: Inode, wanted: Wanted): Promise<Lock["type"]> {
+    const others = (this.#table.on(inode.id) as Held[]).filter(({ start, owner }) =>
+      start === WAL_MEMBERSHIP_BYTE && owner.clientId !== wanted.owner
+    );
+    for (const { through, owner } of others) {
+      await this.#send(through, LockType.READ, { ...wanted, owner: owner.clientId });
+    }
+    return others.length === 0 ? LockType.WRITE : LockType.READ;
+  }
+
   /** All locks of an owner go through one open file, so that they are taken again in order after a reconnect. */
   #lockOf(file: OpenFile, wanted: Wanted): Held {
     const through = this.#heldBy(file.inode, wanted.owner)[0]?.through ?? file;
@@ -154,6 +173,11 @@ export class Locks {
       next = [...this.#waiting].find(({ lock }) => lock.owner.clientId === holder);
     }
   }
+}
+
+function isWalMembership({ dentries }: Inode, { type, start, end }: Wanted): boolean {
+  return type === LockType.READ && start === WAL_MEMBERSHIP_BYTE && end === start + 1 &&
+    dentries.some(({ name }) => name.endsWith("-shm"));
 }
 
 function requestOf(type: LockType, { owner, start, end }: Range): LockRequest {

@@ -90,6 +90,17 @@ class Calls(unittest.TestCase):
     def test_sqlite_with_wal_in_two_processes(self):
         self.count_in("wal", self.here, self.here)
 
+    def test_the_index_of_a_wal_is_used_through_one_mount_at_a_time(self):
+        # SQLite itself would retry this lock for ten seconds.
+        def join(file):
+            fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, 128)
+
+        with open("db-shm", "w+") as first, open(self.there / "db-shm", "r+") as second:
+            join(first)
+            self.assertRaises(BlockingIOError, join, second)
+            first.close()
+            join(second)
+
     def test_sqlite_through_two_mounts(self):
         self.count_in("delete", self.here, self.there)
 
