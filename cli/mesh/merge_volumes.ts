@@ -4,6 +4,7 @@ import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { shown } from "../copy/transfer.ts";
+import { wholeFiles } from "./whole_files.ts";
 
 export interface Merged {
   /** The number of files added to the target. */
@@ -41,7 +42,7 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
 
   async function copy(source: Place, target: Place): Promise<void> {
     await shown(async (common) => {
-      const { files, failed } = await copyTree(source, target, {
+      const { files, failed } = await copyTree(source, { ...target, side: wholeFiles(target.side) }, {
         ...common,
         preserve: "all",
         onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),

@@ -132,3 +132,31 @@ Deno.test("mergeInto: a shared git repository keeps its branches and its state",
   });
   assert.deepEqual(await gained({ ...shared, "refs/heads/main": "new\n" }, shared), {});
 });
+
+Deno.test("mergeInto: a file gets its name only when it is whole, so a kill leaves none in part", async () => {
+  await using there = await served(mem());
+  await using tree = await Tree.dial(there.address);
+  for (const folder of ["/own", "/own/new", "/shared"]) await tree.mkdir(folder);
+  await tree.writeFile("/own/new/file", "whole");
+  const side = remoteSide(tree);
+  const killed = Promise.withResolvers<void>();
+  const hang = Promise.withResolvers<null>();
+  const source = () =>
+    Promise.resolve({
+      read: () => (killed.resolve(), hang.promise),
+      [Symbol.asyncDispose]: () => Promise.resolve(),
+    });
+  await using doomed = await Tree.dial(there.address);
+  const first = mergeInto({ side: { ...side, source }, path: "/own" }, {
+    side: remoteSide(doomed),
+    path: "/shared",
+  }, "before");
+  await killed.promise;
+  await doomed[Symbol.asyncDispose]();
+  hang.resolve(null);
+  await assert.rejects(first);
+
+  await mergeInto({ side, path: "/own" }, { side, path: "/shared" }, "before");
+  assert.deepEqual(await Array.fromAsync(tree.list("/shared/new"), ({ name }) => name), ["file"]);
+  assert.equal(await tree.readText("/shared/new/file"), "whole");
+});

@@ -6,7 +6,7 @@ import { Errno } from "../../9p/mod.ts";
 import { Journal, newSession } from "../../faces/mcp/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { until } from "../slowness.ts";
-import { lux9, run } from "./lux9_command.ts";
+import { LAUNCHER, lux9, run } from "./lux9_command.ts";
 import { TestNode } from "./node.ts";
 import { MOUNTS } from "./privileges.ts";
 import { skipUnless } from "./skip.ts";
@@ -81,5 +81,22 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
   } finally {
     await run("umount", "-l", home);
     for (const folder of [home, files]) await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("a pipe that outgrows the disk leaves the file as it was", async (t) => {
+  if (!skipUnless(t.name, MOUNTS)) return;
+  const home = await Deno.makeTempDir();
+  await run("mount", "-t", "tmpfs", "-o", `size=${32 * MIB},mode=700`, "lux9-scenario", home);
+  try {
+    await using _node = await TestNode.start({ home, data: "volume" });
+    const put = (source: string) =>
+      run("sh", "-c", `${source} | "$0" put - /data/doc --home "$1"`, LAUNCHER, home);
+    await put("seq 100000");
+    await assert.rejects(put("head -c 40M /dev/urandom"));
+    assert.ok((await lux9("cat", "/data/doc", "--home", home)).out.endsWith("99999\n100000\n"));
+  } finally {
+    await run("umount", "-l", home);
+    await Deno.remove(home, { recursive: true });
   }
 });

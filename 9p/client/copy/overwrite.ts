@@ -11,6 +11,8 @@ export const FIRST_BYTES = 512 * 1024;
 const PAUSE_MS_MAX = 100;
 /** Limits the precaution against a failing source, as the temporary folder may be in memory. */
 export const SAVED_BYTES_MAX = 256 * 1024 * 1024;
+/** The rest of a volume's free space is left for its log and its index. */
+const USABLE_PART = 0.8;
 const NO_ROOM: ReadonlySet<number> = new Set([Errno.EDQUOT, Errno.ENOSPC, Errno.EFBIG]);
 
 export interface Overwriting {
@@ -46,9 +48,13 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
     (count < size || free === undefined && size > old.size);
   const isGuarded = mayFail && hasContents && !old.isView && old.size <= SAVED_BYTES_MAX;
   using saved = isTight || isGuarded ? await save(target, old, signal) : undefined;
+  if (mayFail && hasContents && !old.isView && !saved && count < size) await checkHasHistory(target, signal);
+  const bounded = saved && size === undefined
+    ? await leavingRoom(target, old, source, count, signal)
+    : source;
   await using file = await side.empty(path, signal);
   try {
-    await fill(file, source);
+    await fill(file, bounded);
   } catch (thrown) {
     // Interrupting is the usual way to end an endless stream.
     if (signal?.aborted && !isGuarded) throw thrown;
@@ -63,6 +69,47 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
     throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}: ${lost}`);
   }
   await overwriting.keep(file);
+}
+
+/** Where the old contents can be neither saved nor kept beside the new ones, only history would have them after a failure. */
+async function checkHasHistory({ side, path }: Place, signal?: AbortSignal): Promise<void> {
+  if (await side.freeBesideHistory?.(path, signal) !== undefined) return;
+  throw new NineError(
+    "EEXIST",
+    `${
+      JSON.stringify(path)
+    } is unchanged, as its old contents cannot be kept until the new ones have arrived: make room, or remove it first`,
+  );
+}
+
+/** Ends a stream of unknown size while a volume's disk can still take the old contents back. `count` bytes have come so far. */
+async function leavingRoom(
+  { side, path }: Place,
+  old: CopyAttr,
+  source: Source,
+  count: number,
+  signal?: AbortSignal,
+): Promise<Source> {
+  const free = await side.freeBesideHistory?.(path, signal);
+  if (free === undefined) return source;
+  const bytesMax = Math.max(0, Math.floor(free * USABLE_PART) - old.size);
+  const full = () =>
+    new NineError(
+      "ENOSPC",
+      `No space left on device: ${
+        JSON.stringify(path)
+      } has room for ${bytesMax} bytes beside its old contents`,
+    );
+  if (count > bytesMax) throw full();
+  let total = 0;
+  return {
+    async read(into) {
+      const more = await source.read(into);
+      total += more ?? 0;
+      if (total > bytesMax) throw full();
+      return more;
+    },
+  };
 }
 
 async function checkDisk({ side, path }: Place, needed: number, signal?: AbortSignal): Promise<void> {
@@ -116,7 +163,7 @@ async function checkGrowth({ side, path }: Place, old: CopyAttr, size: number): 
   await file.change({ size: old.size });
 }
 
-/** Undefined where the file cannot be read, or this machine has no room for it: it is then overwritten as by cp(1). */
+/** Undefined where the file cannot be read, or this machine has no room for it. */
 async function save(
   { side, path }: Place,
   { size }: CopyAttr,

@@ -84,6 +84,13 @@ Deno.test("a copy of a large file that is disturbed midway", async (t) => {
     });
   }
 
+  await t.step("refuses to overwrite a file above 256 MiB where there is no room for both", async () => {
+    Deno.truncateSync(`${here.folder}/huge`, 2 ** 28 + 1);
+    const full = { ...here.side, freeBytes: undefined, diskFreeBytes: () => Promise.resolve(0) };
+    await assert.rejects(copyTree(large, { side: full, path: "/top/huge" }), /is unchanged.*remove it first/);
+    assert.equal(Deno.statSync(`${here.folder}/huge`).size, 2 ** 28 + 1);
+  });
+
   await t.step("says so where the old contents are gone", async () => {
     await assert.rejects(copyTree(midway(here.at("/top/large"), fail), here.at("/top/a")), /is cut short/);
   });

@@ -13,7 +13,7 @@ export async function replaceLarge(target: Place, old: CopyAttr, overwriting: Ov
   const { side, path } = target;
   const { source, size, isSparse, fill, keep, signal } = overwriting;
   if (old.size <= SAVED_BYTES_MAX || old.isView || size <= FIRST_BYTES || !overwriting.isRemote) return false;
-  if (size > (await (side.freeBytes ?? side.diskFreeBytes)?.(path, signal) ?? 0)) return false;
+  if (size > (await (side.freeBytes ?? side.diskFreeBytes)?.(path, signal) ?? Infinity)) return false;
   const staged = besidePath(path);
   const made = await side.create(staged, 0o600, signal).catch(() => undefined);
   if (!made) return false;
