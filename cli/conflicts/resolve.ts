@@ -11,6 +11,7 @@ import {
   isThere,
   replaceWith,
 } from "../../faces/client/conflicts/mod.ts";
+import { checkIntegrity } from "../copy/databases/integrity.ts";
 
 interface Options extends Where {
   keep?: boolean;
@@ -37,6 +38,9 @@ async function resolve(given: readonly string[], { keep, dryRun, ...options }: O
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));
+    const kept = keep ? path : of;
+    const advice = `To keep that one, resolve the conflict ${keep ? "without" : "with"} --keep`;
+    await checkIntegrity(tree, { kept, name: kept, other: { path: keep ? of : path, advice } });
     if (dryRun) {
       await onPath(path, () => keep ? checkReplaceable(tree, of) : checkRemovable(tree, path));
       print(`Would ${keep ? `replace ${visible(of)} with` : "remove"} ${visible(path)}`);

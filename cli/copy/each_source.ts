@@ -1,6 +1,7 @@
 import { withErrnoName } from "../on_path.ts";
 import { Exit, EXITS } from "../exit.ts";
 import { visible, warn } from "../output.ts";
+import { COMPANIONS, splitCompanion } from "../../state/store/sqlite_files.ts";
 
 /** The arguments `SOURCE… TARGET`. */
 export interface Operands {
@@ -18,7 +19,8 @@ export interface Copying {
   isDirectory(target: string): Promise<boolean>;
   /** The name that a source gets in the target. */
   nameOf(source: string): string;
-  copy(source: string): Promise<void>;
+  /** `onCarried` takes the suffixes of the journals that went along with an SQLite database. */
+  copy(source: string, onCarried: (suffixes: readonly string[]) => void): Promise<void>;
 }
 
 /**
@@ -29,7 +31,7 @@ export async function eachSource(
   { sources, target }: Operands,
   { isDirectory, nameOf, copy }: Copying,
 ): Promise<void> {
-  if (sources.length === 1) return await copy(sources[0]);
+  if (sources.length === 1) return await copy(sources[0], () => {});
   if (!await isDirectory(target)) {
     throw new Exit(
       "usage",
@@ -40,7 +42,13 @@ export async function eachSource(
   }
   const taken = new Map<string, string>();
   let hasFailed = false;
-  for (const source of new Set(sources)) {
+  // A database comes first, and decides on its journals.
+  const named = new Set(sources);
+  const isJournal = (source: string) =>
+    splitCompanion(source).suffix !== "" && named.has(splitCompanion(source).database);
+  const left = new Set([...sources.filter((source) => !isJournal(source)), ...sources.filter(isJournal)]);
+  for (const source of left) {
+    const skip = (suffixes: readonly string[]) => suffixes.forEach((suffix) => left.delete(source + suffix));
     try {
       const earlier = taken.get(nameOf(source));
       if (earlier !== undefined) {
@@ -49,10 +57,15 @@ export async function eachSource(
           `${visible(source)} is left out: it would replace ${visible(earlier)} in ${visible(target)}`,
         );
       }
-      await copy(source);
+      await copy(source, skip);
       taken.set(nameOf(source), source);
     } catch (thrown) {
       hasFailed = true;
+      for (const suffix of COMPANIONS) {
+        if (left.delete(source + suffix)) {
+          warn(`${visible(source + suffix)} is left out with ${visible(source)}`);
+        }
+      }
       if (!(thrown instanceof Exit)) warn(withErrnoName(thrown));
       else if (thrown.code === EXITS.interrupted.code) throw thrown;
       else if (thrown.message !== "") warn(thrown.message);

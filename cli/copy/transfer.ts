@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { copyTree, moveTree } from "../../9p/client/copy/mod.ts";
+import { copyTreeWith, moveTree } from "../../9p/client/copy/mod.ts";
 import { joinPath, reasonOf } from "../../os/mod.ts";
 import { S } from "../../9p/client_only.ts";
 import type { CopyOptions, Place, Tree } from "../../9p/mod.ts";
@@ -13,6 +13,7 @@ import { loggedReason } from "../on_path.ts";
 import { previewCopy } from "./preview.ts";
 import { Pace } from "../terminal/pace.ts";
 import { TreeSize } from "./tree_size.ts";
+import { DatabaseCopies } from "./database_copies.ts";
 
 const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>
   import(import.meta.resolve("./stream_tree.ts"));
@@ -35,6 +36,10 @@ export interface TransferOptions extends CopyFlags {
   readonly archive?: boolean;
   /** Between the machine and a tree, a new directory is copied as one stream. */
   readonly ends?: Ends;
+  /** The tree of the remote sides, which knows whether a database is open. */
+  readonly tree?: Tree;
+  /** Called with the suffixes of the journals that were copied with the source, if that is an SQLite database. */
+  onCarried?(suffixes: readonly string[]): void;
   /** Replaces the warning for each file that is copied without an attribute. */
   readonly onLost?: CopyOptions["onLost"];
   /** Called after the warning for a file that has failed. */
@@ -95,15 +100,17 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       umask: Deno.umask(),
       contentsOnly: !recursive,
       skipsExisting: options.clobber === false,
-      onCopied: options.verbose
-        ? (path: string) => printCopied(path, joinPath(target.path, path.slice(source.path.length)))
-        : undefined,
+      onCopied(path: string): void {
+        databases.noteCopied(path);
+        if (options.verbose) printCopied(path, joinPath(target.path, path.slice(source.path.length)));
+      },
     } satisfies CopyOptions;
+    const databases: DatabaseCopies = new DatabaseCopies(source, target, how, options.tree);
     const streamed = options.ends && isDirectory && !keepsAll
       ? await (await loadStreamTree()).streamTree(options.ends, source, target, how)
       : undefined;
-    const { failed } = streamed ?? await copyTree(source, target, how);
-    if (failed === 0) return;
+    const { failed } = streamed ?? await copyTreeWith(databases.intercept, source, target, how);
+    if (failed + await databases.finish() === 0) return options.onCarried?.(databases.carried);
     const folder = joinPath(target.path, "..");
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
     throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
@@ -123,7 +130,11 @@ export async function transferWithReason(
 ): Promise<void> {
   let last: { thrown: unknown; path: string } | undefined;
   try {
-    await transfer(source, target, { ...options, onFailure: (thrown, path) => last = { thrown, path } });
+    await transfer(source, target, {
+      ...options,
+      tree,
+      onFailure: (thrown, path) => last = { thrown, path },
+    });
   } finally {
     if (last) {
       const paths = {

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { remoteSide } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
-import { sourcePath } from "../copy/source_path.ts";
+import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -39,10 +39,13 @@ async function cp(given: string[], options: Where & TransferOptions): Promise<vo
   await eachSource(operands, {
     isDirectory: isInto,
     nameOf: baseName,
-    async copy(source) {
+    async copy(source, onCarried) {
       const to = await into(target, baseName(source), isInto);
-      const from = await onPath(source, () => sourcePath(tree, source));
-      await transferWithReason(tree, ["source", "target"], { side, path: from }, to, options);
+      const from = await onPath(source, () => copySource(tree, source));
+      await transferWithReason(tree, ["source", "target"], { side, path: from }, to, {
+        ...options,
+        onCarried,
+      });
       await printNotes(tree, from);
     },
   });

@@ -4,7 +4,7 @@ import { remoteSide } from "../../9p/client/copy/mod.ts";
 import { S } from "../../9p/client_only.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { machineSide } from "../copy/machine_side.ts";
-import { sourcePath } from "../copy/source_path.ts";
+import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { onPath } from "../on_path.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -13,6 +13,9 @@ import { baseName } from "../tree_paths.ts";
 import { printFile } from "./cat.ts";
 import { locate } from "../paths/locate.ts";
 import { print, visible } from "../output.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { hasDatabaseSize } from "../../state/store/sqlite_files.ts";
+import { loadDatabases } from "../copy/database_copies.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withWhere(command))
@@ -40,7 +43,8 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
   await using tree = await reach(where);
   if (operands.target === "-") {
     for (const path of operands.sources) {
-      const from = await onPath(path, () => sourcePath(tree, path));
+      const from = await onPath(path, () => copySource(tree, path));
+      await onPath(path, () => checkPrintable(tree, from));
       // Reading a queue would take its message.
       if (options.dryRun) print(`Would print ${visible(from)}`);
       else await onPath(path, () => printFile(tree, from));
@@ -53,16 +57,21 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
   await eachSource(operands, {
     isDirectory: isInto,
     nameOf: baseName,
-    async copy(path) {
-      const from = await onPath(path, () => sourcePath(tree, path));
+    async copy(path, onCarried) {
+      const from = await onPath(path, () => copySource(tree, path));
       await transferWithReason(
         tree,
         ["source"],
         { side: remoteSide(tree), path: from },
         await into(target, baseName(path), isInto),
-        { ...options, ends: { tree, machine } },
+        { ...options, onCarried, ends: { tree, machine } },
       );
       await printNotes(tree, from);
     },
   });
+}
+
+async function checkPrintable(tree: Tree, path: string): Promise<void> {
+  if (!hasDatabaseSize((await tree.stat(path, { follow: true })).size)) return;
+  await (await loadDatabases()).checkStandsAlone({ side: remoteSide(tree), path });
 }

@@ -5,10 +5,18 @@ import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../copy/transfer.ts";
+import {
+  type CopyFlags,
+  moveByCopy,
+  printCopied,
+  type TransferOptions,
+  withCopyFlags,
+} from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
 import { machinePathRefusals } from "../paths/tree_only.ts";
 import { checkConflictClosed } from "./check_conflict_closed.ts";
+import { hasDatabaseSize, splitCompanion } from "../../state/store/sqlite_files.ts";
+import { loadDatabases } from "../copy/database_copies.ts";
 
 export function define(command: Command): void {
   withCopyFlags(withWhere(command))
@@ -40,10 +48,10 @@ async function mv(paths: string[], options: Where & CopyFlags): Promise<void> {
   await eachSource(operands, {
     isDirectory: (target) => isDirectory(tree, cleanPath(target)),
     nameOf: baseName,
-    copy: (source) =>
+    copy: (source, onCarried) =>
       refusals.has(source)
         ? Promise.reject(refusals.get(source))
-        : move(tree, source, operands.target, options),
+        : move(tree, source, operands.target, { ...options, onCarried }),
   });
 }
 
@@ -51,7 +59,7 @@ async function move(
   tree: Tree,
   source: string,
   target: string,
-  { clobber, verbose, dryRun }: CopyFlags,
+  { clobber, verbose, dryRun, onCarried }: TransferOptions,
 ): Promise<void> {
   const from = cleanPath(source);
   const asked = cleanPath(target);
@@ -65,10 +73,16 @@ async function move(
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
   // A missing source is reported under its own path.
-  await onPath(from, () => tree.stat(from));
+  const { size } = await onPath(from, () => tree.stat(from));
   await checkConflictClosed(tree, to);
   if (dryRun) {
     return print(`Would move ${visible(from)} to ${visible(to)}${areBothThere ? ", and replace it" : ""}`);
+  }
+  if (hasDatabaseSize(size) || splitCompanion(from).suffix !== "") {
+    const { moveDatabase } = await loadDatabases();
+    const suffixes = await onPath(from, () => moveDatabase(...places, tree));
+    for (const suffix of verbose ? suffixes : []) printCopied(from + suffix, to + suffix);
+    if (suffixes.length > 0) return onCarried?.(suffixes);
   }
   try {
     await onPath(to, () => tree.rename(from, to), `${from} to ${to}`);

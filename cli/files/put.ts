@@ -87,13 +87,13 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   await eachSource(operands, {
     isDirectory: isInto,
     nameOf,
-    async copy(file) {
+    async copy(file, onCarried) {
       if (isOneChange && !options.dryRun) {
         return await putAgreed(tree, file, (await into(target, nameOf(file), isInto)).path, options);
       }
       const source = await onPath(file, () => machineSource(machine, resolvePath(file), isTree));
       const to = await into(target, nameOf(file), isInto);
-      const how = { ...options, ends: { tree, machine } };
+      const how = { ...options, tree, onCarried, ends: { tree, machine } };
       await (remarks ? transfer(source, to, how) : transferWithReason(tree, ["target"], source, to, how));
     },
   });
@@ -103,7 +103,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
 async function putInput(tree: Tree, input: Place, target: Place, options: TransferOptions): Promise<void> {
   let failure: unknown;
   try {
-    await transfer(input, target, { ...options, onFailure: (thrown) => failure = thrown });
+    await transfer(input, target, { ...options, tree, onFailure: (thrown) => failure = thrown });
   } catch (thrown) {
     const reason = failure ? await (await loadControl()).reasonOnPath(tree, target.path, failure) : undefined;
     if (reason && !reasonOf(failure).includes(reason)) note(`    ${reason}`);

@@ -8,6 +8,7 @@ import { checkReadable } from "../../faces/client/history/mod.ts";
 import { note, printedWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
 import type { Change, Source } from "./plan.ts";
+import { checkIntegrity } from "../copy/databases/integrity.ts";
 
 /** Reads the named file, and each version that would replace a file. */
 export async function checkContents(files: Files, past: Past, changes: readonly Change[]): Promise<void> {
@@ -17,7 +18,7 @@ export async function checkContents(files: Files, past: Past, changes: readonly 
   }
 }
 
-/** A database whose journal holds changes may be open. */
+/** A database whose journal holds changes may be open, and a past version may be corrupt. */
 export async function checkDatabases(
   files: Files,
   past: Past,
@@ -25,6 +26,17 @@ export async function checkDatabases(
   where: Where,
 ): Promise<void> {
   for (const { action, below, source } of changes) {
+    if (action !== "remove") {
+      // One database must not keep the rest of a folder from being restored.
+      const other = below === ""
+        ? { path: past.path, advice: "Name another version, or write a copy with --to" }
+        : undefined;
+      await checkIntegrity(files.tree, {
+        kept: source.path + below,
+        name: `That version of ${past.path + below}`,
+        other,
+      });
+    }
     if (action === "create") continue;
     await checkNoJournal(files, past.path + below).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.EBUSY || action === "remove" || source.moment === undefined) throw thrown;

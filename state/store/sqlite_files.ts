@@ -27,6 +27,10 @@ export function splitCompanion(name: string): { database: string; suffix: Compan
   return { database: name.slice(0, name.length - suffix.length), suffix };
 }
 
+export function hasDatabaseSize(bytes: number): boolean {
+  return bytes > 0 && bytes % PAGE_BYTES_MIN === 0;
+}
+
 /** Undefined for a file that is not an SQLite database, or is encrypted. */
 export function journalModeOf(head: Uint8Array): "wal" | "rollback" | undefined {
   if (!startsWith(head, DATABASE_MAGIC)) return undefined;

@@ -85,12 +85,26 @@ export async function copyTree(source: Place, target: Place, options: CopyOption
   return await copy.run();
 }
 
+/** Returns true if it has taken care of a file itself. It is asked about every file whose directory the target had before. */
+export type Intercept = (source: Place, target: Place, attr: CopyAttr) => Promise<boolean>;
+
+/** `copyTree` for the commands, which treat some files in their own way. */
+export function copyTreeWith(
+  intercept: Intercept,
+  source: Place,
+  target: Place,
+  options: CopyOptions,
+): Promise<CopyResult> {
+  return new Copy(source, target, options, intercept).run();
+}
+
 class Copy {
   readonly #result: CopyResult = { files: 0, directories: 0, others: 0, bytes: 0, failed: 0, lacking: 0 };
   readonly #slots: Slots;
   readonly #largeSlots = new Slots(LARGE_MAX);
   readonly #smallFiles: SmallFiles | undefined;
   readonly #keeps: boolean | "mode" | "all";
+  readonly #newDirectories = new Set<string>();
   #listed = new Map<string, Listed>();
   /** Where the first of several names of a file went; undefined where that failed. */
   readonly #links = new Map<Qid["path"], Promise<string | undefined>>();
@@ -98,7 +112,12 @@ class Copy {
   #inherits = false;
   #failure: { readonly thrown: unknown } | undefined;
 
-  constructor(readonly source: Place, readonly target: Place, readonly options: CopyOptions) {
+  constructor(
+    readonly source: Place,
+    readonly target: Place,
+    readonly options: CopyOptions,
+    readonly intercept?: Intercept,
+  ) {
     this.#keeps = options.preserve ?? true;
     this.#slots = new Slots(options.concurrency ?? CONCURRENCY);
     const isPlain = this.#keeps !== "all" && !options.durable && !options.contentsOnly;
@@ -173,6 +192,7 @@ class Copy {
       if (failure && names.length === 0) throw failure.thrown;
       const isNew = await this.#makeDirectory(to, attr);
       isMade = true;
+      if (isNew) this.#newDirectories.add(below);
       if (isNew) this.options.onDirectory?.(this.#from(below));
       const recipes = new Set(names.filter((name) => name.endsWith(RECIPE_SUFFIX)));
       // In a directory that was there, most names are taken.
@@ -266,6 +286,10 @@ class Copy {
   async #leaf(below: string, attr: CopyAttr): Promise<void> {
     if (this.#isOver) return;
     const { skipsExisting, signal } = this.options;
+    if (this.intercept && !this.#newDirectories.has(below.slice(0, below.lastIndexOf("/")))) {
+      const source = { side: this.source.side, path: this.#from(below) };
+      if (await this.intercept(source, { side: this.target.side, path: this.#to(below) }, attr)) return;
+    }
     if (skipsExisting && await this.target.side.stat(this.#to(below), false, signal)) return;
     if (this.#keeps !== "all" || attr.nlink < 2) {
       await this.#copy(below, attr);

@@ -3,7 +3,8 @@
  *
  * @module
  */
-export { copyTree } from "./copy.ts";
+export { copyTree, copyTreeWith, type Intercept } from "./copy.ts";
+export { besidePath } from "./listed.ts";
 export { moveTree } from "./move.ts";
 export { remoteSide } from "./remote_side.ts";
 export { serverSide } from "./server_side.ts";

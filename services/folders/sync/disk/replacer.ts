@@ -8,7 +8,7 @@ import { attempt, Disk } from "./disk.ts";
 import { type LocalFile, openForWriting } from "./local_file.ts";
 
 /** The temporary names of all folders, on both sides. They are never copied. */
-const TEMPORARY = /^\.lux9-(part-[0-9a-f]{24}|[0-9a-f]{8}|(new|old)-[\w-]{16}.*)$/s;
+const TEMPORARY = /^\.lux9-(part-[0-9a-f]{24}|[0-9a-f]{8}(-journal|-wal|-shm)?|(new|old)-[\w-]{16}.*)$/s;
 /** Removed files that are still open, on NFS and FUSE. */
 const HIDDEN = /^\.(nfs[0-9a-f]{24}|fuse_hidden[0-9a-f]{16})$/;
 const PRINT_LENGTH = 8;

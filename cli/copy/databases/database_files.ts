@@ -1,0 +1,144 @@
+/** An SQLite database on one side of a copy. SQLite applies any journal that it finds beside it, so its files stay together. */
+import { besidePath } from "../../../9p/client/copy/mod.ts";
+import { O, S } from "../../../9p/client_only.ts";
+import type { CopyAttr, Place, Tree } from "../../../9p/mod.ts";
+import { useOf } from "../../../os/libc/file_use.ts";
+import { c, OPEN } from "../../../os/libc/mod.ts";
+import { joinPath, NineError, unless } from "../../../os/mod.ts";
+import { WRITING_XATTR } from "../../../state/store/file_use.ts";
+import { COMPANIONS, HEAD_BYTES, isHot, journalModeOf } from "../../../state/store/sqlite_files.ts";
+
+const LINKS_MAX = 40;
+
+export interface DatabaseFiles {
+  readonly place: Place;
+  /** The regular files that exist, by suffix. That of the database itself is empty, and comes first. */
+  readonly files: ReadonlyMap<string, CopyAttr>;
+  /** The path of a journal or log that SQLite would apply. */
+  readonly journal: string | undefined;
+  /** An encrypted database is recognised by its journal. */
+  readonly isDatabase: boolean;
+}
+
+export async function databaseFiles(place: Place): Promise<DatabaseFiles> {
+  const files = new Map<string, CopyAttr>();
+  let journal: string | undefined;
+  let hasHeader = false;
+  for (const suffix of ["", ...COMPANIONS]) {
+    const file = withSuffix(place, suffix);
+    const attr = await unless(["ENAMETOOLONG", "EINVAL", "EACCES"], file.side.stat(file.path));
+    // Reading a stream or a control file would have effects.
+    if (!attr || (attr.mode & S.IFMT) !== S.IFREG || attr.version === 0) continue;
+    files.set(suffix, attr);
+    const head = await headOf(file, attr);
+    if (suffix === "") hasHeader = journalModeOf(head) !== undefined;
+    else if (isHot(head)) journal = file.path;
+  }
+  return { place, files, journal, isDatabase: hasHeader || journal !== undefined };
+}
+
+export function withSuffix({ side, path }: Place, suffix: string): Place {
+  return { side, path: path + suffix };
+}
+
+/** SQLite keeps the journals beside the file that a symlink leads to. */
+export async function followLinks({ side, path }: Place): Promise<Place> {
+  for (let links = 0; links < LINKS_MAX; links++) {
+    if ((((await side.stat(path))?.mode ?? 0) & S.IFMT) !== S.IFLNK) break;
+    const target = await side.readlink(path);
+    path = target.startsWith("/") ? target : joinPath(path, "..", target);
+  }
+  return { side, path };
+}
+
+/** Whether no commit has touched the files since they were found. Readers write to the `-shm` too. */
+export async function isUnchanged(before: DatabaseFiles): Promise<boolean> {
+  const stateOf = ({ files }: DatabaseFiles) =>
+    [...files].filter(([suffix, { size }]) => suffix !== "-shm" && size > 0)
+      .map(([suffix, { id, size, version, mtime }]) => [suffix, id, size, version, mtime.sec, mtime.nsec])
+      .join();
+  return stateOf(before) === stateOf(await databaseFiles(before.place));
+}
+
+/** Whether a lock or an open descriptor shows that the database is in use. A remote side is that of `tree`. */
+export async function isOpen(
+  { place, files, isDatabase }: DatabaseFiles,
+  tree: Tree | undefined,
+): Promise<boolean> {
+  if (!isDatabase || !files.has("")) return false;
+  return place.side.isRemote
+    ? tree !== undefined && await isOpenInTree(tree, place.path)
+    : isOpenHere(place.path);
+}
+
+export async function checkClosed(database: DatabaseFiles, tree: Tree | undefined): Promise<void> {
+  if (!await isOpen(database, tree)) return;
+  throw new NineError(
+    "EBUSY",
+    `The SQLite database ${database.place.path} is open: close its programs first`,
+  );
+}
+
+/** A journal without a database may be left over, or may have been brought ahead of this one. Neither is safe to assume. */
+export function checkNoStrayJournal(source: DatabaseFiles, { files, journal }: DatabaseFiles): void {
+  if (!source.isDatabase || source.journal !== undefined || journal === undefined || files.has("")) return;
+  throw new NineError(
+    "EEXIST",
+    `SQLite would apply ${journal} to the database: remove it, or if it belongs to ${source.place.path}, put it beside that`,
+  );
+}
+
+/** Renames a database and its `companions` over `target`. In this order, neither is ever beside the other one's journal. */
+export async function renameOver(
+  from: string,
+  companions: readonly string[],
+  target: DatabaseFiles,
+): Promise<void> {
+  const { side, path } = target.place;
+  const aside = besidePath(path);
+  const replaced = companionsOf(target);
+  await using undo = new AsyncDisposableStack();
+  for (const suffix of replaced) {
+    await side.rename(path + suffix, aside + suffix);
+    undo.defer(() => side.rename(aside + suffix, path + suffix));
+  }
+  await side.rename(from, path);
+  undo.move();
+  for (const suffix of companions) await side.rename(from + suffix, path + suffix);
+  for (const suffix of replaced) await side.remove(aside + suffix);
+}
+
+/** The suffixes of the files beside a database. The neighbours of any other file are none of its business. */
+export function companionsOf({ files, isDatabase }: DatabaseFiles): string[] {
+  return isDatabase ? [...files.keys()].filter((suffix) => suffix !== "") : [];
+}
+
+async function headOf({ side, path }: Place, { size }: CopyAttr): Promise<Uint8Array> {
+  const head = new Uint8Array(HEAD_BYTES);
+  if (size < HEAD_BYTES) return head;
+  try {
+    await using source = await side.source(path, HEAD_BYTES);
+    await source.read(head);
+  } catch (thrown) {
+    // A file that is damaged or write-only can still be replaced or moved. An unread journal may hold commits.
+    const isJournal = COMPANIONS.some((suffix) => path.endsWith(suffix));
+    if (isJournal && await side.stat(path)) throw thrown;
+  }
+  return head;
+}
+
+async function isOpenInTree(tree: Tree, path: string): Promise<boolean> {
+  await using file = await tree.open(path, O.RDONLY);
+  const wholeFile = { type: "write", start: 0, length: 0, procId: 0, clientId: "copy" } as const;
+  // Only volumes have the attribute, and not every server has locks.
+  const signs = await Promise.allSettled([file.getxattr(WRITING_XATTR), file.getlock(wholeFile)]);
+  return signs.some((sign) => sign.status === "fulfilled" && sign.value !== undefined);
+}
+
+function isOpenHere(path: string): boolean {
+  const fd = c.open(new TextEncoder().encode(`${path}\0`), OPEN.RDONLY | OPEN.CLOEXEC, 0);
+  if (fd < 0) return false;
+  const use = useOf(fd);
+  c.close(fd);
+  return use === "open";
+}
