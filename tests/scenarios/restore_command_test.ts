@@ -73,10 +73,15 @@ Deno.test("commands in a synced folder", async (t) => {
   await t.step("a database with a live journal is refused, and an old journal stays away", async () => {
     const database = new DatabaseSync(`${top}/db`);
     database.exec("pragma journal_mode=wal; create table t(x)");
-    await sh("lux9 put - /data/db <../db; lux9 snapshot create data empty; cp ../db-wal ../log; lux9 put ../db-wal /data");
+    await sh(
+      "lux9 put - /data/db <../db; lux9 snapshot create data empty; cp ../db-wal ../log; lux9 put ../db-wal /data",
+    );
     database.close();
     assert.match(await sh("lux9 restore /data/db empty", 1), /db-wal holds changes/, "only the WAL differs");
-    assert.match(await sh("lux9 put ../db /data; lux9 put ../log /data/db-wal; lux9 restore /data/db empty", 1), /db-wal holds changes/);
+    assert.match(
+      await sh("lux9 put ../db /data; lux9 put ../log /data/db-wal; lux9 restore /data/db empty", 1),
+      /db-wal holds changes/,
+    );
     assert.doesNotMatch(await sh("lux9 rm /data/db-wal; lux9 restore /data --dry-run"), /db-wal/);
   });
 
@@ -85,7 +90,10 @@ Deno.test("commands in a synced folder", async (t) => {
       String.raw`printf '\x37\x7f\x06\x82%0100d' 0 | lux9 put - /data/db-wal`,
     );
     const refusal = await sh("lux9 restore /data/db empty", 1);
-    const ofLastVersion = await sh("echo bad | lux9 put - /data/db; lux9 put ../log /data/db-wal; lux9 restore /data/db", 1);
+    const ofLastVersion = await sh(
+      "echo bad | lux9 put - /data/db; lux9 put ../log /data/db-wal; lux9 restore /data/db",
+      1,
+    );
     assert.match(ofLastVersion, /lux9 snapshot restore data TIME \/data\/db/);
     await sh(/lux9 snapshot restore.*/.exec(refusal)![0]);
     await sh("lux9 stat /data/db-wal", 1);

@@ -203,9 +203,13 @@ function keepsForJournal(pass: Pass, [{ path, tree, base }, ...journals]: Files)
 /** Moves the files of the side that gives way to one conflict name. Both databases are then copied. */
 async function conflict(pass: Pass, files: Files, repairs: readonly TreeChange[] = []): Promise<void> {
   const { direction, replacer, disk, index, mark } = pass.options;
-  const [{ path, tree }] = files;
+  const [{ path, folder, tree }] = files;
   const aside = replacer.conflictPath(path);
-  if (direction !== "send-only" && tree && repairs.length === 0) {
+  const isReplacement = tree !== undefined && repairs.length === 0;
+  // Files that may be open must stay in place, and their commits should not wait for the user to be backed up.
+  const treeGivesWay = direction === "send-only" ||
+    direction === "both" && isReplacement && folder !== undefined && useIn(pass, files) === "unknown";
+  if (isReplacement && !treeGivesWay) {
     // The replacement is written first: a program that finds no database makes an empty one.
     if (!await receive(pass, files, aside)) return;
     for (const file of files) {
@@ -214,7 +218,7 @@ async function conflict(pass: Pass, files: Files, repairs: readonly TreeChange[]
     }
     return;
   }
-  if (direction === "send-only") {
+  if (treeGivesWay) {
     const moved = files.filter((file) => file.tree);
     await applyTogether(
       pass,

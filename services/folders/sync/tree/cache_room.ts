@@ -28,8 +28,8 @@ export class CacheRoom {
   /** Adds the waits to the engine's report, since the engine does not know why a call takes long. */
   amendStatus(status: FolderStatus): FolderStatus {
     const { blocked } = this;
-    if (!blocked) return this.#amend(status);
     const { count, first } = status.problems;
+    if (!blocked || first.some(({ path }) => path === blocked.path)) return this.#amend(status);
     return { ...this.#amend(status), problems: { count: count + 1, first: [blocked, ...first] } };
   }
 
