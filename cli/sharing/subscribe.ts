@@ -27,6 +27,7 @@ import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { Pace } from "../terminal/pace.ts";
+import { announceLosses } from "../announce_losses.ts";
 
 interface Options extends Where {
   at?: string;
@@ -185,6 +186,7 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
 async function switchContents(tree: Tree, volume: string, contents: string, { yes }: Options): Promise<void> {
   const words = ["contents", volume, contents];
   if (contents === "on-demand") {
+    await announceLosses(tree, { kind: "mesh", words });
     if (yes) await orderMesh(tree, words);
     else await orderIfKept(tree, volume, words, "--contents on-demand removes them from this node");
     return print(`The contents of ${visible(volume)} are fetched on demand from now on`);

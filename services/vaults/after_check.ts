@@ -20,9 +20,15 @@ export async function afterCheck(
     const own = related.find(({ file }) => !file.isRemoved && isSamePlace(file.place, place));
     const backup = own ?? related[0];
     const { volume } = backup.file;
-    const head = await peekHead(backup.host, { place, folder }, paperKey, signal);
-    const at = rows.findIndex((row) => row.time && [volume, head?.name].includes(row.volume));
-    if (head === undefined || at < 0) continue;
+    // A vault that fails just now must not cost the result of a long check.
+    const head = await peekHead(backup.host, { place, folder }, paperKey, signal).catch(
+      backup.host.onTrouble,
+    );
+    if (!head) continue;
+    // Another machine may store a volume of the same name here.
+    const named = rows.filter((row) => row.time && [volume, head.name].includes(row.volume));
+    const at = rows.indexOf(named.find(({ time }) => Date.parse(time!) === head.time * 1000) ?? named[0]);
+    if (at < 0) continue;
     const row = results[at];
     if (own?.file.incident && rows.every(({ problems }) => problems.length === 0)) {
       await own.save({ incident: undefined });

@@ -37,7 +37,8 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
   if (!mesh?.kept.members.some(({ key, isVault }) => key === place.node && isVault)) {
     throw new NineError(
       "EACCES",
-      `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it`,
+      `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it. ` +
+        "To keep its contents, first run lux9 vault add with a copy of vaults/stored from its home",
     );
   }
   if (!vaultsThere(mesh).includes(place.node)) throw new NineError("EHOSTUNREACH", `${name} is away`);

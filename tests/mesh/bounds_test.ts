@@ -7,6 +7,7 @@ import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/progra
 import { until } from "../slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
+import { order } from "../../faces/client/control/mod.ts";
 
 const WAIT_MS = 90_000;
 /** Each file is larger than the bound. */
@@ -198,3 +199,42 @@ interopTest("a copy that got a bound while it was away is no backup", await netw
   await laptop.run("vault", "sync");
   assert.match(await laptop.run("status", "--short"), /data is not backed up/);
 });
+
+interopTest(
+  "nothing but a revocation cuts a bounded copy off from its vault node",
+  await networkMissing(),
+  async () => {
+    await using lab = await Lab.start(["alpha", "attic"]);
+    const [alpha, attic] = lab.nodes;
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await alpha.run("share", "data");
+    await attic.run("join", (await alpha.run("invite", "--role", "vault")).trim(), "--name", "attic");
+    await lab.allMeet(WAIT_MS);
+    await put(alpha, "first");
+    await addFirstVault(alpha, "attic");
+    await alpha.run(...BOUND);
+    const loss = /attic may have the only copy/;
+    await refuses(alpha, loss, "unshare", "data", "--dry-run");
+    await using tree = await alpha.tree();
+    for (const line of ["unshare data", "unsubscribe data", "leave", "role attic member"]) {
+      await assert.rejects(order(tree, line.split(" "), "/mesh/ctl"), loss);
+    }
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, "\nsubscriptions: [{volume: data, paused: true}]\n", {
+      append: true,
+    });
+    assert.match(await alpha.run("apply"), loss);
+    await alpha.run("mesh", "resume", "data");
+
+    // The vault node's folder is the vault node.
+    const stored = `${attic.home}/vaults/stored`;
+    for (const address of [stored, "attic"]) {
+      assert.match((await alpha.try("vault", "add", "data", address)).err, /same store/);
+    }
+    const { code, err } = await alpha.try("mesh", "revoke", "attic");
+    assert.equal(code, 0);
+    assert.match(err, loss);
+    assert.equal((await alpha.try("vault", "add", "data", stored)).code, 0);
+    await alpha.run("vault", "rm", "data", "attic");
+    await reads(alpha, "first");
+  },
+);

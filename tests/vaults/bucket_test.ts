@@ -9,6 +9,7 @@ import { LAUNCHER } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 const NEVER = new AbortController().signal;
 const FOLDER = folderName("0".repeat(32));
@@ -175,11 +176,38 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     for (const name of ["if-match", "if-none-match"]) {
       server.fault = ({ headers }) => void delete headers[name];
       assert.ok(!await hasConditionalWrites(bucket.s3Of(""), NEVER));
-      server.fault = ({ headers }) => headers[name] ? { status: 501, code: "NotImplemented" } : undefined;
-      assert.ok(!await hasConditionalWrites(bucket.s3Of(""), NEVER));
+      for (
+        const refusal of [{ status: 501, code: "NotImplemented" }, { status: 400, code: "InvalidArgument" }]
+      ) {
+        server.fault = ({ headers }) => headers[name] ? refusal : undefined;
+        assert.ok(!await hasConditionalWrites(bucket.s3Of(""), NEVER));
+      }
     }
     assert.deepEqual(await bucket.s3Of("").list("", NEVER), []);
   });
+
+  await t.step("a 403 means a missing object only if the listing lacks it", async () => {
+    await using bucket = inBucket(server);
+    const s3 = bucket.s3Of("");
+    await s3.put("present", Uint8Array.of(1), NEVER);
+    server.fault = ({ url }) =>
+      url!.includes("list-type") ? undefined : { status: 403, code: "AccessDenied" };
+    assert.equal(await s3.get("pres", NEVER), undefined);
+    await assert.rejects(s3.get("present", NEVER), /403 AccessDenied/);
+  });
+
+  await t.step(
+    "an upload with a quarter of 1 Mbit/s is sent once, and throttling by 400 is retried",
+    async () => {
+      await using bucket = inBucket(server);
+      const s3 = bucket.s3Of("", 1000);
+      server.fault = () => pause(4000);
+      await s3.put("slow", randomBytes(125_000), NEVER);
+      assert.equal(s3.requests, 1);
+      server.fault = () => (server.fault = () => {}, { status: 400, code: "RequestRateLimitExceeded" });
+      assert.ok(await bucket.s3Of("").get("slow", NEVER));
+    },
+  );
 
   await t.step("a provider may want ETags without quotes, and a checksum with each upload", async () => {
     await using bucket = inBucket(server);
@@ -223,6 +251,11 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     const [key, home] = [["--key", `${root}/key`], `${root}/new`];
     assert.match(await lux9(0, ["vault", "ls"]), /current.*\n.*requests since the node's start: \d\d/);
     assert.match(await lux9(0, ["vault", "check", ...key], { secret: "" }), /can be restored/);
+    const ignoresConditions = server.fault;
+    server.fault = ({ url }) => url!.endsWith("/state") ? { status: 503, code: "SlowDown" } : undefined;
+    assert.match(await lux9(1, ["vault", "sync"]), /503 SlowDown/);
+    server.fault = ignoresConditions;
+    assert.match(await lux9(0, ["status", "--wait", "--check"]), /backed up/, "an outage is no incident");
     const holders = await run("grep", ["-rlF", "-e", KEYS.secret, "-e", KEYS.id, node.home]);
     assert.equal(holders.stdout, `${node.home}/vaults/buckets\n`);
     assert.equal(Deno.statSync(holders.stdout.trim()).mode! & 0o077, 0);

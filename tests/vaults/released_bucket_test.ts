@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { S3 } from "../../services/vaults/bucket/mod.ts";
 import { withUsedHome } from "../../state/simulated/released_homes.ts";
-import { ok } from "../scenarios/lux9_command.ts";
+import { lux9 as tryLux9, ok } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
@@ -28,13 +28,30 @@ Deno.test(NAME, { ignore: !skipUnless(NAME, S3_SERVER) }, async () => {
     await lux9("vault", "sync", "photos");
     await lux9("vault", "restore", BUCKET, "--as", "again", "--key", `${folder}/paper-key`);
     assert.equal(await lux9("cat", "/vol/again/film", "/vol/again/later.txt"), `${film}later\n`);
+
+    // The release's bucket opens as a folder, and its disk as a bucket. Both then take changes.
+    const key = ["--key", `${folder}/paper-key`];
+    const downloaded = `${folder}/bucket`;
+    await lux9("vault", "restore", downloaded, "--as", "downloaded", ...key);
+    assert.equal(await lux9("cat", "/vol/downloaded/film"), film);
+    await lux9("vault", "add", "photos", downloaded);
+    assert.doesNotMatch(readdirSync(downloaded, { recursive: true }).join(" "), /\/(state|spare)/);
+    assert.match(await lux9("vault", "check", "photos", downloaded, ...key), /can be restored/);
+    const s3 = await upload(`${folder}/usb`, server.endpoint);
+    assert.match(await lux9("vault", "restore", "data", BUCKET, "--as", "uploaded", ...key), /restored at/);
+    // It exits with 1, as the synced folder is not where the release had it.
+    const { err } = await tryLux9("--home", node.home, "vault", "add", "data", BUCKET);
+    assert.match(err, /If it has moved/);
+    assert.doesNotMatch((await s3.list("", new AbortController().signal)).join(" "), /\.head/);
+    assert.match(await lux9("vault", "check", "data", BUCKET, ...key), /can be restored/);
   });
 });
 
-async function upload(folder: string, endpoint: string): Promise<void> {
+async function upload(folder: string, endpoint: string): Promise<S3> {
   const s3 = new S3({ bucket: BUCKET, endpoint, keys: KEYS, writer: "test" });
   for (const key of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     const path = `${folder}/${key}`;
     if (Deno.statSync(path).isFile) await s3.put(key, Deno.readFileSync(path), new AbortController().signal);
   }
+  return s3;
 }
