@@ -63,6 +63,8 @@ Deno.test("overviewOf: a node that is away is no alarm, if the contents are know
 Deno.test("overviewOf: the verdict names the files that no vault has", () => {
   const verdictOf = (facts: object) => overviewOf({ failures: [], ...vault(), ...facts }).verdict;
   assert.match(verdictOf({ served: ["/films"], unmounted: ["attic"] }), /no backup of attic, \/films$/);
+  const withLocal = { name: "data", at: ["/data"], otherCopies: 1, hasLocalFiles: true };
+  assert.match(verdictOf({ health: { volumes: [withLocal] } }), /backed up, except for local folders$/);
   const health = { volumes: [{ name: "notes", at: ["/notes"], names: 1, otherCopies: 0 }] };
   const advice = {
     findings: [{ id: "only-copy:notes", remedy: { argv: ["lux9", "share", "notes"] } }],
