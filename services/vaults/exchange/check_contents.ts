@@ -5,9 +5,7 @@ import { IndexWriter, metaOf, nodesIn } from "../../../state/store/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { DATABASE } from "../../../state/volume/mod.ts";
 import { partsOf } from "./checkpoint_chunks.ts";
-import { OpenPacks } from "./open_packs.ts";
-import type { OpenVault } from "./open_vault.ts";
-import { keyOf } from "./stored_chunks.ts";
+import { keyOf, OpenPacks, type OpenVault } from "../objects/mod.ts";
 
 const NAMED_MAX = 20;
 

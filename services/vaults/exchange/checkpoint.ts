@@ -8,15 +8,13 @@ import { authorOf } from "../../../state/tree/mod.ts";
 import { PACKS } from "../../../state/volume/mod.ts";
 import { claimOf, type Head, type Ref, type Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
-import { FULL_BYTES } from "./objects.ts";
-import type { OpenVault } from "./open_vault.ts";
 import { numbersOf, runSession } from "./session.ts";
-import type { StoredChunks } from "./stored_chunks.ts";
 import type { Pass } from "./uploads.ts";
 import { type LiveChunk, LiveChunks } from "./live_chunks.ts";
 import { CheckpointChunks } from "./checkpoint_chunks.ts";
 import { claimsAfterCheckpoint } from "./claims.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
+import { FULL_BYTES, type OpenVault, type StoredChunks } from "../objects/mod.ts";
 
 export interface Source {
   readonly replica: Replica;

@@ -2,10 +2,9 @@ import { CHUNK_MAX, chunkSum, type IdOf, isSameId, List, type Packs } from "../.
 import type { Piece } from "../../../state/sync/mod.ts";
 import { type Claim, type Head, LACKING_MAX } from "../head/mod.ts";
 import type { LiveChunk, LiveChunks } from "./live_chunks.ts";
-import type { OpenVault } from "./open_vault.ts";
-import { idOfKey, type StoredChunks } from "./stored_chunks.ts";
 import type { Pass } from "./uploads.ts";
 import { NineError } from "../../../os/mod.ts";
+import { idOfKey, type OpenVault, type StoredChunks } from "../objects/mod.ts";
 
 /** Smaller packs are stored again together, and so are packs that are less than half in use. */
 const SMALL_BYTES = 512 * 1024;

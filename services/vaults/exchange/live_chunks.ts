@@ -5,7 +5,7 @@ import { CLONED, EXCHANGED_COLUMNS } from "../../../state/copies/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { packRows, PURGED, rowsOf, statementsOf } from "../../../state/store/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
-import type { Place } from "./catalog.ts";
+import type { Place } from "../objects/mod.ts";
 
 /** On a fuller disk the tables stay in memory. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;

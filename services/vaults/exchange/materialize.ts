@@ -4,9 +4,8 @@ import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
 import { cloningFolder, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { replicaOf } from "./conversation.ts";
-import { Damaged } from "./objects.ts";
-import type { OpenVault } from "./open_vault.ts";
 import { runSession } from "./session.ts";
+import { Damaged, type OpenVault } from "../objects/mod.ts";
 
 export interface Materialized {
   /** Open; the caller closes it. */

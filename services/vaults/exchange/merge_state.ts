@@ -3,7 +3,7 @@ import { copyKey } from "../../../state/record/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
 import { admit, Conversation, type Replica, replicaOf } from "./conversation.ts";
 import { materialize, removeReplica } from "./materialize.ts";
-import type { OpenVault } from "./open_vault.ts";
+import type { OpenVault } from "../objects/mod.ts";
 
 /** The most forks that one merge resolves. */
 const STEPS_MAX = 6;

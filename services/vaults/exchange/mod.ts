@@ -4,7 +4,7 @@
  * @module
  */
 export type { Port, Replica } from "./conversation.ts";
-export type { LockedStore } from "./objects.ts";
+export type { LockedStore } from "../objects/mod.ts";
 export { describe, type Described, type Opener, restore, type Restored, type RestoreJob } from "./restore.ts";
 export { update, type UpdateHost, type UpdateJob } from "./update.ts";
 

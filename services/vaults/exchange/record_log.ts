@@ -2,7 +2,7 @@ import { concatenate } from "../../../lib/concatenate.ts";
 import { NineError } from "../../../os/mod.ts";
 import { type SignedRecord, unpackRecord } from "../../../state/record/mod.ts";
 import type { Head } from "../head/mod.ts";
-import type { Objects } from "./objects.ts";
+import type { Objects } from "../objects/mod.ts";
 
 /** The last bundle is written again with the new records while it is smaller than this, which keeps the head short. */
 const TAIL_BYTES = 64 * 1024;

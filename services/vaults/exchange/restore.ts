@@ -4,11 +4,9 @@ import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
 import { type Head, regression } from "../head/mod.ts";
 import { materialize, removeReplica } from "./materialize.ts";
-import { type LockedStore, Objects } from "./objects.ts";
-import { findHead, OpenVault } from "./open_vault.ts";
 import { checkContents } from "./check_contents.ts";
-import { idOfKey } from "./stored_chunks.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
+import { findHead, idOfKey, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
 
 /** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
 export type Opener = { readonly paperKey: string } | {

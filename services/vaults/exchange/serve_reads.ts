@@ -3,12 +3,9 @@ import { NineError } from "../../../os/mod.ts";
 import { packMessage, unpackMessage } from "../../../state/sync/mod.ts";
 import { identityOf } from "../format/mod.ts";
 import { claimOf, type Head, HEAD_SCHEMA, regression } from "../head/mod.ts";
-import { Catalog } from "./catalog.ts";
 import { Conversation, type Replica } from "./conversation.ts";
-import { type LockedStore, Objects } from "./objects.ts";
-import { findHead } from "./open_vault.ts";
-import { StoredChunks } from "./stored_chunks.ts";
 import { repliesTo } from "./uploads.ts";
+import { Catalog, findHead, type LockedStore, Objects, StoredChunks } from "../objects/mod.ts";
 
 export interface ReadJob {
   readonly secrets: readonly Uint8Array[];

@@ -16,10 +16,10 @@ import {
 import { type Author, AUTHOR_BYTES, authorOf } from "../../../state/tree/mod.ts";
 import { type Head, LACKING_MAX, type Numbers, type Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
-import type { OpenVault } from "./open_vault.ts";
 import { LogWriter, recordsBeyond } from "./record_log.ts";
 import { type Pass, repliesTo, rootsOf, uploadOf } from "./uploads.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import type { OpenVault } from "../objects/mod.ts";
 
 const STATEMENTS_MAX = 256;
 

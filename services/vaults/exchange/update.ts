@@ -6,8 +6,6 @@ import { type Claim, claimOf, type Head, LACKING_MAX, type Memory, regression } 
 import { writeCheckpoint } from "./checkpoint.ts";
 import { admit, type Replica } from "./conversation.ts";
 import { mergeState } from "./merge_state.ts";
-import { Damaged, type LockedStore, Objects } from "./objects.ts";
-import { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
 import { type Outcome, runSession } from "./session.ts";
 import { sweep } from "../store/mod.ts";
 import type { Pass } from "./uploads.ts";
@@ -19,7 +17,15 @@ import {
   withClaimsOf,
   without,
 } from "./claims.ts";
-import { CatalogIndex } from "./catalog_index.ts";
+import {
+  CatalogIndex,
+  Damaged,
+  findHead,
+  type FoundHead,
+  type LockedStore,
+  Objects,
+  OpenVault,
+} from "../objects/mod.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;

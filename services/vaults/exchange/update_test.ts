@@ -8,8 +8,7 @@ import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod
 import { volumeFacts } from "../job/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 import { type Copy, World } from "./_vaults.ts";
-import { Objects } from "./objects.ts";
-import { OpenVault } from "./open_vault.ts";
+import { Objects, OpenVault } from "../objects/mod.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);

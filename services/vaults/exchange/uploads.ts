@@ -2,8 +2,8 @@ import { decodeDescriptor, List } from "../../../state/chunks/mod.ts";
 import type { SignedRecord } from "../../../state/record/mod.ts";
 import { contentsIn, Fetching, type Message, type Piece } from "../../../state/sync/mod.ts";
 import { unpackPuts } from "../../../state/tree/mod.ts";
-import { keyOf, type StoredChunks } from "./stored_chunks.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { keyOf, type StoredChunks } from "../objects/mod.ts";
 
 /** From 1 MiB on, each buffer would get fresh pages from the system. */
 const REPLY_BYTES = 960 * 1024;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { secretInPem, signingKey } from "../../../lib/signing/mod.ts";
-import { FULL_BYTES, Objects } from "../../../services/vaults/exchange/objects.ts";
-import { findHead, OpenVault } from "../../../services/vaults/exchange/open_vault.ts";
+import { FULL_BYTES, Objects } from "../../../services/vaults/objects/objects.ts";
+import { findHead, OpenVault } from "../../../services/vaults/objects/open_vault.ts";
 import { identityOf, packCatalog, seal } from "../../../services/vaults/format/mod.ts";
 import { FolderStore, GROUPS } from "../../../services/vaults/store/mod.ts";
 import { TestNode } from "../../scenarios/node.ts";

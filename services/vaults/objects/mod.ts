@@ -1,0 +1,11 @@
+/**
+ * The sealed objects of one volume in a vault: its head, its packs of chunks, and their catalog. It knows no replica.
+ *
+ * @module
+ */
+export { Catalog, type Place } from "./catalog.ts";
+export { CatalogIndex } from "./catalog_index.ts";
+export { Damaged, FULL_BYTES, type LockedStore, Objects } from "./objects.ts";
+export { OpenPacks } from "./open_packs.ts";
+export { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
+export { idOfKey, keyOf, StoredChunks } from "./stored_chunks.ts";
