@@ -23,8 +23,10 @@ import {
   type PackPlace,
   parseHead,
   parsePack,
+  REPLAYED_VERSION,
   STATE,
   type Told,
+  versionsToReserve,
   type Wish,
 } from "../copies/mod.ts";
 import { isKeyInUse, secretIn } from "../identity/mod.ts";
@@ -176,6 +178,8 @@ export class Clone implements Disposable {
   #isWhole = false;
   /** Keys to admit although the received state does not list them. Set by a restore, which has no source to do that. */
   admitted: readonly Uint8Array[] | undefined;
+  /** Set by a restore that will replay this many records. */
+  replayedRecords: number | undefined;
 
   constructor(folder: string, readonly contents: ContentsChoice, keyFile?: string, checkPort?: MessagePort) {
     this.#folder = folder;
@@ -452,7 +456,12 @@ export class Clone implements Disposable {
     put.run("incarnation", new Uint8Array(randomBytes(8)));
     put.run("secret", this.#secret);
     if (this.contents !== "whole") put.run(CHOICE, this.contents);
-    return (metaOf(db, "applied") ?? 0) as number;
+    const applied = (metaOf(db, "applied") ?? 0) as number;
+    if (this.replayedRecords === undefined) return applied;
+    const skippedTo = applied + versionsToReserve(this.replayedRecords);
+    put.run(REPLAYED_VERSION, applied);
+    put.run("applied", skippedTo);
+    return skippedTo;
   }
 }
 

@@ -16,7 +16,8 @@ export interface StoredState {
 export async function restoreClone(
   folder: string,
   { messages, chunk }: StoredState,
-  { keys, isReader, contents }: {
+  { keys, isReader, contents, replayedRecords }: {
+    readonly replayedRecords?: number;
     readonly contents: ContentsChoice;
     readonly keys: readonly Uint8Array[];
     readonly isReader: boolean;
@@ -24,6 +25,7 @@ export async function restoreClone(
 ): Promise<Cloned> {
   using clone = new Clone(folder, contents);
   clone.admitted = isReader ? keys : [...keys, Uint8Array.fromHex(clone.key)];
+  clone.replayedRecords = replayedRecords;
   for await (const message of messages) clone.take(message);
   if (!clone.hasAllRows) throw new NineError("EINVAL", "The stored state ends before its last row");
   if (contents === "whole") await clone.fill(chunk);

@@ -20,3 +20,4 @@ export { removeRejoin } from "./rejoin.ts";
 export { type Head, packFrom, type PackPlace, parseHead, parsePack, STATE } from "./state_messages.ts";
 export { agreedColumns, CLONED, EXCHANGED_COLUMNS } from "./exchange_format.ts";
 export { CLONED_META, StateSource } from "./state_source.ts";
+export { REPLAYED_VERSION, versionsToReserve } from "./replay.ts";

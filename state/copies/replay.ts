@@ -5,6 +5,17 @@ import type { RecordTimes } from "../store/mod.ts";
 /** A writer begins another record within one transaction only after some half a megabyte of changes. */
 const CONTINUED_BYTES_MIN = 128 * 1024;
 
+/**
+ * A key of `meta`: the last version number that a replay has used. A version's number is that of a logged operation, and one
+ * operation brings many steps. So a restore skips a range of operations, and the steps take their numbers from there.
+ */
+export const REPLAYED_VERSION = "replayedVersion";
+
+/** How many numbers to skip. Some steps have no record, and only merge texts whose contents came late. */
+export function versionsToReserve(records: number): number {
+  return 2 * records + 100;
+}
+
 /** Groups records by the transaction that wrote them, so that history shows no half of a large one. */
 export function transactionsOf(records: readonly SignedRecord[]): SignedRecord[][] {
   const transactions: SignedRecord[][] = [];
@@ -29,7 +40,7 @@ export class ReplayClock {
   readonly #lastSec = new Map<string, number>();
   #datedSeq: number;
 
-  /** `seq` is the last transaction of the state that the replay begins with. */
+  /** `seq` is the last transaction that changed a file before the replay. */
   constructor(readonly times: RecordTimes, seq: number) {
     this.#datedSeq = seq;
     this.#lastSec.set("", times.timeAt(seq));
@@ -39,7 +50,9 @@ export class ReplayClock {
   date(seq: number, { author, time }: SignedRecord["record"], nowSec: number): number {
     this.#lastSec.set(author, time);
     // A clock that was ahead must not move all later steps of other nodes into the future.
-    const sec = Math.max(time, ...this.#lastSec.values().filter((other) => other <= nowSec));
+    const latest = Math.max(time, ...this.#lastSec.values().filter((other) => other <= nowSec));
+    // The earlier step keeps a second of its own, so that a time can name it.
+    const sec = latest > time ? Math.min(latest + 1, nowSec) : time;
     // The replica's own transactions since the last step changed nothing. With today's date, they would make history take the
     // older dates after them for those of a wrong clock.
     while (++this.#datedSeq < seq) this.times.add(this.#datedSeq, sec);

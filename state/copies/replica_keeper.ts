@@ -9,7 +9,7 @@ import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 import { PutOffContents } from "./put_off_contents.ts";
 import { NineError } from "../../os/mod.ts";
-import { ReplayClock, transactionsOf } from "./replay.ts";
+import { ReplayClock, REPLAYED_VERSION, transactionsOf } from "./replay.ts";
 
 /**
  * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
@@ -42,8 +42,6 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
 
 /** The Keeper's replication side: it presents this replica to peers, and applies their records and states. */
 export class ReplicaKeeper {
-  /** The last transaction from before this Keeper opened the volume. */
-  readonly #openedSeq: number;
   #replayClock: ReplayClock | undefined;
   readonly #options: ReplicaKeeperOptions;
   readonly #putOff: PutOffContents;
@@ -51,7 +49,6 @@ export class ReplicaKeeper {
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
-    this.#openedSeq = options.index.seq;
     this.#putOff = new PutOffContents(options.contents.reader);
   }
 
@@ -114,7 +111,7 @@ export class ReplicaKeeper {
     const { fetched, nowSec, settleAll, makeDurable } = this.#options;
     fetched.flushWithoutSync();
     settleAll();
-    const refused = this.#apply(news, nowSec, version, held);
+    const refused = this.#apply(news, () => ({ sec: nowSec(), version }), held);
     // Later operations in the log may refer to files that only this transaction created.
     makeDurable();
     return refused;
@@ -125,27 +122,38 @@ export class ReplicaKeeper {
    * between the first and the last record may be the only good ones, and no other replica is left that has them in its history.
    */
   replay(news: News, version: number, held: HeldFiles): readonly Refused[] {
-    if (news.records.length === 0) return this.receive(news, version, held);
-    const { times, fetched, nowSec, settleAll, makeDurable } = this.#options;
-    const clock = this.#replayClock ??= new ReplayClock(times, this.#openedSeq);
+    const { index, times, fetched, nowSec, settleAll, makeDurable } = this.#options;
+    const clock = this.#replayClock ??= new ReplayClock(times, times.lastChange());
+    const nextVersion = () => {
+      const next = Math.min(version, Number(index.meta(REPLAYED_VERSION) ?? version) + 1);
+      index.setMeta(REPLAYED_VERSION, next);
+      return next;
+    };
     fetched.flushWithoutSync();
     settleAll();
-    const refused = transactionsOf(news.records).flatMap((records, i) => {
-      const part = i === 0 ? { ...news, records } : { records, chunks: [] };
-      return this.#apply(part, (seq) => clock.date(seq, records[0].record, nowSec()), version, held);
-    });
+    const steps = news.records.length === 0 ? [[]] : transactionsOf(news.records);
+    const refused = steps.flatMap((records, i) =>
+      this.#apply(i === 0 ? { ...news, records } : { records, chunks: [] }, (seq) => ({
+        sec: records.length === 0 ? times.timeAt(seq) : clock.date(seq, records[0].record, nowSec()),
+        version: nextVersion(),
+      }), held)
+    );
     makeDurable();
     return refused;
   }
 
-  /** `date` is called within the transaction, and gives its time. */
-  #apply(news: News, date: (seq: number) => number, version: number, held: HeldFiles): readonly Refused[] {
+  /** `label` is called within the transaction, and gives its time and the version number of the files that it changes. */
+  #apply(
+    news: News,
+    label: (seq: number) => { sec: number; version: number },
+    held: HeldFiles,
+  ): readonly Refused[] {
     const { index, contents, documents, within, reconcile, rights } = this.#options;
     let refused: readonly Refused[] = [];
     within(() => {
       using _rows = documents().tree.remembering();
       for (const chunk of news.chunks) contents.putChunk(chunk);
-      const sec = date(index.seq);
+      const { sec, version } = label(index.seq);
       const received = documents().receive(news.records, index.seq, sec);
       refused = received.refused;
       this.#noteAbsent(news.absent ?? []);

@@ -36,6 +36,11 @@ export class RecordTimes {
     );
   }
 
+  /** The last record that changed a file. It reads the whole table of files. */
+  lastChange(): number {
+    return Number(this.#db.prepare("SELECT max(since) AS seq FROM node").get()!.seq);
+  }
+
   add(seq: number, time: number): void {
     this.#add.run(seq, time, momentSum(seq, time));
   }
