@@ -16,3 +16,7 @@ export async function meshSyncWords(tree: Tree, folder: string): Promise<string[
   const isShared = (await meshStatusOf(tree)).volumes.some((volume) => volume.name === name);
   return isShared ? ["subscribe", name, "--sync", folder] : ["share", folder, "--sync"];
 }
+
+export function volumeNameOf(folder: string): string {
+  return basename(folder).replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9]+/, "").slice(0, 64);
+}

@@ -8,7 +8,7 @@ import { plural, print, printedWord, printLines, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
-import { inVolume } from "../volumes/volume_path.ts";
+import { inVolume } from "../paths/volume_path.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { lineOf } from "./diff.ts";

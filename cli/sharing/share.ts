@@ -1,4 +1,4 @@
-import { basename, resolve } from "node:path";
+import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
@@ -27,6 +27,7 @@ import { transfer } from "../copy/transfer.ts";
 import { keepLocal, localOption } from "../volumes/local_globs.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
+import { volumeNameOf } from "../folders/default_place.ts";
 
 interface Options extends Where {
   with?: string;
@@ -216,10 +217,6 @@ function noteDroppedTerms(before: MeshStatus["volumes"][number], options: Option
   if (before.require && !options.require) {
     note(`It no longer requires attestation: --require ${before.require} keeps that`);
   }
-}
-
-function volumeNameOf(folder: string): string {
-  return basename(folder).replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9]+/, "").slice(0, 64);
 }
 
 /** A new volume with all that is in a folder. */

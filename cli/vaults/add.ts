@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible } from "../output.ts";
+import { note, print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { announceVaultLosses, askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
@@ -13,37 +13,47 @@ import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_opti
 interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   newKey?: boolean;
+  withoutMesh?: boolean;
 }
 
 export function defineAdd(command: Command): void {
   withBucket(withWhere(command))
-    .argument("<volume>", "the volume to store")
+    .argument("<volume>", "the volume to store, or a folder of this machine, written with a slash")
     .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
+    .option("--without-mesh", "go on with the vault of a mesh that is gone")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
 The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
+A folder that is not synced yet gets a new volume, which is shared with nobody.
 A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
 
 Examples:
   lux9 vault add data /media/usb/backup
+  lux9 vault add ~/Documents /media/usb/backup
   lux9 vault add photos attic
   lux9 vault add photos s3://backups/home --endpoint https://s3.example.org
   lux9 vault add photos attic --new-key`)
     .action(add);
 }
 
-async function add(volume: string, name: string, { key, newKey, json, ...where }: Options): Promise<void> {
+async function add(
+  what: string,
+  name: string,
+  { key, newKey, withoutMesh, json, ...where }: Options,
+): Promise<void> {
   dryRunNeeds("--new-key", newKey, where);
   if (where.dryRun) {
-    await withNode(where, async (tree) => {
+    const volume = await withNode(where, async (tree) => {
+      const volume = what.includes("/") ? await volumeForFolder(tree, what, undefined, where) : what;
       await volumeOf(tree, volume);
       await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
+      return volume;
     });
     return would(
       [`replace the paper key of ${volume} in ${name}, and use the new key for later vaults`],
@@ -53,7 +63,12 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
   const given = key === undefined ? undefined : await readPaperKey(key);
   const [vault, withSettings] = [vaultArgument(name), vaultWithSettings(name, where)];
   await withNode(where, async (tree) => {
-    const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings });
+    const tryVault = (volume: string) =>
+      askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings });
+    const volume = what.includes("/")
+      ? await volumeForFolder(tree, what, vault.path, { json, tryVault })
+      : what;
+    const { needsKey } = await tryVault(volume);
     if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
     const { newPaperKey, paperRecipient } = await loadFormat();
     const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
@@ -64,10 +79,26 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
       print("Paper key, to write down and keep away from this machine and the vault. It is not shown again:");
       print(`  ${made}\n`);
     }
-    const row = await askVaults<Synced>(tree, { do: "add", volume, vault, recipient, paperKey: given });
+    const row = await askVaults<Synced>(tree, {
+      do: "add",
+      volume,
+      vault,
+      recipient,
+      paperKey: given,
+      isWithoutMesh: withoutMesh,
+    });
+    if (row.upgrade) note(visible(row.upgrade));
     reportSynced([row], { isQuiet: json });
     if (!json && !made && !given) {
       print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
     } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
   });
+}
+
+/** Loaded late, as the code for folders would slow the start of every other vault command. */
+async function volumeForFolder(
+  ...args: Parameters<typeof import("./folder_volume.ts").volumeForFolder>
+): Promise<string> {
+  const loaded: typeof import("./folder_volume.ts") = await import(import.meta.resolve("./folder_volume.ts"));
+  return await loaded.volumeForFolder(...args);
 }

@@ -20,7 +20,7 @@ export function withBucket(command: Command): Command {
 export function vaultWithSettings(
   name: string,
   { endpoint, region, virtualHost, singleWriter }: BucketOptions,
-): object {
+): { name: string; path?: string; settings?: Record<string, unknown> } {
   if (!name.startsWith("s3://")) {
     if ((endpoint ?? region ?? virtualHost ?? singleWriter) === undefined) return vaultArgument(name);
     throw new Exit(

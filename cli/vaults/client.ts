@@ -10,6 +10,8 @@ import { parseSize } from "../../lib/amounts.ts";
 import { visible } from "../output.ts";
 import { announceLosses } from "../announce_losses.ts";
 
+export const KEY_HELP = "the file with the paper key (default: ask, or read the standard input)";
+
 const PROGRESS_MS = 500;
 const KEY_FILE_BYTES_MAX = 4096;
 

@@ -83,7 +83,7 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   for (const [vault, requests] of new Map(vaults.map(({ vault, requests }) => [vault, requests]))) {
     if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
   }
-  for (const { volume, vault, reason, incident, gaps = [], claims = [] } of vaults) {
+  for (const { volume, vault, reason, incident, upgrade, gaps = [], claims = [] } of vaults) {
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
@@ -95,6 +95,7 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
     }
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
     if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
+    if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));
     if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));
   }
 }

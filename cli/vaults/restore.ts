@@ -6,7 +6,7 @@ import { plural, print, printJson, shellWord, visible, warn } from "../output.ts
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { askVaults, boundIn, loadFormat, readPaperKey, vaultsOf } from "./client.ts";
+import { askVaults, boundIn, KEY_HELP, loadFormat, readPaperKey, vaultsOf } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
@@ -15,9 +15,10 @@ interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   as?: string;
   cache?: string;
+  at?: string;
+  path?: string;
+  to?: string;
 }
-
-const KEY_HELP = "the file with the paper key (default: ask, or read the standard input)";
 
 export function defineRestore(command: Command): void {
   withBucket(withWhere(command))
@@ -25,6 +26,9 @@ export function defineRestore(command: Command): void {
     .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
     .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", KEY_HELP)
+    .option("--at <when>", "an earlier restore point: a time, a snapshot, or an id from lux9 vault history")
+    .option("--path <path>", "only this file or folder, from the top of the volume")
+    .option("--to <folder>", "write ordinary files there, and make no volume")
     .option("--as <name>", "the name of the restored volume")
     .option(
       "--cache <size>",
@@ -37,9 +41,11 @@ export function defineRestore(command: Command): void {
 It needs only the vault and the paper key, and also works in a new home. It never replaces a volume that has files. It
 prints the date of the state: a vault could have kept a later one back. A vault node has its folder at vaults/stored in
 its home.
+With --to it needs no node, fetches only the chosen files, and replaces none. After an interruption, run the same command again.
 
 Examples:
   lux9 vault restore /media/usb/backup
+  lux9 vault restore /media/usb/backup --at "3d ago" --path thesis --to ~/recovered
   lux9 vault restore photos attic --as photos-again
   lux9 vault restore s3://backups/home --endpoint URL --cache 20GB`)
     .action(restore);
@@ -68,9 +74,22 @@ Examples:
 async function restore(
   first: string,
   second: string | undefined,
-  { key = "-", as, cache, json, ...where }: Options,
+  options: Options,
 ): Promise<void> {
+  const { key = "-", as, cache, json, at, path, to, ...where } = options;
   const [volume, name] = second === undefined ? [undefined, first] : [first, second];
+  if ((at ?? path ?? to) !== undefined) {
+    if (cache !== undefined) {
+      throw new Exit("usage", "--cache restores the present volume: leave out --at, --path and --to");
+    }
+    if (as !== undefined && to !== undefined) {
+      throw new Exit("usage", "--as names a volume, and --to a folder: pass only one");
+    }
+    const { restorePoint }: typeof import("./restore_point.ts") = await import(
+      import.meta.resolve("./restore_point.ts")
+    );
+    return await restorePoint(volume, name, options);
+  }
   const bytes = cache === undefined ? undefined : boundIn(cache);
   const paperKey = await readPaperKey(key);
   // An older node refuses an unknown verb, but would ignore an unknown key and restore.
@@ -84,18 +103,19 @@ async function restore(
   };
   const rows = await withNode(where, (tree) => askVaults<RestoreRow[]>(tree, command));
   if (where.dryRun) return preview(rows, json);
-  report(
-    rows,
-    json,
-    ({ volume, at = [] }) =>
+  report(rows, json, ({ volume, at = [], retention, isShared }) => {
+    const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
+    const next = isShared
+      ? `A mesh stored it. If that still exists, use lux9 join and lux9 subscribe. If it is gone:\n${add} --without-mesh`
+      : add;
+    return [
+      `restored at ${at.join(" ")}`,
+      ...retention ? [`It has the vault's retention, of up to ${plural(retention.daily, "day")}`] : [],
       bytes
-        ? `restored at ${
-          at.join(" ")
-        }\nIts contents stay in the vault until they are read. An older lux9 cannot open that vault now`
-        : `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${
-          shellWord(name)
-        } --key - goes on storing it there`,
-  );
+        ? "Its contents stay in the vault until they are read. An older lux9 cannot open that vault now"
+        : `${next} goes on storing it there`,
+    ].join("\n");
+  });
 }
 
 function preview(rows: readonly RestoreRow[], json: boolean | undefined): void {

@@ -4,6 +4,9 @@ import { defineAdd } from "./add.ts";
 import { defineList, defineSync } from "./list.ts";
 import { defineRemove } from "./remove.ts";
 import { defineCheck, defineRestore } from "./restore.ts";
+import { defineHistory } from "./history.ts";
+import { definePrune } from "./prune.ts";
+import { defineUpgrade } from "./upgrade.ts";
 
 export function define(command: Command): void {
   command.details(`
@@ -21,7 +24,10 @@ Examples:
     ["ls", "list the vaults, and whether they are up to date", defineList],
     ["sync", "exchange with the vaults now", defineSync],
     ["check", "rehearse a restore, and read everything in the vault", defineCheck],
+    ["history", "list the restore points of a vault", defineHistory],
     ["restore", "bring volumes back from a vault and the paper key", defineRestore],
+    ["prune", "delete restore points, or shorten a vault's retention", definePrune],
+    ["upgrade", "give an older vault restore points", defineUpgrade],
     ["rm", "stop using a vault", defineRemove],
   ]);
 }

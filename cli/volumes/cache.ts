@@ -11,7 +11,7 @@ import { locate } from "../paths/locate.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { askVaults, boundIn, vaultArgument, vaultsOf } from "../vaults/client.ts";
-import { inVolume } from "./volume_path.ts";
+import { inVolume } from "../paths/volume_path.ts";
 
 interface Options extends Where {
   vault?: string;

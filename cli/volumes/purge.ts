@@ -7,12 +7,13 @@ import { locate } from "../paths/locate.ts";
 import { plural, print, printJson, shellWord, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { inVolume } from "./volume_path.ts";
+import { inVolume } from "../paths/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { joinPath } from "../../os/mod.ts";
+import { joinPath, unless } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
+import { vaultsOf } from "../vaults/client.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -28,7 +29,7 @@ export function definePurge(command: Command): void {
     .details(`
 Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
 disk. It works on a full disk. It leaves current files, snapshots and other copies alone, and says which of them
-still have something.
+still have something. The volume's vaults delete those versions from their restore points too.
 
 Examples:
   lux9 rm /data/old.iso && lux9 volume purge /data/old.iso --yes
@@ -50,17 +51,22 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   const evicted = volume.cache?.bytesMax && report.absentBytes || 0;
   const bytes = report.bytes + evicted;
   const what = `${plural(versions, "version")} of ${visible(path)}`;
+  // A vault may have far more versions of the path than this node.
+  const vaults = isKnown || report.isBehind ? await vaultsWithPoints(tree, volume.name) : "";
+  const inVaults = vaults && `, and all its old versions in the restore points of ${vaults}`;
   if (options.dryRun) {
     if (!isKnown && !report.isBehind) {
       refuse(`${path} is not in the volume ${volume.name}, nor in its history`);
     }
-    return would([`purge ${plural(versions, "version")} of ${path}: ${bytesText(bytes)}`], json);
+    return would([`purge ${plural(versions, "version")} of ${path}: ${bytesText(bytes)}${inVaults}`], json);
   }
-  if ((bytes > 0 || report.isBehind) && !yes) {
+  if ((bytes > 0 || report.isBehind || vaults) && !yes) {
     const others = volume.copies.length > 1 ? ", and other copies may not have them" : "";
     throw new Exit(
       "usage",
-      `This permanently deletes the last contents of ${what} (${bytesText(bytes)})${others}: pass --yes`,
+      `This permanently deletes the last contents of ${what} (${bytesText(bytes)})${
+        visible(inVaults)
+      }${others}: pass --yes`,
     );
   }
   // History waits for the index, which a full disk can hold up.
@@ -86,6 +92,13 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
       `${bytesText(evicted)} had left this node: a vault frees them within a week, or at lux9 vault sync`,
     );
   }
+  if (vaults) {
+    print(
+      visible(
+        `The restore points of ${vaults} lose its old versions at the next update, as by lux9 vault sync. The snapshots and untrusted points there keep them`,
+      ),
+    );
+  }
   print("Purge cannot reach:");
   for (const line of unreached) print(`  ${visible(line)}`);
 }
@@ -95,6 +108,12 @@ async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
   // Whatever keeps history from being listed must not prevent the purge.
   const past = await pastOf(new Files(tree), path).catch(() => undefined);
   return [...new Set(past?.moments.map(({ inside }) => inside))].filter((inside) => inside !== past?.inside);
+}
+
+/** Their names, or an empty text. */
+async function vaultsWithPoints(tree: Tree, volume: string): Promise<string> {
+  const { vaults = [] } = await unless(["ENOENT", "EACCES"], vaultsOf(tree)) ?? {};
+  return vaults.filter((row) => row.volume === volume && row.retention).map(({ vault }) => vault).join(", ");
 }
 
 function unreachedBy(
@@ -121,6 +140,6 @@ function unreachedBy(
     `${bytesText(mergeBytes)} that texts are merged from, until the file is removed or saved again`,
     waitingBytes !== undefined && "the volume's log, until the disk has room for the writes that wait in it",
     others.length > 0 && `other copies (${others.join(", ")}): run the same command there`,
-    "backups, results that translators computed, names in the audit log, and freed blocks of the disk",
+    "other backups, results that translators computed, names in the audit log, and freed blocks of the disk",
   ].filter((line) => line !== false);
 }

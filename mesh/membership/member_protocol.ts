@@ -21,7 +21,13 @@ export const MESSAGE_BYTES_MAX = 1024 * 1024;
  * Rules and messages that this version knows beyond `MEMBER_PROTOCOL`. A node uses one only with members that name it, so versions mix without a
  * new protocol number.
  */
-export const ABILITIES = ["attest", "vault", "resume", "claims"] as const;
+export const ABILITIES = ["attest", "vault", "resume", "claims", "points"] as const;
+
+/** While an update is on trial, the version before it may come back, so no vault may get the format with restore points. */
+export function presentAbilities(): string[] {
+  const isOnTrial = !!Deno.env.get("LUX9_HELD_FORMAT");
+  return ABILITIES.filter((ability) => ability !== "points" || !isOnTrial);
+}
 
 export const aboutSchema = z.object({
   protocol: z.number().int().min(1),

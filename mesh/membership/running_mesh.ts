@@ -18,7 +18,7 @@ import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
-import { ABILITIES, type About, aboutSchema, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { type About, aboutSchema, MEMBER_PROTOCOL, presentAbilities } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
@@ -479,7 +479,14 @@ export class RunningMesh {
   }
 
   #version(): Omit<About, "addresses"> {
-    return { protocol: MEMBER_PROTOCOL, version: this.#options.version, abilities: [...ABILITIES] };
+    return {
+      protocol: MEMBER_PROTOCOL,
+      version: this.#options.version,
+      // Read for each announcement, since a trial ends without a restart.
+      get abilities() {
+        return presentAbilities();
+      },
+    };
   }
 
   /** Applies the current membership to the network, the events and the parts. */

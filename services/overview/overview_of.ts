@@ -215,7 +215,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const text = measured?.hasLocalFiles
     ? `${stored}, without the local folders that ${commandOf("volume", "local", volume)} lists`
     : stored;
-  return line("ok", reason ? `${text}. ${reason}` : text);
+  return line("ok", [text, reason, row.upgrade].filter(Boolean).join(". "));
 }
 
 function stateText({ state, reason }: Gap): string {

@@ -5,16 +5,17 @@ import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { type Claim, claimOf, type Head, LACKING_MAX, paperName } from "./head/mod.ts";
+import { type Claim, claimOf, type Head, LACKING_MAX, longestRetention, paperName } from "./head/mod.ts";
 import { incarnationOf, runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
-import { folderName, type VaultStore } from "./store/mod.ts";
+import { folderName, lockWhenFree, type VaultStore } from "./store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "./backup_file.ts";
-import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
+import { connect, membersOf, nameOf, shareOf } from "./places.ts";
 import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
 import { hasAllContents, lacksOnlyHistory, passFrom } from "./absent_contents.ts";
 import { changedDisk } from "./changed_disk.ts";
+import { readinessOf, upgradeAdvice, upgradeRefusal } from "./format_upgrade.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -40,7 +41,17 @@ const LAST_MS = 8000;
 export type Request =
   & Pick<
     UpdateJob,
-    "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit" | "claim" | "forgets" | "checkpoints"
+    | "paper"
+    | "replacesPaper"
+    | "dropsReaders"
+    | "paperKey"
+    | "audit"
+    | "claim"
+    | "forgets"
+    | "checkpoints"
+    | "upgrades"
+    | "prunes"
+    | "isWithoutMesh"
   >
   & {
     readonly creates?: boolean;
@@ -136,6 +147,15 @@ export class Backup {
   /** Updates the vault now, without an audit. Without a request, only if either side has changed. */
   async send(request?: Request): Promise<void> {
     await this.#run(request);
+  }
+
+  /** Raises the vault's format, also if the versions of some nodes are unknown. */
+  async upgrade(): ReturnType<Backup["sync"]> {
+    const refusal = upgradeRefusal(readinessOf(this.host, this.file.volume, await this.#volume()));
+    if (refusal && !this.file.memory.head?.archive) {
+      throw new NineError("EBUSY", `The vault keeps its format: ${refusal}`);
+    }
+    return await this.sync({ upgrades: true });
   }
 
   /** Reports damage that a check or a restore found. The next update reads these objects, and repairs them. */
@@ -258,6 +278,11 @@ export class Backup {
       ...head?.checkpoint && { time: date(head.time) },
       ..."bucket" in place && { requests: this.host.buckets.requestsOf(place) },
       ...head && { paperKey: paperName(head.paper) },
+      ...head?.archive && { retention: head.retention },
+      ...head?.checkpoint && !head.archive && this.#store &&
+        {
+          upgrade: upgradeAdvice(head, readinessOf(this.host, volume, this.#store.store), volume, this.name),
+        },
       ...this.#store && this.hasContentsOf(this.#store.store) && { takesEvicted: true },
       ...head?.claims &&
         {
@@ -354,7 +379,9 @@ export class Backup {
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
         return incidents;
       } catch (thrown) {
-        if (!this.#stop.signal.aborted) this.#failed(thrown);
+        // A wrong paper key or id is the command's failure, and not the vault's.
+        if (request?.prunes) this.stir();
+        else if (!this.#stop.signal.aborted) this.#failed(thrown);
         else this.#trouble = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
         throw thrown;
       } finally {
@@ -387,7 +414,7 @@ export class Backup {
       }
       // Contents may have arrived without a change.
       const isDue = this.mayWrite() &&
-        (this.#hasChanges() || this.#claimFor(store) === "none" ||
+        (this.#hasChanges() || this.#claimFor(store) === "none" || this.#hasLongerRetention(store) ||
           !this.#hasOfferedAll && this.#seq !== store.index.seq);
       if (request === undefined && isSame && !isAudit && !isDue) {
         return;
@@ -447,6 +474,8 @@ export class Backup {
     const [secrets, members] = [await this.#secrets(), this.#members()];
     this.#isClaiming ||= typeof wishes.claim === "object";
     return {
+      node: this.#nodeName,
+      readiness: readinessOf(this.host, this.file.volume, store),
       ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
       ...{ secrets, claim: this.#claimFor(store), ...wishes },
     };
@@ -533,6 +562,12 @@ export class Backup {
       index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
       this.mayWrite() && (index.meta("contents") !== "on-demand" || store.cache.isBounded) &&
         snapshotsDigest(store) !== snapshots;
+  }
+
+  #hasLongerRetention({ retention }: VolumeStore): boolean {
+    const stored = this.file.memory.head?.retention;
+    return stored !== undefined &&
+      JSON.stringify(longestRetention(retention, stored)) !== JSON.stringify(stored);
   }
 
   #failed(thrown: unknown): void {

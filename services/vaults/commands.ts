@@ -17,6 +17,7 @@ export const COMMAND = z.discriminatedUnion("do", [
   z.object({
     ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
     ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
+    isWithoutMesh: z.boolean().optional(),
   }),
   z.object({
     do: z.literal("sync"),
@@ -26,6 +27,24 @@ export const COMMAND = z.discriminatedUnion("do", [
     onlyLists: z.boolean().optional(),
   }),
   z.object({ do: z.literal("rm"), volume: z.string(), vault: VAULT, drops: z.boolean().optional() }),
+  z.object({ do: z.literal("upgrade"), volume: z.string(), vault: VAULT }),
+  z.object({
+    do: z.literal("prune"),
+    volume: z.string(),
+    vault: VAULT,
+    prunes: z.object({
+      paper: HEAD_SCHEMA.shape.paper,
+      shortens: z.boolean().optional(),
+      points: z.array(z.string().max(64)).max(1000),
+      forgetsDamaged: z.boolean().optional(),
+    }),
+  }),
+  z.object({
+    do: z.literal("read"),
+    vault: VAULT,
+    folder: z.string().max(64).optional(),
+    name: z.string().max(64).optional(),
+  }),
   z.object({ do: z.literal("losses"), change: CHANGE }),
   z.object({ do: z.literal("forget"), volume: z.string(), vault: VAULT, id: z.string().max(64) }),
   z.object({

@@ -9,10 +9,10 @@ import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { type FolderFacts, folderGap, type Gap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { folderName } from "./store/mod.ts";
+import { folderName, lockWhenFree } from "./store/mod.ts";
 import { Backup } from "./backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
-import { connect, isSamePlace, lockWhenFree, type Place, shareOf, vaultsThere } from "./places.ts";
+import { connect, isSamePlace, type Place, shareOf, vaultsThere } from "./places.ts";
 import { type RestoreRow, Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
 import { type VaultRow, withGaps } from "./vault_row.ts";
@@ -25,6 +25,7 @@ import { LastCopyGuard } from "./guard/last_copy_guard.ts";
 import { Aliases } from "./identity/aliases.ts";
 import { recognize } from "./identity/recognize.ts";
 import { compareStores } from "./identity/compare_stores.ts";
+import { readSealed } from "./read_sealed.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
@@ -98,10 +99,15 @@ export class NodeVaults {
     await Promise.all(backups.map(async (backup) => {
       if (await within(CATCH_UP_MS, backup.send().then(() => true, () => false))) return;
       const words = [backup.file.volume, backup.name].map(shellWord).join(" ");
-      const text = `The vault could not be read. Once ${mesh!.nameOf(member)} may not write, ` +
-        "the next update deletes the changes that it left only there. " +
-        `To keep them, run lux9 vault rm ${words} now on each node that uses the vault, ` +
-        `and lux9 vault restore ${words} --as rescued when it can be read`;
+      const text = backup.file.memory.head?.archive
+        ? `The vault could not be read. Changes that ${
+          mesh!.nameOf(member)
+        } left only there will not enter the mesh. ` +
+          `They stay in the vault as untrusted restore points: lux9 vault history ${words} lists them`
+        : `The vault could not be read. Once ${mesh!.nameOf(member)} may not write, ` +
+          "the next update deletes the changes that it left only there. " +
+          `To keep them, run lux9 vault rm ${words} now on each node that uses the vault, ` +
+          `and lux9 vault restore ${words} --as rescued when it can be read`;
       this.host.onTrouble(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
     }));
   }
@@ -185,6 +191,11 @@ export class NodeVaults {
         return await orAborted(this.#sync(command, signal), signal);
       case "rm":
         return await this.#remove(command, signal);
+      case "upgrade":
+      case "prune":
+        return await orAborted(this.#changePoints(command), signal);
+      case "read":
+        return await readSealed(this.host, this.#placeOf(command.vault), command, signal);
       case "losses":
         return await orAborted(this.guard.preview(command.change), signal);
       case "forget":
@@ -273,7 +284,7 @@ export class NodeVaults {
 
   /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
   async #add(
-    { volume, vault, recipient, paperKey }: Command<"add">,
+    { volume, vault, recipient, paperKey, isWithoutMesh }: Command<"add">,
     folder?: string,
   ): Promise<VaultRow & { incidents: string[] }> {
     const { backup, isNew } = await this.#turn.run(async () => {
@@ -298,6 +309,7 @@ export class NodeVaults {
       const before = await this.host.flush(volume, this.#stop.signal);
       const { incidents, gaps } = await backup.sync({
         creates: true,
+        isWithoutMesh,
         paper,
         paperKey,
         replacesPaper: recipient !== undefined,
@@ -374,6 +386,15 @@ export class NodeVaults {
     );
   }
 
+  async #changePoints(command: Command<"upgrade" | "prune">): Promise<VaultRow & { incidents: string[] }> {
+    const [backup] = this.#named(command, false);
+    const before = await this.host.flush(command.volume, this.#stop.signal);
+    const { incidents, gaps } = command.do === "upgrade"
+      ? await backup.upgrade()
+      : await backup.sync({ prunes: command.prunes, checkpoints: "now" });
+    return withGaps({ ...this.#aliases.rowOf(backup), incidents }, [...before, ...gaps]);
+  }
+
   /** Restores the names, and goes on using the vault for the contents. */
   async #restoreBounded(command: Command<"restore-bounded">, signal: AbortSignal): Promise<RestoreRow[]> {
     const place = this.#placeOf(command.vault);
@@ -397,15 +418,21 @@ export class NodeVaults {
           return `${this.host.folder}/links/${name}`;
         },
         finish: async (volume, folder) => {
-          incidents.set(volume, (await this.#add({ ...command, do: "add", volume }, folder)).incidents);
+          incidents.set(
+            volume,
+            (await this.#add({ ...command, do: "add", volume, isWithoutMesh: true }, folder)).incidents,
+          );
           await this.caches.bound({ volume, bytes: command.bytes, place, isRestored: true });
         },
       },
     });
-    return rows.map((row) => ({ ...row, incidents: incidents.get(row.volume) }));
+    return rows.map((row) => ({
+      ...row,
+      incidents: [...row.incidents ?? [], ...incidents.get(row.volume) ?? []],
+    }));
   }
 
-  #named({ volume, vault }: Command<"rm" | "forget">, withRemoved: boolean): Backup[] {
+  #named({ volume, vault }: Pick<Command<"rm">, "volume" | "vault">, withRemoved: boolean): Backup[] {
     const backups = [...this.#backups.values()].filter(({ name, file }) =>
       file.volume === volume && (withRemoved || !file.isRemoved) &&
       (name === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))

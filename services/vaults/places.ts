@@ -1,8 +1,7 @@
-import { pause } from "../../lib/async/pause.ts";
 import { accessTo, type Key, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { backOffMs, Errno, errnoOf, NineError } from "../../os/mod.ts";
-import { FolderStore, type LockMode, RemoteStore, type VaultStore } from "./store/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { FolderStore, RemoteStore, type VaultStore } from "./store/mod.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
 /** Each reader of a head costs its writer a key agreement. Members beyond these exchange only directly. */
@@ -51,24 +50,6 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
     AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]),
   );
   return new RemoteStore(stream, () => mesh.bytesPerSecond);
-}
-
-/** Waits while another node or command has the lock. */
-export async function lockWhenFree(
-  store: VaultStore,
-  folder: string,
-  mode: LockMode,
-  signal: AbortSignal,
-): Promise<void> {
-  for (let tries = 1;; tries++) {
-    try {
-      return await store.lock(folder, mode);
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.EBUSY) throw thrown;
-    }
-    await pause(backOffMs({ firstMs: 200, lastMs: 5000 }, tries, Math.random()), signal);
-    signal.throwIfAborted();
-  }
 }
 
 /** The share by which this node has the local volume of that name. */

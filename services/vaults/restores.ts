@@ -5,11 +5,24 @@ import { accessTo, type Key } from "../../mesh/member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Backup } from "./backup.ts";
-import { refsOf } from "./head/mod.ts";
+import { longestRetention, refsOf, type RetentionDays } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
-import { FOLDER, folderName, Outage, outlastOutage, type VaultStore } from "./store/mod.ts";
-import { connect, lockWhenFree, nameOf, type Place, vaultsThere } from "./places.ts";
+import {
+  FOLDER,
+  folderName,
+  lockWhenFree,
+  Outage,
+  outlastOutage,
+  patientReader,
+  type VaultStore,
+} from "./store/mod.ts";
+import { connect, nameOf, type Place, vaultsThere } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";
+
+/** The work of an interrupted restore is kept for this long. */
+const RESUMED_MS = 7 * 86_400_000;
+/** A restore that fails with one of these would fail again from where it is, or holds room that is needed. */
+const FINAL: readonly number[] = [Errno.ENOSPC, Errno.EDQUOT, Errno.EINVAL, Errno.EIO];
 
 /** The result of `lux9 vault restore` or `check` for one volume. */
 export interface RestoreRow {
@@ -23,8 +36,12 @@ export interface RestoreRow {
   /** The mount points of a restored volume. */
   readonly at?: readonly string[];
   readonly problems: readonly string[];
-  /** Warnings from adding the vault, which a restore with a bound does too. */
+  /** Damage that cost nothing, and warnings from adding the vault, which a restore with a bound does too. */
   readonly incidents?: readonly string[];
+  /** The vault's retention, if the restored volume got it in place of a shorter one. */
+  readonly retention?: RetentionDays;
+  /** A mesh stored the volume. */
+  readonly isShared?: boolean;
 }
 
 export interface RestoreRequest {
@@ -61,8 +78,7 @@ export class Restores {
     readonly backupOf: (place: Place, folder: string) => Backup | undefined,
   ) {
     this.#scratch = `${host.folder}/restoring`;
-    // Removes the remains of a restore that was killed.
-    this.#inTurn(() => Promise.resolve()).catch(host.onTrouble);
+    this.#turn.run(() => this.#removeAbandoned()).catch(host.onTrouble);
   }
 
   get idle(): Promise<unknown> {
@@ -147,7 +163,7 @@ export class Restores {
       if (!(await this.#with({ node }, undefined, signal, (store) => store.folders())).includes(folder)) {
         continue;
       }
-      return await this.#inTurn(async () => {
+      return await this.#inTurn(folder, signal, async () => {
         const { volume, problems, by } = await this.#build({ node }, folder, opener, signal, false).catch(
           (thrown) => {
             throw new NineError(
@@ -165,7 +181,7 @@ export class Restores {
         for (const problem of problems) {
           this.host.onTrouble(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
         }
-        await this.#install(name);
+        await this.#install(folder, name);
         return by;
       });
     }
@@ -192,9 +208,9 @@ export class Restores {
     name: string,
   ): Promise<Omit<RestoreRow, "volume" | "vault">> {
     const { volumes } = this.host;
-    return this.#inTurn(async () => {
+    return this.#inTurn(folder, signal, async () => {
       if (!isCheck) await this.#checkFree(name);
-      const { time, files, bytes, problems } = await this.#build(
+      const { time, files, bytes, problems, warnings, retention, isShared } = await this.#build(
         place,
         folder,
         { paperKey },
@@ -202,10 +218,17 @@ export class Restores {
         isCheck,
         await bounded?.workOf(folder),
       );
-      const row = { time: dateOf(time), files, bytes, problems };
+      const row = {
+        time: dateOf(time),
+        files,
+        bytes,
+        problems,
+        ...warnings.length > 0 && { incidents: warnings },
+      };
       if (isCheck) return row;
       await this.#checkFree(name);
-      await volumes.mount(name, (await this.#install(name))[0]);
+      await volumes.mount(name, (await this.#install(folder, name))[0]);
+      const lengthened = retention && await this.#lengthenRetention(name, retention);
       const unfinished = await bounded?.finish(name, folder).then(
         () => [],
         (
@@ -216,8 +239,23 @@ export class Restores {
           }`,
         ],
       ) ?? [];
-      return { ...row, problems: [...problems, ...unfinished], at: volumes.placesOf(name) };
+      return {
+        ...row,
+        problems: [...problems, ...unfinished],
+        at: volumes.placesOf(name),
+        retention: lengthened,
+        isShared,
+      };
     });
+  }
+
+  /** Otherwise the node would soon delete the older part of the history that it has just got back. */
+  async #lengthenRetention(name: string, stored: RetentionDays): Promise<RetentionDays | undefined> {
+    const own = (await this.host.volumes.store(name)).retention;
+    const longest = longestRetention(own, stored);
+    if (JSON.stringify(longest) === JSON.stringify(longestRetention(own))) return undefined;
+    await this.host.retain(name, longest);
+    return longest;
   }
 
   async #checkFree(name: string): Promise<void> {
@@ -241,21 +279,15 @@ export class Restores {
       // Only now, with the lock: an update that ran meanwhile has seen a newer head.
       const job = {
         opener,
-        into: `${this.#scratch}/volume`,
+        into: `${this.#scratch}/${folder}/volume`,
         seen: backup?.file.memory.head,
         readsAll,
-        work: boundedWork ?? `${this.#scratch}/work`,
+        source: JSON.stringify(place),
+        work: boundedWork ?? `${this.#scratch}/${folder}/work`,
         ...boundedWork && { isOnDemand: true },
       };
-      const patiently = <T>(read: () => Promise<T>) =>
-        outlastOutage(read, signal, (reason) => this.outage = reason);
       return runJob("restore", job, {
-        store: {
-          list: (group) => patiently(() => store.list(group)),
-          get: (name) => patiently(() => store.get(name)),
-          put: (name, bytes) => store.put(name, bytes),
-          remove: (name) => store.remove(name),
-        },
+        store: patientReader(store, signal, (reason) => this.outage = reason),
         signal,
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
@@ -273,25 +305,46 @@ export class Restores {
   }
 
   /** Moves the built replica among the home's volumes. Returns the mount points of an empty volume that it replaces. */
-  async #install(name: string): Promise<string[]> {
+  async #install(folder: string, name: string): Promise<string[]> {
     const target = this.host.volumes.folderOf(name);
     await Deno.mkdir(dirname(target), { recursive: true, mode: 0o700 });
     const places = await this.host.volumes.makeRoom(name);
-    Deno.renameSync(`${this.#scratch}/volume`, target);
+    Deno.renameSync(`${this.#scratch}/${folder}/volume`, target);
     await syncFile(dirname(target));
     return places;
   }
 
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
+  /** The work of a restore that was interrupted stays, so that the same command goes on from there. */
+  #inTurn<T>(folder: string, signal: AbortSignal, act: () => Promise<T>): Promise<T> {
     return this.#turn.run(async () => {
+      await this.#removeAbandoned();
+      let isInterrupted = false;
       try {
         return await act();
+      } catch (thrown) {
+        isInterrupted = signal.aborted || !FINAL.includes(errnoOf(thrown));
+        throw thrown;
       } finally {
         this.bytes = undefined;
         this.outage = undefined;
-        await unless(["ENOENT"], Deno.remove(this.#scratch, { recursive: true }));
+        if (!isInterrupted) await this.#removeWork(folder);
       }
     });
+  }
+
+  async #removeAbandoned(): Promise<void> {
+    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.#scratch))) ?? []) {
+      const progress = await unless(
+        ["ENOENT", "ENOTDIR"],
+        Deno.stat(`${this.#scratch}/${name}/volume.progress`),
+      );
+      if (Math.abs(Date.now() - (progress?.mtime?.getTime() ?? 0)) > RESUMED_MS) await this.#removeWork(name);
+    }
+  }
+
+  async #removeWork(folder: string): Promise<void> {
+    await unless(["ENOENT"], Deno.remove(`${this.#scratch}/${folder}`, { recursive: true }));
+    await unless(["ENOENT", "ENOTEMPTY"], Deno.remove(this.#scratch));
   }
 
   /** Acts on a vault, with the folder locked for reading if one is given. */
@@ -304,7 +357,8 @@ export class Restores {
     const store = await connect(this.host, place, signal);
     try {
       if (folder === undefined) return await orAborted(act(store), signal);
-      await orAborted(lockWhenFree(store, folder, "read", signal), signal);
+      const lock = () => lockWhenFree(store, folder, "read", signal);
+      await orAborted(outlastOutage(lock, signal, (reason) => this.outage = reason), signal);
       return await act(store);
     } finally {
       store.close();

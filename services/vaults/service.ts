@@ -46,6 +46,7 @@ export const vaults = declareService({
         copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
         flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
+        retain: (name, days) => needs.volumes.changeRetention(name, (before) => ({ ...before, ...days })),
         isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
       });
     });

@@ -1,4 +1,5 @@
 import type { Gap } from "../../lib/stages/mod.ts";
+import type { RetentionDays } from "./head/mod.ts";
 
 /** A line of `lux9 vault ls`. */
 export interface VaultRow {
@@ -16,6 +17,10 @@ export interface VaultRow {
   readonly time?: string;
   /** The end of the paper key's recipient, which tells keys apart. */
   readonly paperKey?: string;
+  /** How long it keeps restore points. */
+  readonly retention?: RetentionDays;
+  /** For a vault of an earlier format, which keeps none: the step that changes that. */
+  readonly upgrade?: string;
   /** Sent and received by the update that runs. */
   readonly bytes?: number;
   /** To a bucket since the node's start, for all of its volumes. */

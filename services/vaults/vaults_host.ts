@@ -3,6 +3,7 @@ import type { MeshVolume, VolumeHost } from "../../mesh/volumes/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import type { Buckets } from "./buckets.ts";
 import type { SpareWorker } from "./job/mod.ts";
+import type { RetentionDays } from "./head/mod.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {
@@ -21,6 +22,8 @@ export interface VaultsHost {
   flush(volume: string, signal: AbortSignal): Promise<Gap[]>;
   /** Whether the volume exists and has ever had a file. */
   isUsed(volume: string): Promise<boolean>;
+  /** Writes the days of a volume's history to lux9.yaml. */
+  retain(volume: string, days: RetentionDays): Promise<void>;
   isAttested(share: string, member: string): boolean;
   onTrouble(thrown: unknown): void;
 }

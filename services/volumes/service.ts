@@ -1,6 +1,13 @@
 import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
-import { KEYS, retentionIn, retentionOf, undeclaredIn, unsubscribedIn } from "../../node/config/mod.ts";
+import {
+  KEYS,
+  type RetentionConfig,
+  retentionIn,
+  retentionOf,
+  undeclaredIn,
+  unsubscribedIn,
+} from "../../node/config/mod.ts";
 import type { VolumeMounts } from "../../node/mounts/mod.ts";
 import { volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "./control_lines.ts";
@@ -16,6 +23,8 @@ import { isOwnerByName } from "../../node/users/mod.ts";
 import { localIn } from "./edits.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
+  /** Writes the bounds of a volume's history to lux9.yaml. */
+  changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
   readonly volumes: Volumes;
   /** Resolves when the changes that other copies have sent so far are events of the tree. */
   announced(): Promise<void>;
@@ -167,6 +176,18 @@ export const volumes = declareService({
       return places;
     }
 
+    async function changeRetention(
+      name: string,
+      change: (before: RetentionConfig) => RetentionConfig,
+    ): Promise<void> {
+      (await volumes.store(name)).makeRoom();
+      const own = (text: string) => retentionOf({ volumes: configuration.parse(text).volumes }, name);
+      await configuration.edit(
+        `volume retention ${name}`,
+        (text) => retentionIn(text, name, change(own(text))),
+      );
+    }
+
     const command = volumeLines({
       volumes,
       placesOf,
@@ -192,14 +213,7 @@ export const volumes = declareService({
           localIn(text, name, change(localGlobsOf(configuration.parse(text), name)));
         await configuration.edit(`volume local ${name}`, edit);
       },
-      async changeRetention(name, change) {
-        (await volumes.store(name)).makeRoom();
-        const own = (text: string) => retentionOf({ volumes: configuration.parse(text).volumes }, name);
-        await configuration.edit(
-          `volume retention ${name}`,
-          (text) => retentionIn(text, name, change(own(text))),
-        );
-      },
+      changeRetention,
       // A restore also reaches files by their hard links, and those that were moved away.
       change: (name, by, act) =>
         namespace.gate.change({ kind: "move", places: [{ store: volumeStore(name), names: [] }] }, by, act),
@@ -221,6 +235,7 @@ export const volumes = declareService({
       showPast,
       drop,
       makeRoom,
+      changeRetention,
       announced: () => telling,
       files: {
         volumes: { text: async () => (await status()).map((one) => statusText(one)).join("\n") },

@@ -34,6 +34,11 @@ export class ContentTally {
     return bytes;
   }
 
+  has(content: Uint8Array): boolean {
+    const id = content.length === 0 ? undefined : decodeDescriptor(content).id;
+    return id === undefined || this.#ids.has(id);
+  }
+
   /** Marks as purged those of the contents that the tally does not have. */
   purgeOthers(contents: readonly Uint8Array[], chunks: ChunkRowsWriter): void {
     for (const { id, depth, size } of contents.map(decodeDescriptor)) {

@@ -11,6 +11,7 @@ import {
   type NameInHistory,
   namesInHistory,
 } from "./names_in_history.ts";
+import { notePurge } from "../store/noted_purges.ts";
 
 /**
  * Deletes from history the versions of all files that are or were at or below a path. Current files and
@@ -27,7 +28,7 @@ export class Purge {
   /** The contents that stay, not counting those kept only for other replicas. */
   readonly #staying: ContentTally;
 
-  constructor(db: DatabaseSync, contents: ContentWriter, path: readonly string[]) {
+  constructor(db: DatabaseSync, contents: ContentWriter, readonly path: readonly string[]) {
     this.#db = db;
     this.#contents = contents;
     this.#names = [...namesInHistory(db, path)];
@@ -86,6 +87,13 @@ export class Purge {
     const versions = this.#purged.sort((a, b) => b.node.size - a.node.size).slice(0, rowsMax);
     const removeNode = db.prepare("DELETE FROM node_past WHERE rowid = ?");
     for (const { rowid } of versions) removeNode.run(rowid);
+    const erased = versions.flatMap(({ node: { content } }) =>
+      content && !this.#staying.has(content) ? [content] : []
+    );
+    // A mistyped path must not reach the vaults, which keep more history than this node.
+    if (this.#names.length > 0) {
+      notePurge(db, this.path, this.#current.keys().some((ino) => this.#files.get(ino)!.isThere), erased);
+    }
     this.#markRemovedPurged(chunks, versions);
     let rows = versions.length;
     const removeXattrs = db.prepare(

@@ -387,6 +387,10 @@ export class VolumeStore {
     return { ...await this.#questions.ask(about, path), ...isBehind && { isBehind } };
   }
 
+  get retention(): Retention {
+    return this.#retention;
+  }
+
   /** Sets the bounds on history. */
   retain(bounds: Bounds): void {
     this.#retention = retentionOf(bounds);

@@ -42,6 +42,8 @@ const DRY_RUNS: readonly [string, RegExp][] = [
   ["unmount [/data] /bound", /unmount \/data from \/bound/],
   ["search --forget", /delete the search index/],
   ["vault add [data] ~/a/usb --new-key", /replace the paper key/],
+  ["vault prune [data] ~/a/usb --shorten --key ~/paper --yes", /keep only every restore point/],
+  ["vault restore [data] ~/a/usb --to ~/recovered --key ~/paper", /restore the state of/],
   ["vault rm [data] ~/a/usb --drop --yes", /delete data/],
   ["vault rm data ~/a/usb --forget 3f9a01c2", /that only 3f9a01c2 needs/],
   ["vault restore [data] ~/a/usb --as again --key ~/paper", /restore the volume again/],

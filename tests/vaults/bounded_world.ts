@@ -26,7 +26,7 @@ export function contentOf(size: number): Uint8Array {
 
 export class BoundedWorld implements AsyncDisposable {
   readonly world: World = new World();
-  readonly bucket: MemoryS3 = new MemoryS3();
+  bucket: MemoryS3 = new MemoryS3();
   readonly members: Member[] = [];
 
   get bytes(): number {

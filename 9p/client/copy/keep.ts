@@ -15,8 +15,8 @@ const MACHINES_OWN: ReadonlySet<string> = new Set(["security.selinux", "security
  */
 export async function keepAll(
   made: CopyFile,
-  source: CopyFile,
-  attr: CopyAttr,
+  source: Pick<CopyFile, "xattrs">,
+  attr: Pick<CopyAttr, "mode" | "uid" | "gid" | "atime" | "mtime">,
   onLost: OnLost,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -48,7 +48,7 @@ export async function keepAll(
 /** Whether the file has the owner and the group that it is to have. */
 async function keepOwner(
   made: CopyFile,
-  { uid, gid }: CopyAttr,
+  { uid, gid }: Pick<CopyAttr, "uid" | "gid">,
   onLost: OnLost,
   signal?: AbortSignal,
 ): Promise<boolean> {

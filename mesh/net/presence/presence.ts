@@ -238,7 +238,8 @@ export class Presence {
       twins: this.twinsSeen,
       old: [...old.direct.keys()].filter((key) => book.has(key)).sort().slice(0, RECORD_MAX.old)
         .map((key) => ({ key, addresses: book.textsOf(key).sort() })),
-      about,
+      // A copy, so that a later change shows as a difference.
+      about: structuredClone(about),
     };
   }
 

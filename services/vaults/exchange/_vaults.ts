@@ -10,7 +10,8 @@ import { volumeFacts } from "../job/mod.ts";
 import { folderName, FolderStore, type LockMode, type VaultStore } from "../store/mod.ts";
 import { replicaOf } from "./conversation.ts";
 import { restore, type Restored } from "./restore.ts";
-import { update, type UpdateJob } from "./update.ts";
+import { update } from "./update.ts";
+import type { UpdateJob } from "./update_job.ts";
 
 export const FOLDER: string = folderName("0".repeat(32));
 
@@ -22,6 +23,9 @@ export class World implements AsyncDisposable {
   /** As in a mesh, if set. */
   members: UpdateJob["members"];
   connect: () => VaultStore = () => new FolderStore(`${this.root}/vault`);
+  /** If set, vaults keep the format of 0.2.0. */
+  isOnTrial = false;
+  nowMs: () => number = Date.now;
   #count = 0;
 
   /** A new volume, or the replica in that folder. */
@@ -66,6 +70,7 @@ export class World implements AsyncDisposable {
 }
 
 export class Copy {
+  name = "node";
   secret = newSecret();
   memory: Memory = { admitted: [] };
   /** The incidents that its updates have reported. */
@@ -92,12 +97,15 @@ export class Copy {
         secrets: [this.secret],
         members: world.members,
         memory: this.memory,
+        node: this.name,
+        readiness: { isOnTrial: world.isOnTrial, others: [] },
       },
       ...{ paper: await paperRecipient(world.paperKey), work: `${store.folder}-work`, ...more },
     };
     await world.locked("create", (locked) =>
       update(job, {
         store: wrap(locked),
+        nowMs: world.nowMs,
         replica: replicaOf(store),
         pass: async (ids) => (await store.pass(ids, new AbortController().signal)).chunks,
         remember: (memory) => Promise.resolve(void (this.memory = memory)),

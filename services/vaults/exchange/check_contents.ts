@@ -4,23 +4,24 @@ import type { LackingFiles } from "../../../state/clone/mod.ts";
 import { IndexWriter, metaOf, nodesIn } from "../../../state/store/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { DATABASE } from "../../../state/volume/mod.ts";
-import { partsOf } from "./checkpoint_chunks.ts";
-import { keyOf, OpenPacks, type OpenVault } from "../objects/mod.ts";
+import { keyOf, OpenPacks, type OpenVault, partsOf } from "../objects/mod.ts";
+import { hasListedChunks } from "./adopt_packs.ts";
 
 const NAMED_MAX = 20;
 
 /**
  * For a closed replica without contents: the size of its files, and those that the vault cannot give. Unless it `readsAll`,
- * it follows the lists only in a vault that is known to lack something.
+ * it follows the lists only in a vault that is known to lack something. An interrupted check has read the objects in `checked`.
  */
 export async function checkContents(
   vault: OpenVault,
   folder: string,
   readsAll: boolean,
+  checked: ReadonlySet<string>,
 ): Promise<{ bytes: number; lacking: LackingFiles }> {
   using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   const chunks = await vault.chunks();
-  if (readsAll) await verifyPacks(vault, chunkIds(metaOf(db, "key") as Uint8Array));
+  if (readsAll) await verifyPacks(vault, chunkIds(metaOf(db, "key") as Uint8Array), checked);
   await vault.audit(readsAll ? Infinity : 0, new Set(vault.head.damaged));
   const followsLists = readsAll || vault.objects.damage.size + vault.head.lacking.length > 0;
 
@@ -51,15 +52,12 @@ export async function checkContents(
 }
 
 /** Notes each pack as damaged whose chunks are not those that the catalog lists. */
-async function verifyPacks(vault: OpenVault, idOf: IdOf): Promise<void> {
+async function verifyPacks(vault: OpenVault, idOf: IdOf, checked: ReadonlySet<string>): Promise<void> {
   const { catalog } = await vault.chunks();
   const open = new OpenPacks(catalog);
   const byName = new Map(catalog.packs.map((pack) => [pack.name, pack]));
-  for await (const { ref, chunks } of catalog.listings(() => true)) {
-    const bytes = await open.read(byName.get(ref.name)!);
-    let at = 0;
-    if (bytes && !chunks.every(({ id, length }) => keyOf(idOf(bytes.subarray(at, at += length))) === id)) {
-      vault.objects.damage.set(ref.name, "changed");
-    }
+  for await (const pack of catalog.listings((name) => !checked.has(name))) {
+    const bytes = await open.read(byName.get(pack.ref.name)!);
+    if (bytes && !hasListedChunks(bytes, pack, idOf)) vault.objects.damage.set(pack.ref.name, "changed");
   }
 }

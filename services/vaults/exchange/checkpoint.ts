@@ -6,7 +6,7 @@ import { readingDisk } from "../../../state/disk/mod.ts";
 import { PURGED, RowsReader, unpackNode, type Value } from "../../../state/store/mod.ts";
 import { authorOf } from "../../../state/tree/mod.ts";
 import { PACKS } from "../../../state/volume/mod.ts";
-import { claimOf, type Head, type Ref, type Vector } from "../head/mod.ts";
+import { claimOf, copiesOf, type Head, type Ref, type Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import { numbersOf, runSession } from "./session.ts";
 import type { Pass } from "./uploads.ts";
@@ -15,6 +15,7 @@ import { CheckpointChunks } from "./checkpoint_chunks.ts";
 import { claimsAfterCheckpoint } from "./claims.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { FULL_BYTES, type OpenVault, type StoredChunks } from "../objects/mod.ts";
+import type { Archiver } from "./archiver.ts";
 
 export interface Source {
   readonly replica: Replica;
@@ -24,23 +25,28 @@ export interface Source {
   readonly incarnation: string;
   /** Given if it is not whole. */
   readonly pass?: Pass;
+  /** Given from format 3 on. */
+  readonly archiver?: Archiver;
+  /** The owner has given up the damaged packs that only restore points need. */
+  readonly forgetsDamaged?: boolean;
 }
 
 /**
  * Replaces the vault's state with the replica's, history and snapshots included. It uploads the chunks that the vault
- * lacks, and frees those that the replica no longer needs and no other claims. The replica's journal becomes the log, so the
+ * lacks, and frees those that neither the replica nor a restore point needs, and no other replica claims. The replica's journal becomes the log, so the
  * vault keeps records for other replicas exactly as long as the replica does.
  */
 export async function writeCheckpoint(vault: OpenVault, source: Source): Promise<{ hasUnreadable: boolean }> {
   const { objects } = vault;
-  const { incarnation, pass } = source;
+  const { incarnation, pass, archiver } = source;
   const chunks = await vault.chunks();
+  await chunks.save();
   await chunks.catalog.checkParts();
   using live = new LiveChunks(objects.work);
   const rows = new CheckpointRows(live, chunks, pass === undefined);
   const pieces: Ref[] = [];
   const writeRows = async (isEnd = false) => {
-    for (const piece of rows.takePieces(isEnd)) pieces.push(await objects.write(piece));
+    for (const piece of rows.takePieces(isEnd)) pieces.push(await objects.writeMetadata(piece));
   };
 
   // While this exchange is open, the replica frees no chunk.
@@ -69,6 +75,8 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     idOf: chunkIds(rows.chunkKey),
     pass,
     claims,
+    archived: archiver?.table.contents() ?? [],
+    keepsDamaged: claims.hasOwn || vault.head.archive !== undefined && !source.forgetsDamaged,
   });
   await contents.run(rows.hasAbsent);
   clone[Symbol.dispose]();
@@ -103,10 +111,11 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   const { checkpoint, log, floor, vector, copies, lacking, writers, statements } = { ...state, ...changes };
   const isUnused = (name: string) =>
     contents.unneeded.has(name) ? !contents.isFree(name) : !live.liveBytes.has(name);
-  const damaged = [chunks.catalog.parts.values(), chunks.catalog.packs].flatMap((
+  const damaged = [chunks.catalog.parts.values().flatMap(copiesOf), chunks.catalog.packs].flatMap((
     all: IteratorObject<{ name: string }>,
   ) => [...all.map(({ name }) => name).filter((name) => objects.damage.has(name))]);
-  await vault.commit({
+  await archiver?.record();
+  await (archiver ?? vault).commit({
     ...{ checkpoint, log, floor, vector, copies, lacking, writers, statements, addedBytes: 0 },
     claims: claimsAfterCheckpoint(vault.head, incarnation, time, waiting, isUnused),
     damaged: damaged.length > 0 ? damaged : undefined,

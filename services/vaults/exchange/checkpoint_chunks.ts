@@ -1,10 +1,17 @@
-import { CHUNK_MAX, chunkSum, type IdOf, isSameId, List, type Packs } from "../../../state/chunks/mod.ts";
+import {
+  CHUNK_MAX,
+  chunkSum,
+  decodeDescriptor,
+  type IdOf,
+  isSameId,
+  type Packs,
+} from "../../../state/chunks/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { type Claim, type Head, LACKING_MAX } from "../head/mod.ts";
-import type { LiveChunk, LiveChunks } from "./live_chunks.ts";
+import { ARCHIVED, type LiveChunk, type LiveChunks } from "./live_chunks.ts";
 import type { Pass } from "./uploads.ts";
 import { NineError } from "../../../os/mod.ts";
-import { idOfKey, type OpenVault, type StoredChunks } from "../objects/mod.ts";
+import { idOfKey, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
 
 /** Smaller packs are stored again together, and so are packs that are less than half in use. */
 const SMALL_BYTES = 512 * 1024;
@@ -20,6 +27,10 @@ export interface CheckpointChunksOptions {
   /** Given if the replica is not whole. */
   readonly pass: Pass | undefined;
   readonly claims: { readonly hasOwn: boolean; readonly others: readonly Claim[] };
+  /** The descriptors of the contents that restore points need. */
+  readonly archived: Iterable<Uint8Array>;
+  /** Whether a damaged pack stays in the catalog while it may have the last copy of a chunk. */
+  readonly keepsDamaged: boolean;
 }
 
 /** Gives a vault all chunks of a checkpoint, and finds the packs that the checkpoint does not need. */
@@ -51,12 +62,16 @@ export class CheckpointChunks {
   }
 
   async run(hasAbsent: boolean): Promise<void> {
-    const { live, claims } = this.#options;
+    const { live, archived, keepsDamaged } = this.#options;
     if (hasAbsent) { for (const root of live.roots()) await this.#walk(root, root.number); }
+    for (const content of archived) {
+      const { id, depth, size } = decodeDescriptor(content);
+      if (id !== undefined) await this.#keepArchived({ id, depth, size });
+    }
     await this.#choosePacks();
     await this.#upload();
     // The catalog has a pack's only key, and the owner may yet bring the pack back.
-    if (claims.hasOwn) { for (const name of this.#irreplaceable) this.unneeded.delete(name); }
+    if (keepsDamaged) { for (const name of this.#irreplaceable) this.unneeded.delete(name); }
   }
 
   /** Adds the chunks of a content that the replica has no rows for. */
@@ -76,6 +91,21 @@ export class CheckpointChunks {
     for (const part of partsOf(bytes, piece)) await this.#walk(part, root);
   }
 
+  /** Keeps those chunks of a restore point's content that the vault has. */
+  async #keepArchived(piece: Piece): Promise<void> {
+    const { live, chunks } = this.#options;
+    const { id, depth, size } = piece;
+    if (depth > 0 ? !live.enter(piece) : live.find(id)) return;
+    const [place] = chunks.placesOf(id);
+    const isStored = place !== undefined || chunks.catalog.placesOf(id).length > 0;
+    if (!isStored && !live.find(id)) return;
+    if (depth === 0) return live.add({ id, length: size, root: ARCHIVED }, place);
+    const bytes = await this.#list(id);
+    if (bytes === undefined) return void (this.#isUncertain ||= isStored);
+    live.add({ id, length: bytes.length, root: ARCHIVED }, place);
+    for (const part of partsOf(bytes, piece)) await this.#keepArchived(part);
+  }
+
   async #list(id: Uint8Array): Promise<Uint8Array | undefined> {
     const { live, chunks, idOf, pass } = this.#options;
     const { index } = chunks.catalog;
@@ -91,7 +121,7 @@ export class CheckpointChunks {
     for (const { name, ref } of chunks.catalog.packs) {
       const isSparse = (live.liveBytes.get(name) ?? 0) < Math.max(SMALL_BYTES, ref.bytes / 2);
       const isWorthless = vault.objects.damage.has(name)
-        ? !(this.#isUncertain && claims.hasOwn)
+        ? !(this.#isUncertain && this.#options.keepsDamaged)
         : isSparse && !this.#isUncertain;
       if (isWorthless && (claims.hasOwn || this.isFree(name))) this.unneeded.add(name);
     }
@@ -134,14 +164,19 @@ export class CheckpointChunks {
       chunks.add(id, bytes);
       return await vault.flush();
     }
+    if (root === ARCHIVED) return this.#noteIrreplaceable(id);
     const piece = { id, depth: 0, size: length };
     if (root) live.addAbsent(piece);
     else this.hasUnreadable = true;
     this.#noteLacking(id, root ? live.root(root) : piece);
   }
 
-  #noteLacking(id: Uint8Array, root: Piece): void {
+  #noteIrreplaceable(id: Uint8Array): void {
     for (const { pack } of this.#options.chunks.catalog.placesOf(id)) this.#irreplaceable.add(pack.name);
+  }
+
+  #noteLacking(id: Uint8Array, root: Piece): void {
+    this.#noteIrreplaceable(id);
     if (this.#lacking.size < LACKING_MAX) {
       this.#lacking.set(root.id.toHex(), { ...root, id: root.id.toHex() });
     }
@@ -166,14 +201,5 @@ export class CheckpointChunks {
       if (pass) packs.close();
     }
     return chunk.sum === chunkSum(chunk.id, bytes) || isSameId(idOf(bytes), chunk.id) ? bytes : undefined;
-  }
-}
-
-/** None if the writer of a record has named a chunk as a list that is none. */
-export function partsOf(list: Uint8Array, { size, depth }: Piece): Piece[] {
-  try {
-    return new List(list, size).parts(depth);
-  } catch {
-    return [];
   }
 }

@@ -28,6 +28,19 @@ Deno.test("a restore has each state since the checkpoint in its history, under i
   const { folder, problems } = await world.restore();
   assert.deepEqual(problems, []);
   const restored = await world.copy(folder);
+  await restored.write("thesis", "after the restore");
+  await restored.store.caughtUp();
+  const { index } = restored.store;
+  const written = index.past.history(index.edge(ROOT_INO, "thesis")!.ino, 100).filter(({ node }) =>
+    node.size > 0
+  );
+  const sizeByVersion = new Map(written.map(({ node }) => [node.version, node.size]));
+  assert.deepEqual([...sizeByVersion].sort(([a], [b]) => a - b).map(([, size]) => size), [
+    11_000,
+    14_000,
+    9000,
+    17,
+  ]);
   for (const [sec, text] of confirmed) {
     const found = textAt(restored, "thesis", restored.store.index.past.recordAt(sec)!.seq);
     assert.ok(found === text, `${found.slice(0, 20)} instead of ${text.slice(0, 20)}`);

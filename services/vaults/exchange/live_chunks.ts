@@ -10,6 +10,9 @@ import type { Place } from "../objects/mod.ts";
 /** On a fuller disk the tables stay in memory. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 
+/** In place of a root: only restore points need the chunk. It stays in the vault, and is no part of the checkpoint's rows. */
+export const ARCHIVED = -1;
+
 export interface LiveChunk {
   readonly id: Uint8Array;
   readonly length: number;
@@ -17,7 +20,7 @@ export interface LiveChunk {
   readonly pack?: number | null;
   readonly offset?: number | null;
   readonly sum?: number | null;
-  /** Otherwise the number of a root that needs it. */
+  /** Otherwise the number of a root that needs it, or ARCHIVED. */
   readonly root?: number | null;
 }
 
@@ -107,8 +110,8 @@ export class LiveChunks implements Disposable {
         `SELECT id, 1 + start / ${PACK_BYTES} AS pack, start % ${PACK_BYTES} AS offset, length, 0 AS keyId, sum FROM (
         SELECT id, length, sum,
           sum(length) OVER (ORDER BY rank NULLS LAST, pack NULLS LAST, offset, rowid ROWS UNBOUNDED PRECEDING) - length AS start
-        FROM live)`,
-      absent: "SELECT * FROM absent WHERE id NOT IN (SELECT id FROM live)",
+        FROM live WHERE root IS NOT ${ARCHIVED})`,
+      absent: `SELECT * FROM absent WHERE id NOT IN (SELECT id FROM live WHERE root IS NOT ${ARCHIVED})`,
     };
     const tables = (["chunk", "absent"] as const).map((name) => ({
       table: CLONED.indexOf(name),

@@ -1,7 +1,7 @@
-import { NineError, unless } from "../../../os/mod.ts";
+import { exists, NineError, unless } from "../../../os/mod.ts";
 import { restoreClone } from "../../../state/clone/mod.ts";
 import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
-import { cloningFolder, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
+import { cloningFolder, DATABASE, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { replicaOf } from "./conversation.ts";
 import { runSession } from "./session.ts";
@@ -14,43 +14,35 @@ export interface Materialized {
   readonly problem?: string;
 }
 
+export interface MaterializeOptions {
+  readonly contents: ContentsChoice;
+  /** It writes no record, so that its key need never be admitted. */
+  readonly isReader: boolean;
+  /** Each change of the log becomes a version of its own. */
+  readonly replays: boolean;
+}
+
 /**
- * Builds a replica in `folder` from the vault's checkpoint and log. One that `isReader` writes no record, so that its key
- * need never be admitted. Throws Damaged if the checkpoint is.
+ * Builds a replica in `folder` from the vault's checkpoint and log. It goes on from an interrupted attempt there, so the caller
+ * removes any that was for another state. Throws Damaged if the checkpoint is.
  */
 export async function materialize(
   vault: OpenVault,
   folder: string,
-  isReader: boolean,
-  contents: ContentsChoice,
+  options: MaterializeOptions,
 ): Promise<Materialized> {
-  const { head, objects } = vault;
-  const { checkpoint } = head;
-  if (checkpoint === undefined) {
-    throw new NineError("ENODATA", `The first upload of ${head.name} to this vault was never completed`);
-  }
-  await removeReplica(folder);
-  await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
-  async function* messages() {
-    yield Uint8Array.fromBase64(checkpoint!.head);
-    for (const ref of checkpoint!.rows) {
-      yield concatenate([Uint8Array.of(STATE.rows), await objects.need(ref, "A part of the checkpoint")]);
-    }
-  }
-  const chunks = await vault.chunks();
-  const state = { messages: messages(), chunk: (id: Uint8Array) => chunks.read(id) };
-  await restoreClone(folder, state, {
-    keys: head.writers.map((key) => Uint8Array.fromHex(key)),
-    isReader,
-    contents,
-  });
+  const { head } = vault;
+  if (!exists(`${folder}/${DATABASE}`)) await cloneCheckpoint(vault, folder, options);
   // Read-only for now: a record of its own would need a session to be known in the vault.
   const store = await VolumeStore.open(folder, {
     rights: { isReader: true, members: new Map(), changers: new Set() },
+    retention: { everything: Infinity, hourly: Infinity, daily: Infinity },
   });
   try {
-    // A reader only lends its last state to a merge, so it needs no history.
-    const outcome = await runSession(vault, head, replicaOf(store), { stores: false, replays: !isReader });
+    const outcome = await runSession(vault, head, replicaOf(store), {
+      stores: false,
+      replays: options.replays,
+    });
     return {
       store,
       problem: outcome.kind === "done" ? outcome.refusal : "The vault's log does not follow its checkpoint",
@@ -60,6 +52,38 @@ export async function materialize(
     await store.close();
     throw thrown;
   }
+}
+
+async function cloneCheckpoint(
+  vault: OpenVault,
+  folder: string,
+  { contents, isReader, replays }: MaterializeOptions,
+): Promise<void> {
+  const { head, objects } = vault;
+  const { checkpoint } = head;
+  if (checkpoint === undefined) {
+    throw new NineError("ENODATA", `The first upload of ${head.name} to this vault was never completed`);
+  }
+  await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+  async function* messages() {
+    yield Uint8Array.fromBase64(checkpoint!.head);
+    for (const ref of checkpoint!.rows) {
+      yield concatenate([Uint8Array.of(STATE.rows), await objects.need(ref, "A part of the checkpoint")]);
+    }
+  }
+  const chunks = await vault.chunks();
+  const state = { messages: messages(), chunk: (id: Uint8Array) => chunks.read(id) };
+  const floor = new Map(head.floor);
+  const records = head.vector.reduce(
+    (sum, [author, { number }]) => sum + number - (floor.get(author) ?? 0),
+    0,
+  );
+  await restoreClone(folder, state, {
+    keys: head.writers.map((key) => Uint8Array.fromHex(key)),
+    isReader,
+    contents,
+    replayedRecords: replays ? records : undefined,
+  });
 }
 
 /** Removes a replica that is not open, or the beginning of one. */

@@ -20,7 +20,13 @@ export async function mergeState(
 ): Promise<void> {
   await using stack = new AsyncDisposableStack();
   stack.defer(() => removeReplica(scratch));
-  const { store } = await materialize(vault, scratch, true, isWhole ? "whole" : "on-demand");
+  await removeReplica(scratch);
+  // It only lends its last state to the merge, so it needs no history.
+  const { store } = await materialize(vault, scratch, {
+    contents: isWhole ? "whole" : "on-demand",
+    isReader: true,
+    replays: false,
+  });
   stack.defer(() => store.close());
   const stored = replicaOf(store);
   for (let steps = 1;; steps++) {

@@ -60,7 +60,10 @@ export class LogWriter {
   }
 
   async #write(): Promise<void> {
-    this.#log.push({ ref: await this.objects.write(concatenate(this.#parts)), upTo: [...this.#upTo] });
+    this.#log.push({
+      ref: await this.objects.writeMetadata(concatenate(this.#parts)),
+      upTo: [...this.#upTo],
+    });
     [this.#parts, this.#bytes, this.#upTo] = [[], 0, new Map()];
   }
 }

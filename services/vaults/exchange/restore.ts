@@ -1,12 +1,14 @@
-import { NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { fileCountIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
-import { type Head, regression } from "../head/mod.ts";
+import { copiesOf, type Head, metadataOf, regression } from "../head/mod.ts";
 import { materialize, removeReplica } from "./materialize.ts";
 import { checkContents } from "./check_contents.ts";
-import { roomAt } from "../../../state/disk/mod.ts";
-import { findHead, idOfKey, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
+import { roomAt, RoomBudget } from "../../../state/disk/mod.ts";
+import { findHead, FULL_BYTES, idOfKey, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
+import { resumeRestore } from "./restore_progress.ts";
+import { dirname } from "node:path";
 
 /** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
 export type Opener = { readonly paperKey: string } | {
@@ -16,7 +18,7 @@ export type Opener = { readonly paperKey: string } | {
 
 export interface RestoreJob {
   readonly opener: Opener;
-  /** The folder of the new replica. Anything in it is deleted. */
+  /** The folder of the new replica. An interrupted restore of the same volume goes on there; anything else is deleted. */
   readonly into: string;
   /** The last head that this node has seen. */
   readonly seen?: Head;
@@ -24,6 +26,8 @@ export interface RestoreJob {
   readonly readsAll?: boolean;
   /** Leaves the contents in the vault. A check does so by itself if they would not fit. */
   readonly isOnDemand?: boolean;
+  /** The vault's address. A check must not go on from one of a copy, whose objects have the same names. */
+  readonly source?: string;
   /** A local folder for the catalog. */
   readonly work?: string;
 }
@@ -35,6 +39,8 @@ export interface Described {
   readonly time: number;
   readonly by: string;
   readonly claims: Head["claims"];
+  readonly retention: Head["retention"];
+  readonly isShared: Head["isShared"];
 }
 
 export interface Restored extends Described {
@@ -46,6 +52,8 @@ export interface Restored extends Described {
   readonly damaged: readonly string[];
   /** Empty if the vault is intact and the replica complete. */
   readonly problems: readonly string[];
+  /** Damage that a spare made up for. For a check, that is among the problems. */
+  readonly warnings: readonly string[];
 }
 
 /** Which volume a locked folder has; undefined if the opener does not fit. Throws EIO if it has no intact head. */
@@ -62,48 +70,71 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     throw new NineError("EINVAL", "The vault has another volume in this one's place");
   }
   await using vault = new OpenVault(new Objects(store, job.work), opened.head);
-  try {
-    const isOnDemand = job.isOnDemand ?? (job.readsAll === true && !await fits(vault));
-    const { store: replica, problem } = await materialize(
-      vault,
-      job.into,
-      false,
-      isOnDemand ? "on-demand" : "whole",
-    );
-    const volume = replica.index.meta("volume");
-    const { contentBytes } = replica.index.counts();
-    await replica.close();
-    if (volume !== opened.head.volume) {
-      throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
-    }
-    if (!isOnDemand) await vault.audit(job.readsAll ? Infinity : 0);
-    // Rows and chunks were verified as they arrived. A check also reads them back.
-    const { bytes: verified, problems } = job.readsAll
-      ? verify(job.into)
-      : { bytes: contentBytes, problems: [] };
-    const files = fileCountIn(job.into);
-    const { bytes, lacking } = isOnDemand
-      ? await checkContents(vault, job.into, job.readsAll === true)
-      : { bytes: verified, lacking: lackingIn(job.into) };
-    await forgetReplacedPacks(vault);
-    return {
-      ...{ ...describedBy(opened), files, bytes, lacking },
-      damaged: [...vault.objects.damage.keys()],
-      ...problem !== undefined && { time: opened.head.checkpoint!.time },
-      problems: [
-        regression(opened.head, job.seen),
-        isDamaged && "One of the two copies of the vault's head is damaged",
-        vault.objects.damageText,
-        problem && `Later changes are missing: ${problem}`,
-        lacking.count > 0 &&
-        `The vault lacks the contents of ${lacking.count} of the files: ${lacking.paths.join(", ")}`,
-        ...problems,
-      ].filter((each) => typeof each === "string"),
-    };
-  } catch (thrown) {
+  const { contents, checked } = await resumeRestore(
+    vault,
+    job.into,
+    job.readsAll ? `check ${job.source}` : job.isOnDemand ? "names" : "restore",
+    async () => job.isOnDemand ?? (job.readsAll === true && !await fits(vault)) ? "on-demand" : "whole",
+  );
+  const isOnDemand = contents === "on-demand";
+  const { store: replica, problem } = await materialize(vault, job.into, {
+    contents,
+    isReader: false,
+    replays: true,
+  }).catch(async (thrown) => {
+    // The replica reports a full disk as a failed exchange, with advice for a volume that does not exist yet.
+    const isFull = errnoOf(thrown) === Errno.ENOSPC ||
+      errnoOf(thrown) === Errno.EIO && isNearlyFull(job.into);
+    if (!isFull) throw thrown;
     await removeReplica(job.into);
-    throw thrown;
+    throw new NineError("ENOSPC", "The volume does not fit this node's disk: make room there");
+  });
+  const volume = replica.index.meta("volume");
+  const { contentBytes } = replica.index.counts();
+  await replica.close();
+  if (volume !== opened.head.volume) {
+    throw new NineError("EINVAL", "The vault's checkpoint is of another volume");
   }
+  if (!isOnDemand) await vault.audit(job.readsAll ? Infinity : 0);
+  // Rows and chunks were verified as they arrived. A check also reads them back.
+  const { bytes: verified, problems } = job.readsAll
+    ? verify(job.into)
+    : { bytes: contentBytes, problems: [] };
+  const files = fileCountIn(job.into);
+  const { bytes, lacking } = isOnDemand
+    ? await checkContents(vault, job.into, job.readsAll === true, checked)
+    : { bytes: verified, lacking: lackingIn(job.into) };
+  await forgetReplacedPacks(vault);
+  const damage = [
+    isDamaged && "One of the two copies of the vault's head is damaged",
+    vault.objects.damageText,
+  ].filter((each) => typeof each === "string");
+  const isHarmless = !job.readsAll && vault.head.archive !== undefined && isCoveredBySpares(vault);
+  return {
+    ...{ ...describedBy(opened), files, bytes, lacking },
+    damaged: [...vault.objects.damage.keys()],
+    ...problem !== undefined && { time: opened.head.checkpoint!.time },
+    warnings: isHarmless ? damage.map((text) => `${text}. A spare was used, so nothing is lost`) : [],
+    problems: [
+      regression(opened.head, job.seen),
+      ...isHarmless ? [] : damage,
+      problem && `Later changes are missing: ${problem}`,
+      lacking.count > 0 &&
+      `The vault lacks the contents of ${lacking.count} of the files: ${lacking.paths.join(", ")}`,
+      ...problems,
+    ].filter((each) => typeof each === "string"),
+  };
+}
+
+function isNearlyFull(folder: string): boolean {
+  return !new RoomBudget(() => roomAt(dirname(folder))).takeSpare(FULL_BYTES);
+}
+
+function isCoveredBySpares({ head, objects: { damage } }: OpenVault): boolean {
+  const covered = metadataOf(head).map(copiesOf).filter((copies) =>
+    copies.some(({ name }) => !damage.has(name))
+  );
+  return new Set(covered.flat().map(({ name }) => name)).isSupersetOf(damage);
 }
 
 /** A claim keeps a damaged pack in the catalog after its repair. That is no damage if other packs have all its chunks. */
@@ -136,6 +167,6 @@ async function headFor(store: LockedStore, opener: Opener): Promise<{ opened?: O
   return { isDamaged, ...opened && (isPaper || (opener.writers?.includes(opened.by) ?? true)) && { opened } };
 }
 
-function describedBy({ head: { volume, name, time, claims }, by }: Opened): Described {
-  return { volume, name, time, by, claims };
+function describedBy({ head: { volume, name, time, claims, retention, isShared }, by }: Opened): Described {
+  return { volume, name, time, by, claims, retention, isShared };
 }

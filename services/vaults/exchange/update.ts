@@ -1,14 +1,22 @@
 import { createHash } from "node:crypto";
-import { NineError } from "../../../os/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import { signingKey } from "../../../lib/signing/mod.ts";
 import { identityOf } from "../format/mod.ts";
-import { type Claim, claimOf, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
+import {
+  type Claim,
+  claimOf,
+  type Head,
+  LACKING_MAX,
+  longestRetention,
+  type Memory,
+  regression,
+  unreadyNodes,
+} from "../head/mod.ts";
 import { writeCheckpoint } from "./checkpoint.ts";
-import { admit, type Replica } from "./conversation.ts";
+import { admit } from "./conversation.ts";
 import { mergeState } from "./merge_state.ts";
 import { type Outcome, runSession } from "./session.ts";
 import { sweep } from "../store/mod.ts";
-import type { Pass } from "./uploads.ts";
 import {
   checkNoOlderWriter,
   olderWriters,
@@ -17,75 +25,21 @@ import {
   withClaimsOf,
   without,
 } from "./claims.ts";
-import {
-  CatalogIndex,
-  Damaged,
-  findHead,
-  type FoundHead,
-  type LockedStore,
-  Objects,
-  OpenVault,
-} from "../objects/mod.ts";
+import { CatalogIndex, Damaged, findHead, type FoundHead, Objects, OpenVault } from "../objects/mod.ts";
+import { ArchiveTable } from "../archive/mod.ts";
+import { Archiver } from "./archiver.ts";
+import type { UpdateHost, UpdateJob } from "./update_job.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;
 const CHECKPOINT_SEC = 7 * 86_400;
+/** After a longer exchange, the state with which it began gets a restore point of its own. */
+const LONG_EXCHANGE_MS = 10_000;
 const SESSIONS_MAX = 6;
 const SERIALS_UNSEEN_MAX = 10_000_000;
 /** Equals no digest of snapshots, so a checkpoint is due. */
 const SNAPSHOTS_UNKNOWN = "unknown";
-
-export interface UpdateJob {
-  readonly volume: {
-    readonly id: string;
-    readonly name: string;
-    readonly folder: string;
-    /** The key that the replica signs records with. */
-    readonly key: string;
-    /** Its name in claims. */
-    readonly incarnation: string;
-    readonly isWhole: boolean;
-    readonly isBounded: boolean;
-    /** Grows when it deletes history. */
-    readonly thinned: number;
-    /** The number of chunks that it lacks, not counting those on demand. */
-    readonly lacking: number;
-    /** Changes when a snapshot is made or removed. Empty if there is none. */
-    readonly snapshots: string;
-  };
-  /** This node's Ed25519 secrets. All open heads, and the first signs them. */
-  readonly secrets: readonly Uint8Array[];
-  /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */
-  readonly members?: { readonly readers: readonly string[]; readonly writers: readonly string[] };
-  readonly memory: Memory;
-  /** The recipient of the paper key for a vault that is new. With `replacesPaper`, for any vault. */
-  readonly paper?: string;
-  readonly replacesPaper?: boolean;
-  /** Opens a vault that is not sealed for this node yet. */
-  readonly paperKey?: string;
-  /** Outside a mesh: seals the vault for this node alone. */
-  readonly dropsReaders?: boolean;
-  /** If given, all objects are listed, and this many are read. */
-  readonly audit?: number;
-  /** A local folder for this volume and vault. */
-  readonly work: string;
-  /** Makes or keeps the replica's claim, under its node's name; or ends it. `isForced`: although older nodes have written. */
-  readonly claim?: { readonly name: string; readonly isForced?: boolean } | "none";
-  /** The first digits of a claim to remove, or of an older node that is gone. */
-  readonly forgets?: string;
-  /** Writes a checkpoint that is not due: in any case, or if that can free contents. */
-  readonly checkpoints?: "now" | "to free";
-}
-
-export interface UpdateHost {
-  readonly store: LockedStore;
-  readonly replica: Replica;
-  /** Saves the memory durably. */
-  remember(memory: Memory): Promise<void>;
-  /** Reports that the vault has lost, changed or withheld something. */
-  notice(text: string): Promise<void>;
-  readonly pass: Pass;
-}
+const UNTRUSTED = "The vault was last changed by a node that may not change the volume now";
 
 /** Brings a replica and a locked vault to the same state, and repairs the vault if the replica can. */
 export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
@@ -97,6 +51,10 @@ export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
   } catch (thrown) {
     // On a full disk, each attempt would otherwise leave less room for the next.
     await run.removeUncommitted().catch(() => {});
+    // SQLITE_CORRUPT. The table is only a copy, which the next update builds again.
+    if ((thrown as { errcode?: number }).errcode === 11 || thrown instanceof SyntaxError) {
+      ArchiveTable.remove(job.work);
+    }
     throw thrown;
   }
 }
@@ -113,6 +71,9 @@ class Update implements AsyncDisposable {
   #isHeadDue = false;
   /** The vault's present state is unusable, and this node's last trusted head stands in for it. */
   #isRebuilt = false;
+  #archiver: Archiver | undefined;
+  /** A head that this update does not go on from, and whose restore points it keeps. */
+  #passedOver: { readonly head: Head; readonly isForeign: boolean } | undefined;
 
   constructor(readonly job: UpdateJob, readonly host: UpdateHost) {
     this.#objects = new Objects(host.store, job.work);
@@ -124,7 +85,7 @@ class Update implements AsyncDisposable {
   async run(found: FoundHead): Promise<void> {
     const { job } = this;
     const seen = this.#memory.head;
-    const head = await this.#withClaims(await this.#startingHead(found), seen);
+    const head = this.#withOwnFacts(await this.#withClaims(await this.#startingHead(found), seen));
     const readers = this.#readersFor(head);
     const digest = readersDigest(readers);
     const paper = job.replacesPaper ? job.paper! : head.paper;
@@ -152,9 +113,16 @@ class Update implements AsyncDisposable {
     }
     // With the catalog here, a claim outlasts a vault that loses this head.
     if (this.#claim(head)) await vault.chunks();
+    if (this.#mayWrite) await this.#openArchive(vault);
+    if (job.prunes && !this.#archiver) {
+      throw new NineError(
+        "EPROTO",
+        "The vault keeps no restore points yet: lux9 vault ls names the step to take",
+      );
+    }
     // A rebuild may fail, and the objects of the head that is still in force are not known here.
     if (
-      unused && this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0 &&
+      unused && this.#mayWrite && !this.#isRebuilt && !this.#passedOver && this.#objects.damage.size === 0 &&
       !head.claims?.some(({ isStale }) => isStale)
     ) {
       await sweep(this.host.store, unused);
@@ -167,6 +135,7 @@ class Update implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#archiver?.[Symbol.dispose]();
     await this.#vault?.[Symbol.asyncDispose]();
   }
 
@@ -187,20 +156,33 @@ class Update implements AsyncDisposable {
       await this.#remember({ damaged: [...this.#objects.damage.keys()] });
     }
     const isNeeded = !isEven || damage !== undefined;
-    const mayCheckpoint = this.#mayWrite &&
-      (volume.isWhole || this.#isCache || vault.head.checkpoint === undefined);
+    const archiver = this.#archiver;
+    // The checkpoint of an earlier format has no spare.
+    const isRaised = archiver !== undefined && !vault.head.checkpoint?.rows[0].spare;
     if (
-      mayCheckpoint && (isNeeded || this.#isUnited || !isDamageKnown || this.#isCheckpointDue(vault.head))
+      this.#mayCheckpoint(vault.head) &&
+      (isNeeded || isRaised || this.#isUnited || !isDamageKnown || archiver?.isThinningDue ||
+        this.#isCheckpointDue(vault.head))
     ) {
+      await archiver?.record({ bringsContents: true });
+      if (this.job.forgets) archiver?.forgetHolder(this.job.forgets);
+      archiver?.thin(this.job.prunes?.points);
       if (this.#claim(vault.head)) await this.#remember({ isFreeing: true });
       const { replica, pass } = this.host;
       const { hasUnreadable } = await writeCheckpoint(vault, {
         ...volume,
         replica,
+        archiver,
+        forgetsDamaged: this.job.prunes?.forgetsDamaged,
         ...!volume.isWhole && { pass },
       });
       if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
         await this.host.notice(`${damage}. That is repaired now`);
+      } else if (damage !== undefined && !vault.head.claims && vault.head.lacking.length === 0) {
+        await this.host.notice(
+          `${damage}. The present state is stored again, but earlier restore points have lost contents. ` +
+            "Put the objects back from a copy, or give them up with lux9 vault prune --damaged",
+        );
       }
       return await this.#remember({ snapshots: volume.snapshots, hasUnreadable, thinned: volume.thinned });
     }
@@ -212,6 +194,79 @@ class Update implements AsyncDisposable {
       "EAGAIN",
       "The vault waits for a node that may change the volume and has all its contents",
     );
+  }
+
+  #mayCheckpoint(head: Head): boolean {
+    return this.#mayWrite && (this.job.volume.isWhole || this.#isCache || head.checkpoint === undefined);
+  }
+
+  /** The head with this node's retention, and with the news that this node reads format 3. */
+  #withOwnFacts(head: Head): Head {
+    const { volume, prunes, upgrades, readiness } = this.job;
+    if (prunes && prunes.paper !== head.paper) {
+      throw new NineError("EACCES", "This paper key does not open the vault");
+    }
+    if ((prunes || upgrades) && !this.#mayCheckpoint(head)) {
+      throw new NineError(
+        "EACCES",
+        "Run this on a node that may change the volume, and has all its contents or a bound",
+      );
+    }
+    if (!this.#mayWrite) return head;
+    const retention = longestRetention(volume.retention, prunes?.shortens ? undefined : head.retention);
+    const own = readiness.isOnTrial ? [] : [...this.#keys, volume.key];
+    const ready = head.archive ? undefined : [...new Set([...head.ready ?? [], ...own])];
+    this.#isHeadDue ||=
+      JSON.stringify([retention, ready ?? head.ready]) !== JSON.stringify([head.retention, head.ready]);
+    return { ...head, retention, ready };
+  }
+
+  /** Opens the vault's restore points, or begins them if every node that is concerned would understand that. */
+  async #openArchive(vault: OpenVault): Promise<void> {
+    const { job, host } = this;
+    const isNew = vault.head.archive === undefined;
+    if (isNew && !this.#mayRaiseFormat(vault.head)) return;
+    // A new disk in the place of a lost one begins its own history.
+    if (this.#isRebuilt && await vault.isEmpty()) vault.head = { ...vault.head, archive: undefined };
+    const archiver = this.#archiver = await Archiver.open(vault, {
+      folder: job.volume.folder,
+      work: job.work,
+      node: job.node,
+      key: this.#keys[0],
+      memory: this.#memory,
+      nowMs: host.nowMs,
+      remember: (changes) => this.#remember(changes),
+      notice: host.notice,
+    });
+    vault.savesProgress = this.#passedOver === undefined;
+    try {
+      if (isNew) await archiver.recover();
+    } catch (thrown) {
+      if (job.upgrades || this.#passedOver) throw thrown;
+      // A home without room for the recovery must still be backed up.
+      archiver[Symbol.dispose]();
+      this.#archiver = undefined;
+      return await host.notice(
+        `The vault keeps its format, as its earlier states could not be read: ${reasonOf(thrown)}`,
+      );
+    }
+    vault.objects.hasSpares = true;
+    if (this.#passedOver === undefined) return;
+    const { head, isForeign } = this.#passedOver;
+    if (await archiver.adopt(head, { isForeign }) > 0 && isForeign) {
+      await host.notice(
+        `${UNTRUSTED}. Its states stay in the vault: lux9 vault history marks them as untrusted`,
+      );
+    }
+  }
+
+  #mayRaiseFormat(head: Head): boolean {
+    const { readiness, upgrades, audit } = this.job;
+    if (this.#passedOver?.head.archive) return true;
+    if (readiness.isOnTrial || !this.#mayCheckpoint(head)) return false;
+    // The recovery takes a while, so one that fails is not tried again after every change.
+    const isTimely = audit !== undefined || head.checkpoint === undefined || this.#isRebuilt;
+    return upgrades === true || isTimely && unreadyNodes(head, readiness).length === 0;
   }
 
   get #isCache(): boolean {
@@ -299,19 +354,26 @@ class Update implements AsyncDisposable {
     if (old !== undefined) await host.notice(old);
     this.#isHeadDue = isDamaged || old !== undefined;
     if (name !== this.#memory.headName && !this.#trusts(head, by)) return await this.#withoutTrust(head, by);
-    // No refusal, since the mesh may be lost, and this node cannot know that.
     if (head.isShared && !job.members && job.paperKey && !this.#keys.includes(by)) {
-      await host.notice(
-        "A mesh stored this volume. If its nodes still use the vault, they will drop this node's changes from it: " +
-          "then use lux9 join and lux9 subscribe instead",
-      );
+      const text = `A mesh stored this volume. If its nodes still use the vault, they will ${
+        head.archive
+          ? "keep this node's changes only as untrusted restore points"
+          : "drop this node's changes from it"
+      }: then use lux9 join and lux9 subscribe instead`;
+      // The mesh may be lost, and only the user can know that.
+      if (!job.isWithoutMesh) {
+        throw new NineError("EPERM", `${text}. If the mesh is gone, pass --without-mesh`);
+      }
+      await host.notice(text);
     }
     // An old head may be sealed for a paper key, or a reader, that has been replaced since.
     if (old !== undefined) {
       // The log brings the later changes again, but only a checkpoint brings the snapshots.
       await this.#remember({ snapshots: SNAPSHOTS_UNKNOWN });
+      if (seen!.archive) this.#passedOver = { head: seen!, isForeign: false };
+      const retention = seen!.retention ? longestRetention(seen!.retention, head.retention) : head.retention;
       return this.#unite(
-        { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers },
+        { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers, retention },
         seen!,
       );
     }
@@ -337,15 +399,15 @@ class Update implements AsyncDisposable {
   /**
    * The writer has lost its right, as by a revocation. The replica takes the records that still count, which are signed by
    * their authors. Nothing else of the head is used: its catalog and checkpoint may be made up. But with claims its packs
-   * may have the only copy of those records' contents, so they stay.
+   * may have the only copy of those records' contents, so they stay. So do its restore points, marked as foreign.
    */
   async #withoutTrust(head: Head, by: string): Promise<Head> {
     const seen = this.#memory.head;
-    const text = "The vault was last changed by a node that may not change the volume now";
     if (seen === undefined) {
-      throw new NineError("EACCES", `${text}: a node that has used the vault before must come online`);
+      throw new NineError("EACCES", `${UNTRUSTED}: a node that has used the vault before must come online`);
     }
-    await this.host.notice(text);
+    await this.host.notice(UNTRUSTED);
+    this.#passedOver = { head, isForeign: true };
     await using vault = new OpenVault(new Objects(this.host.store), head);
     if (this.job.members) {
       await runSession(vault, head, this.host.replica, { stores: false, peer: by }).catch(() => {});
@@ -370,6 +432,11 @@ class Update implements AsyncDisposable {
       await admit(host.replica, key);
       await this.#remember({ admitted: [...this.#memory.admitted, key] });
     }
+    // A tree that still lacks the changes of other writers was never the vault's state.
+    const isOwnHead = vault.head.lineage.some(([key, serial]) =>
+      key === this.#keys[0] && serial === vault.head.serial
+    );
+    const start = { seq: job.volume.seq, timeMs: host.nowMs() };
     let isMerged = false;
     let refusal: string | undefined;
     for (let sessions = 0; sessions < SESSIONS_MAX; sessions++) {
@@ -384,7 +451,12 @@ class Update implements AsyncDisposable {
           throw thrown;
         });
       if (outcome.kind === "done") {
-        if (outcome.changes) await vault.commit(outcome.changes);
+        const archiver = this.#archiver;
+        await archiver?.record({
+          earlier: isOwnHead && host.nowMs() - start.timeMs > LONG_EXCHANGE_MS ? start : undefined,
+        });
+        if (outcome.changes || archiver?.isChanged) await (archiver ?? vault).commit(outcome.changes ?? {});
+        else await archiver?.remember();
         if (outcome.refusal === undefined) return true;
         // A record may have come before the one that admits its author.
         if (outcome.refusal === refusal) break;

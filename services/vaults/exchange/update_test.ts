@@ -6,9 +6,11 @@ import { NineError } from "../../../os/mod.ts";
 import { call, mkdir, put } from "../../../servers/volume/_fixture.ts";
 import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod.ts";
 import { volumeFacts } from "../job/mod.ts";
-import type { VaultStore } from "../store/mod.ts";
+import { OBJECT, type VaultStore } from "../store/mod.ts";
 import { type Copy, World } from "./_vaults.ts";
 import { Objects, OpenVault } from "../objects/mod.ts";
+import { textsOf } from "../points/_points.ts";
+import { refsOf } from "../head/mod.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -83,8 +85,7 @@ Deno.test("every flipped or dropped file is noticed, and the next update repairs
     bundle: () => [objectPath(world, alpha.memory.head!.log.at(-1)!.ref)],
     catalog: () => [objectPath(world, alpha.memory.head!.catalog[0])],
     packs: () => {
-      const { checkpoint, log, catalog } = alpha.memory.head!;
-      const known = [...checkpoint!.rows, ...log.map(({ ref }) => ref), ...catalog].map(({ name }) => name);
+      const known = refsOf(alpha.memory.head!).map(({ name }) => name);
       return world.files().filter((path) => /\/[0-9a-f]{32}$/.test(path) && !known.includes(path.slice(-32)));
     },
     heads: () => world.files().filter((path) => /\.(head|spare)$/.test(path)),
@@ -287,19 +288,24 @@ Deno.test("a rebuild that is interrupted after one of its heads is taken up by t
   assert.deepEqual((await world.restore()).problems, []);
 });
 
-Deno.test("a home outside the mesh is warned that members will drop its changes", async () => {
+Deno.test("a home outside the mesh must confirm that, and its changes stay as untrusted points", async () => {
   await using world = new World();
   const alpha = await world.copy();
   const members = { readers: [alpha.key], writers: [alpha.key] };
   await alpha.write("kept", "kept");
   await alpha.update({ members });
-  const outsider = await second(world);
-  assert.match(outsider.notices.join(), /drop this node's changes.*lux9 subscribe/);
+  const outsider = await world.copy((await world.restore()).folder);
+  await outsider.write("letter", "from outside");
+  await assert.rejects(outsider.update({ paperKey: world.paperKey }), /lux9 subscribe.*--without-mesh/);
+  await outsider.update({ paperKey: world.paperKey, isWithoutMesh: true });
   await alpha.update({ members });
   await assert.rejects(outsider.update(), /not sealed for this node.*mesh/);
+  await alpha.update({ members, audit: Infinity });
+  await assert.rejects(alpha.text("letter"), /letter/);
+  assert.deepEqual(await textsOf(world, "/letter"), [undefined, "untrusted: from outside", undefined]);
 
   // The mesh is lost now, and the vault becomes an ordinary one.
-  await outsider.update({ paperKey: world.paperKey });
+  await outsider.update({ paperKey: world.paperKey, isWithoutMesh: true });
   assert.equal(outsider.notices.length, 2);
   assert.deepEqual((await second(world)).notices, []);
 });
@@ -319,7 +325,7 @@ Deno.test("a checkpoint is stored although the volume prunes its journal during 
   await alpha.update({}, (store) => {
     const put = store.put.bind(store);
     store.put = async (...args) => {
-      if (!isPruned) {
+      if (!isPruned && OBJECT.test(args[0])) {
         isPruned = true;
         // After a second, alpha no longer waits for beta.
         await new Promise((wake) => setTimeout(wake, 1100));

@@ -1,19 +1,21 @@
 import { z } from "zod";
+import { ARCHIVE, RETENTION_DAYS } from "./archive.ts";
+import { copiesOf, count, hex, REF, type Ref } from "./fields.ts";
 
-/** Only a head with claims has format 2, which keeps out the releases that would free claimed packs. */
-export const FORMAT = 2;
+/** A head has the lowest format that fits it, which keeps out exactly the releases that would free what they do not know. */
+export const FORMAT = 3;
+
+export function formatOf({ archive, claims }: Pick<Head, "archive" | "claims">): Head["format"] {
+  return archive ? FORMAT : claims?.length ? 2 : 1;
+}
 
 /** A claim releases at most this many packs at a time. */
 export const RELEASED_MAX = 4096;
 /** Bounds the work that a made-up head can cause: each recipient costs a key agreement. */
 export const RECIPIENTS_MAX = 2048;
 
-const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${bytes * 2}}$`));
-const count = z.int().min(0);
 const author = z.string().regex(/^[-\w]{11}$/);
 const KEY = hex(32);
-/** An object, with its key and its length before padding. */
-const REF = z.object({ name: hex(16), key: hex(32), bytes: count.max(16 * 1024 * 1024) });
 /** Lists and not records, as an author is any 11 characters. */
 const NUMBERS = z.array(z.tuple([author, count]));
 const VECTOR = z.array(z.tuple([author, z.object({ number: count.min(1), hash: hex(32) })]));
@@ -31,7 +33,7 @@ const CLAIM = z.object({
 });
 
 export const HEAD_SCHEMA = z.object({
-  format: z.literal([1, FORMAT]),
+  format: z.literal([1, 2, FORMAT]),
   /** The volume's id, and its name on the node that first stored it. */
   volume: z.string().min(1).max(64),
   name: z.string().max(255),
@@ -69,12 +71,16 @@ export const HEAD_SCHEMA = z.object({
   upgraded: z.array(KEY).optional(),
   /** Its writer shares the volume in a mesh, and so trusts only heads of members. An earlier release drops this field. */
   isShared: z.boolean().optional(),
+  /** The keys of the nodes and replicas that would read format 3. An earlier release drops this field. */
+  ready: z.array(KEY).optional(),
+  /** The longest retention of its writers. An earlier release drops this field. */
+  retention: RETENTION_DAYS.optional(),
+  archive: ARCHIVE.optional(),
 });
 
 /** The root of a volume in a vault. It has the keys of all objects, and each change replaces it. */
 export type Head = z.infer<typeof HEAD_SCHEMA>;
 export type Claim = z.infer<typeof CLAIM>;
-export type Ref = z.infer<typeof REF>;
 export type Numbers = z.infer<typeof NUMBERS>;
 export type Vector = z.infer<typeof VECTOR>;
 
@@ -90,7 +96,16 @@ export function claimOf(head: Head | undefined, by: string): Claim | undefined {
   return head?.claims?.find((claim) => claim.by === by);
 }
 
-/** The objects of a head other than packs. */
-export function refsOf({ checkpoint, log, catalog }: Head): Ref[] {
-  return [...checkpoint?.rows ?? [], ...log.map(({ ref }) => ref), ...catalog];
+/** The objects of a head other than packs. Each has its spare as a field. */
+export function metadataOf({ checkpoint, log, catalog, archive }: Head): Ref[] {
+  return [...checkpoint?.rows ?? [], ...log.map(({ ref }) => ref), ...catalog, ...partsOfArchive(archive)];
+}
+
+export function partsOfArchive(archive: Head["archive"]): Ref[] {
+  return archive ? [...archive.points, ...archive.changes.map(({ ref }) => ref)] : [];
+}
+
+/** The objects of a head other than packs, and their spares. */
+export function refsOf(head: Head): Ref[] {
+  return metadataOf(head).flatMap(copiesOf);
 }

@@ -19,6 +19,18 @@ export const MEMORY = z.object({
   thinned: z.number().optional(),
   /** A checkpoint of this node may be dropping packs, so the replica must not evict their chunks. */
   isFreeing: z.boolean().optional(),
+  /** The replica's tree after the transaction `seq`, of that time, equals this restore point. The next one needs only the changes since. */
+  recorded: z.object({
+    incarnation: z.string(),
+    seq: z.number(),
+    seqSec: z.number(),
+    generation: z.string(),
+    point: z.string(),
+    /** The snapshots that the replica had then. Only one that is missing later was removed on purpose. */
+    snapshots: z.array(z.string()),
+  }).optional(),
+  /** The number of the replica's last purge that has reached the restore points. */
+  purged: z.object({ incarnation: z.string(), number: z.number() }).optional(),
 });
 
 /** A node's record of a volume in a vault. Without it, an old state would look like a current one. */

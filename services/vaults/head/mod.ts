@@ -7,15 +7,27 @@ export {
   type Claim,
   claimOf,
   FORMAT,
+  formatOf,
   type Head,
   HEAD_SCHEMA,
   LACKING_MAX,
+  metadataOf,
   type Numbers,
   paperName,
+  partsOfArchive,
   RECIPIENTS_MAX,
-  type Ref,
   refsOf,
   RELEASED_MAX,
   type Vector,
 } from "./head.ts";
 export { MEMORY, type Memory, regression } from "./memory.ts";
+export {
+  type Archive,
+  type ArchiveClock,
+  longestRetention,
+  POINT,
+  type Point,
+  type RetentionDays,
+} from "./archive.ts";
+export { copiesOf, type Ref } from "./fields.ts";
+export { type Readiness, unreadyNodes } from "./readiness.ts";

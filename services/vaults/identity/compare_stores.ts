@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Backup } from "../backup.ts";
-import { connect, lockWhenFree } from "../places.ts";
-import type { VaultStore } from "../store/mod.ts";
+import { connect } from "../places.ts";
+import { lockWhenFree, type VaultStore } from "../store/mod.ts";
 
 /** Bounds the wait for a disk that hangs, or for another node's lock. */
 const TIMEOUT_MS = 30_000;

@@ -15,6 +15,8 @@ export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume
     thinned: Number(index.meta("thinned") ?? 0),
     lacking: index.lacking(),
     snapshots: snapshotsDigest(store),
+    seq: index.seq,
+    retention: store.retention,
   };
 }
 

@@ -42,7 +42,14 @@ async function replica() {
 
 const JOBS = {
   update: (job: UpdateJob) =>
-    update(job, { store: main, replica, remember: main.remember, notice: main.notice, pass: main.pass }),
+    update(job, {
+      store: main,
+      replica,
+      remember: main.remember,
+      notice: main.notice,
+      pass: main.pass,
+      nowMs: Date.now,
+    }),
   read: (job: ReadJob) =>
     serveReads(job, { store: main, replica, known: main.known, nextQuestion: main.nextQuestion }),
   describe: (opener: Opener) => describe(main, opener),

@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
 import { type Pack, packCatalog, unpackCatalog } from "../format/mod.ts";
-import type { Ref } from "../head/mod.ts";
+import { copiesOf, type Ref } from "../head/mod.ts";
 import { CatalogIndex, Entry, type NumberedPack, packsIn } from "./catalog_index.ts";
 import { Damaged, type Objects } from "./objects.ts";
 import { freeNow } from "../../../lib/free_now.ts";
@@ -136,7 +136,7 @@ export class Catalog implements Disposable {
     const tail = parts.at(-1);
     // A damaged part stays, so that the damage is noticed until a checkpoint has repaired it.
     const before = tail && tail.bytes < TAIL_BYTES ? await this.#read(tail) : undefined;
-    if (before) this.replaced.push(parts.pop()!.name);
+    if (before) this.#noteReplaced(parts.pop()!);
     await this.follow([...parts, ...await this.#write([...before ?? [], ...packs])]);
   }
 
@@ -152,10 +152,10 @@ export class Catalog implements Disposable {
       if (packs === undefined) {
         if (keepsDamagedParts) parts.push(ref);
       } else if (
-        ref.bytes < 8 * TAIL_BYTES || this.objects.damage.has(ref.name) ||
+        ref.bytes < 8 * TAIL_BYTES || this.objects.isWeak(ref) ||
         packsIn(packs).some(({ name }) => names.has(name))
       ) {
-        this.replaced.push(ref.name);
+        this.#noteReplaced(ref);
         waiting = waiting.concat((await this.#need(ref)).filter(({ ref }) => !names.has(ref.name)));
         if (waiting.reduce((sum, { chunks }) => sum + chunks.length, 0) > ENTRIES_MAX / 2) await flush();
       } else {
@@ -178,6 +178,10 @@ export class Catalog implements Disposable {
 
   [Symbol.dispose](): void {
     this.index?.[Symbol.dispose]();
+  }
+
+  #noteReplaced(part: Ref): void {
+    for (const { name } of copiesOf(part)) this.replaced.push(name);
   }
 
   #use(parts: Part[]): void {
@@ -220,9 +224,12 @@ export class Catalog implements Disposable {
       let entries = 0;
       const end = packs.findIndex(({ chunks }) => (entries += 2 + chunks.length) > ENTRIES_MAX);
       parts.push(
-        await this.objects.write(packCatalog(packs.splice(0, end < 0 ? Infinity : Math.max(1, end))), {
-          isCached: true,
-        }),
+        await this.objects.writeMetadata(
+          packCatalog(packs.splice(0, end < 0 ? Infinity : Math.max(1, end))),
+          {
+            isCached: true,
+          },
+        ),
       );
     }
     return parts;

@@ -8,4 +8,4 @@ export { CatalogIndex } from "./catalog_index.ts";
 export { Damaged, FULL_BYTES, type LockedStore, Objects } from "./objects.ts";
 export { OpenPacks } from "./open_packs.ts";
 export { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
-export { idOfKey, keyOf, StoredChunks } from "./stored_chunks.ts";
+export { idOfKey, keyOf, partsOf, StoredChunks } from "./stored_chunks.ts";

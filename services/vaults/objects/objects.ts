@@ -1,6 +1,6 @@
 import { NineError, unless } from "../../../os/mod.ts";
 import { seal, unseal } from "../format/mod.ts";
-import type { Ref } from "../head/mod.ts";
+import { copiesOf, type Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 
@@ -23,8 +23,13 @@ export class Objects {
   readonly damage = new Map<string, "missing" | "changed">();
   /** The objects that were read intact, or written, through this instance. */
   readonly sound = new Set<string>();
+  /** Called for each object that was read intact. */
+  onSound: ((name: string) => void) | undefined;
   /** Written, and in no head yet. */
   readonly uncommitted = new Set<string>();
+
+  /** Whether `writeMetadata` adds a spare. A release before format 3 would delete it. */
+  hasSpares = false;
 
   /** The objects that most exchanges need lie here too, sealed. */
   readonly cache: string | undefined;
@@ -34,9 +39,12 @@ export class Objects {
     this.cache = work && `${work}/cache`;
   }
 
-  /** Undefined if it is damaged. */
+  /** Undefined if it is damaged, and so is its spare. */
   async read(ref: Ref): Promise<Uint8Array | undefined> {
-    return (await this.#fetch(ref, true))?.bytes;
+    for (const copy of copiesOf(ref)) {
+      const fetched = await this.#fetch(copy, true);
+      if (fetched) return fetched.bytes;
+    }
   }
 
   /** Reads an object only to note whether it is sound. */
@@ -56,9 +64,11 @@ export class Objects {
     const cached = this.cache && await unless(["ENOENT"], Deno.readFile(`${this.cache}/${ref.name}`));
     const bytes = cached && unseal(ref, cached, cached);
     if (bytes) return bytes;
-    const fetched = await this.#fetch(ref, false);
-    if (fetched) await this.#keep(ref, fetched.sealed);
-    return fetched?.bytes;
+    const [first] = copiesOf(ref);
+    const fetched = await this.#fetch(first, false);
+    if (fetched === undefined) return await this.read(ref);
+    await this.#keep(ref, fetched.sealed);
+    return fetched.bytes;
   }
 
   async write(bytes: Uint8Array, { isCached = false } = {}): Promise<Ref> {
@@ -68,6 +78,19 @@ export class Objects {
     await this.store.put(ref.name, sealed);
     this.sound.add(ref.name);
     return ref;
+  }
+
+  /** Writes an object whose loss would cost more than its own contents. */
+  async writeMetadata(bytes: Uint8Array, { isCached = false } = {}): Promise<Ref> {
+    const ref = await this.write(bytes, { isCached });
+    if (!this.hasSpares) return ref;
+    const { name, key } = await this.write(bytes);
+    return { ...ref, spare: { name, key } };
+  }
+
+  /** Whether the object should be written again, because a copy of it is damaged, or its spare was never made. */
+  isWeak(ref: Ref): boolean {
+    return this.hasSpares && !ref.spare || copiesOf(ref).some(({ name }) => this.damage.has(name));
   }
 
   /** Removes all other objects from the cache. */
@@ -97,6 +120,7 @@ export class Objects {
       return void this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
     }
     this.sound.add(ref.name);
+    this.onSound?.(ref.name);
     return { bytes, sealed: sealed! };
   }
 

@@ -1,6 +1,6 @@
 import { NineError } from "../../../os/mod.ts";
 import { checksumOf, type Opened, openHead, sealHead } from "../format/mod.ts";
-import { FORMAT, type Head, type Ref, refsOf } from "../head/mod.ts";
+import { formatOf, type Head, type Ref, refsOf } from "../head/mod.ts";
 import { GROUPS, HEAD, HEADS } from "../store/mod.ts";
 import type { LockedStore, Objects } from "./objects.ts";
 import { StoredChunks } from "./stored_chunks.ts";
@@ -55,8 +55,12 @@ export class OpenVault implements AsyncDisposable {
   #dropped: ReadonlySet<string> | undefined;
   /** A commit has failed, and may be in force all the same. */
   isInDoubt = false;
+  /** False while a head without the finished work would hide restore points that only the head in force has. */
+  savesProgress = true;
 
-  constructor(readonly objects: Objects, public head: Head, readonly writer?: Writer) {}
+  constructor(readonly objects: Objects, public head: Head, readonly writer?: Writer) {
+    objects.hasSpares = head.archive !== undefined;
+  }
 
   chunks(): Promise<StoredChunks> {
     return this.#chunks ??= Catalog.load(this.objects, this.head.catalog).then((catalog) =>
@@ -68,11 +72,19 @@ export class OpenVault implements AsyncDisposable {
     (await this.#chunks?.catch(() => undefined))?.catalog[Symbol.dispose]();
   }
 
+  /** Whether the store has no object at all. */
+  async isEmpty(): Promise<boolean> {
+    for (const group of GROUPS) if ((await this.objects.store.list(group)).length > 0) return false;
+    return true;
+  }
+
   /** Writes a pack if one is full. */
   async flush(): Promise<void> {
     const chunks = await this.chunks();
     await chunks.flush();
-    if (chunks.unsavedBytes >= RESUME_BYTES && !this.#dropped) await this.commit({ time: this.head.time });
+    if (chunks.unsavedBytes >= RESUME_BYTES && !this.#dropped && this.savesProgress) {
+      await this.commit({ time: this.head.time });
+    }
   }
 
   /** Drops packs at the next `commit`, which must bring a state that does not need them. */
@@ -99,7 +111,8 @@ export class OpenVault implements AsyncDisposable {
       ...{ ...this.head, time: Math.floor(Date.now() / 1000), ...changes, serial },
       lineage: [...new Map(this.head.lineage).set(key, serial)],
       catalog: chunks?.catalog.parts ?? this.head.catalog,
-      ...claims.length > 0 ? { format: FORMAT, claims } : { format: 1, claims: undefined },
+      claims: claims.length > 0 ? claims : undefined,
+      format: formatOf({ claims, archive: changes.archive ?? this.head.archive }),
     };
     const sealed = await sealHead(head, secret);
     const name = `${String(serial).padStart(12, "0")}-${checksumOf(sealed)}`;

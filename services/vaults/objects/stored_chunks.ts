@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { CHUNK_MIN } from "../../../state/chunks/mod.ts";
+import { CHUNK_MIN, List } from "../../../state/chunks/mod.ts";
 import type { Pack } from "../format/mod.ts";
 import type { Catalog, Place } from "./catalog.ts";
 import { FULL_BYTES } from "./objects.ts";
@@ -17,6 +17,18 @@ export function keyOf(id: Uint8Array): string {
 
 export function idOfKey(key: string): Uint8Array {
   return Buffer.from(key, "latin1");
+}
+
+/** The entries of a list. None if the writer of a record has named a chunk as a list that is none. */
+export function partsOf(
+  list: Uint8Array,
+  { size, depth }: { size: number; depth: number },
+): ReturnType<List["parts"]> {
+  try {
+    return new List(list, size).parts(depth);
+  } catch {
+    return [];
+  }
 }
 
 /** Chunks that wait to fill a pack. */

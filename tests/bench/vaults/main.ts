@@ -1,8 +1,9 @@
-/** `bench-vaults [large|small|catalog]… [--rounds N] [--delay MS]… [--scale PART]` */
+/** `bench-vaults [large|small|catalog|points]… [--rounds N] [--delay MS]… [--scale PART]` */
 import { parseArgs } from "node:util";
 import { newPaperKey } from "../../../services/vaults/format/mod.ts";
 import { measureCatalog } from "./catalog.ts";
 import { compareTransfers } from "./transfers.ts";
+import { comparePoints } from "./points.ts";
 
 const { values, positionals } = parseArgs({
   args: Deno.args,
@@ -20,6 +21,7 @@ for (const work of positionals.length > 0 ? positionals : ["large", "small"]) {
     await Deno.writeTextFile(`${root}/key`, await newPaperKey());
     const scale = Number(values.scale);
     if (work === "catalog") await measureCatalog(root, scale);
+    else if (work === "points") await comparePoints(root, scale, Number(values.rounds));
     else {await compareTransfers(root, {
         isLarge: work === "large",
         scale,

@@ -1,0 +1,47 @@
+import type { Point } from "../../services/vaults/head/mod.ts";
+import { Exit } from "../exit.ts";
+import { timeOf } from "../history/moment.ts";
+import { visible } from "../output.ts";
+import { momentText } from "../text/field_text.ts";
+
+/**
+ * The point that `--at` names, and without it the present state. `points` are in the order in which they were stored.
+ * An untrusted point is chosen only by its id, or by its exact time as the listing shows it.
+ */
+export function choosePoint(points: readonly Point[], at: string | undefined, now: Date): Point {
+  const trusted = points.filter(({ isForeign }) => !isForeign);
+  const named = at === undefined
+    ? trusted.findLast(({ snapshot }) => !snapshot)
+    : points.findLast(({ id }) => id === at) ?? trusted.findLast(({ snapshot }) => snapshot?.name === at) ??
+      trusted.findLast((point) => dateOf(point) === at) ?? points.findLast((point) => dateOf(point) === at);
+  if (named) return named;
+  if (at === undefined || trusted.length === 0) {
+    throw new Exit("failed", "The vault has no trusted restore point: see lux9 vault history");
+  }
+  const time = timeOf(at, now);
+  if (time === undefined) {
+    throw new Exit(
+      "failed",
+      visible(
+        `The vault has no restore point or snapshot ${
+          JSON.stringify(at)
+        }: name an id from lux9 vault history, or a time as "3 days ago" or 2026-11-25`,
+      ),
+    );
+  }
+  // A typed time has no fraction, and includes its whole second.
+  const endMs = (Math.floor(time.getTime() / 1000) + 1) * 1000;
+  const byTime = trusted.toSorted((a, b) => a.timeMs - b.timeMs);
+  const found = byTime.findLast(({ timeMs }) => timeMs < endMs);
+  if (found) return found;
+  throw new Exit(
+    "failed",
+    `The vault does not reach back to ${momentText(time.toISOString())}: its first restore point is of ${
+      momentText(dateOf(byTime[0]))
+    }`,
+  );
+}
+
+function dateOf({ timeMs }: Point): string {
+  return new Date(timeMs).toISOString();
+}

@@ -1,0 +1,161 @@
+/** Opens the restore points of a vault in the command's own process. Only a vault node needs this machine's node, to reach it. */
+import { basename } from "node:path";
+import { ask } from "../../faces/client/control/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { Errno, errnoOf, exists, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { Buckets } from "../../services/vaults/buckets.ts";
+import { RestorePoints } from "../../services/vaults/points/mod.ts";
+import {
+  FOLDER,
+  FolderStore,
+  lockWhenFree,
+  Outage,
+  outlastOutage,
+  patientReader,
+  type VaultStore,
+} from "../../services/vaults/store/mod.ts";
+import { homeOf } from "../home.ts";
+import { interruptible } from "../interrupt.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { note, visible, warn } from "../output.ts";
+import type { Where } from "../reach.ts";
+import { type BucketOptions, vaultWithSettings } from "./bucket_options.ts";
+import { readPaperKey } from "./client.ts";
+
+export interface PointsOptions extends Where, BucketOptions {
+  key?: string;
+  json?: boolean;
+}
+
+export interface OpenedVolume {
+  /** Its folder in the vault, which tells volumes of one name apart. */
+  readonly folder: string;
+  readonly points: RestorePoints;
+}
+
+type Reader = Pick<VaultStore, "folders" | "lock" | "list" | "get" | "close">;
+
+/** Acts on the volumes of a vault that the paper key opens, or on those with one name. */
+export async function withPoints(
+  volume: string | undefined,
+  name: string,
+  options: PointsOptions,
+  act: (volumes: readonly OpenedVolume[], signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const vault = vaultWithSettings(name, options);
+  const paperKey = await readPaperKey(options.key ?? "-");
+  const home = homeOf(options.home);
+  await interruptible(() => "Stopped. The same command goes on from here", async (signal) => {
+    const run = async (connect: () => Reader | Promise<Reader>) => {
+      await using stack = new AsyncDisposableStack();
+      await act(await openVolumes({ connect, name, volume, paperKey, home, signal }, stack), signal);
+    };
+    if (vault.settings) {
+      const buckets = new Buckets(`${home}/vaults/buckets`);
+      await buckets.learn(vault.name, vault.settings, { use: "check", volumes: [], signal });
+      return await run(() => buckets.connect({ bucket: vault.name }, signal));
+    }
+    if (name.includes("/") || !isInMesh(home)) return await run(() => new FolderStore(vault.path!));
+    await withNode(options, (tree) => run(() => throughNode(tree, vault)));
+  });
+}
+
+interface Opening {
+  readonly name: string;
+  readonly volume: string | undefined;
+  readonly paperKey: string;
+  readonly home: string;
+  readonly signal: AbortSignal;
+  connect(): Reader | Promise<Reader>;
+}
+
+async function openVolumes(
+  { connect, name, volume, paperKey, home, signal }: Opening,
+  stack: AsyncDisposableStack,
+): Promise<OpenedVolume[]> {
+  const scratches = stack.use(new AsyncDisposableStack());
+  // Names and keys stay in the home where there is one, which may be encrypted.
+  const scratch = async () =>
+    scratches.adopt(
+      await Deno.makeTempDir({
+        dir: exists(`${home}/vaults`) ? `${home}/vaults` : undefined,
+        prefix: "lux9-reading-",
+      }),
+      (path) => Deno.remove(path, { recursive: true }),
+    );
+  const open = async () => stack.adopt(await connect(), (store) => store.close());
+  const onOutage = outageNotes();
+  const top = await open();
+  const folders = await unless(["ENOENT"], outlastOutage(() => top.folders(), signal, onOutage)) ?? [];
+  if (folders.length === 0) {
+    const advice = FOLDER.test(basename(name))
+      ? "name the folder above it"
+      : "check its name, or mount its disk";
+    throw new NineError("ENOENT", `${name} has no volume of a vault: ${advice}`);
+  }
+  const chosen: OpenedVolume[] = [];
+  const others: string[] = [];
+  let failure: unknown;
+  for (const folder of folders) {
+    try {
+      const store = await open();
+      await outlastOutage(() => lockWhenFree(store, folder, "read", signal), signal, onOutage);
+      const points = stack.use(
+        await RestorePoints.open(patientReader(store, signal, onOutage), paperKey, scratch),
+      );
+      if (points && [undefined, folder, points.head.name].includes(volume)) chosen.push({ folder, points });
+      else store.close();
+      if (points) others.push(points.head.name);
+    } catch (thrown) {
+      signal.throwIfAborted();
+      failure = thrown;
+      if (folders.length > 1) warn(visible(`${folder} in ${name}: ${reasonOf(thrown)}`));
+    }
+  }
+  if (chosen.length > 0) return chosen;
+  if (others.length === 0) {
+    throw failure ?? new NineError("EACCES", `This paper key opens no volume in ${name}`);
+  }
+  throw new NineError(
+    "ENOENT",
+    `${name} has no volume ${volume} for this paper key; it has ${others.join(", ")}`,
+  );
+}
+
+/** Says once for each outage that the command is waiting. */
+function outageNotes(): (reason: string | undefined) => void {
+  let isWaiting = false;
+  return (reason) => {
+    if (reason !== undefined && !isWaiting) note(visible(`Waiting for the vault: ${reason}`));
+    isWaiting = reason !== undefined;
+  };
+}
+
+/** The node passes sealed objects on, and never sees the paper key. */
+function throughNode(tree: Tree, vault: object): Reader {
+  let folder: string | undefined;
+  const read = async (name?: string): Promise<{ names: string[]; bytes?: string }> => {
+    try {
+      return JSON.parse(
+        await ask(tree, [JSON.stringify({ do: "read", vault, folder, name })], "/vaults.ctl"),
+      );
+    } catch (thrown) {
+      throw name === undefined ? thrown : asOutage(thrown);
+    }
+  };
+  return {
+    folders: async () => (await read()).names,
+    lock: (locked) => Promise.resolve(void (folder = locked)),
+    list: async () => (await read()).names,
+    async get(name) {
+      const { bytes } = await read(name);
+      return bytes === undefined ? undefined : Uint8Array.fromBase64(bytes);
+    },
+    close() {},
+  };
+}
+
+function asOutage(thrown: unknown): unknown {
+  return errnoOf(thrown) === Errno.EHOSTUNREACH ? new Outage("EHOSTUNREACH", reasonOf(thrown)) : thrown;
+}

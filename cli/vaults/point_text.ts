@@ -1,0 +1,47 @@
+import type { Point, RetentionDays } from "../../services/vaults/head/mod.ts";
+import { plural } from "../output.ts";
+
+/** A restore point as `--json` shows it. */
+export interface PointRow {
+  readonly id: string;
+  readonly time: string;
+  readonly node: string;
+  readonly files: number;
+  readonly bytes: number;
+  readonly snapshot?: string;
+  readonly isUntrusted?: boolean;
+  readonly isIncomplete?: boolean;
+  readonly isPurged?: boolean;
+}
+
+export function pointRow(
+  { id, timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isPurged }: Point,
+): PointRow {
+  const time = new Date(timeMs).toISOString();
+  return {
+    id,
+    time,
+    node,
+    files,
+    bytes,
+    snapshot: snapshot?.name,
+    isUntrusted: isForeign,
+    isIncomplete,
+    isPurged,
+  };
+}
+
+export function marksOf({ snapshot, isUntrusted, isIncomplete, isPurged }: PointRow): string {
+  return [
+    snapshot !== undefined && `snapshot ${snapshot}`,
+    isUntrusted && "untrusted",
+    isIncomplete && "incomplete",
+    isPurged && "without purged files",
+  ].filter(Boolean).join(", ");
+}
+
+export function retentionText({ everything, hourly, daily }: RetentionDays): string {
+  return `every restore point for ${
+    plural(everything, "day")
+  }, the last of each hour for ${hourly}, and the last of each day for ${daily}`;
+}

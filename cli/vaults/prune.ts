@@ -1,0 +1,67 @@
+import { volumeOf } from "../../faces/client/control/mod.ts";
+import type { Command } from "../command_line/command.ts";
+import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { print, printJson, visible } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { askVaults, KEY_HELP, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
+import { reportSynced, type Synced } from "./list.ts";
+import { retentionText } from "./point_text.ts";
+
+interface Options extends WhereAndJson {
+  key?: string;
+  shorten?: boolean;
+  point?: string[];
+  damaged?: boolean;
+  yes?: boolean;
+}
+
+export function definePrune(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume")
+    .argument("<vault>", "the folder, the bucket or the node")
+    .option("--key <file>", KEY_HELP)
+    .option("--shorten", "lower the vault's retention to that of the volume on this node")
+    .option(
+      "--point <id>",
+      "delete this restore point; may be repeated",
+      (id, ids: string[] = []) => [...ids, id],
+    )
+    .option("--damaged", "give up the damaged objects that only earlier restore points need")
+    .option("--yes", "confirm --shorten, --point and --damaged")
+    .option("--json", "as JSON")
+    .option(...DRY_RUN)
+    .details(`
+A vault deletes expired restore points by itself, once a week. This command does it now, and is the only way to delete
+others. A vault keeps the longest retention that any of its writers has had, so change it on every node before --shorten.
+
+Examples:
+  lux9 volume retention data --daily 30 && lux9 vault prune data /media/usb/backup --shorten --yes
+  lux9 vault prune data /media/usb/backup --point 3f9a01c27be4 --yes`)
+    .action(prune);
+}
+
+async function prune(volume: string, name: string, options: Options): Promise<void> {
+  const { key = "-", shorten, point: points = [], damaged, yes, json, ...where } = options;
+  await withNode(where, async (tree) => {
+    const { retention } = await volumeOf(tree, volume);
+    const effects = [
+      ...shorten ? [`let ${name} keep only ${retentionText(retention)}`] : [],
+      ...points.map((id) => `delete the restore point ${id}`),
+      ...damaged ? ["give up the damaged contents of earlier restore points"] : [],
+    ];
+    if (where.dryRun) {
+      return would([...effects, `delete the expired restore points of ${volume} in ${name}`], json);
+    }
+    if (effects.length > 0 && !yes) {
+      throw new Exit("usage", visible(`This would ${effects.join(", and ")}. That is permanent: pass --yes`));
+    }
+    const paper = await (await loadFormat()).paperRecipient(await readPaperKey(key));
+    const prunes = { paper, shortens: shorten, points, forgetsDamaged: damaged };
+    const row = await askVaults<Synced>(tree, { do: "prune", volume, vault: vaultArgument(name), prunes });
+    if (json) printJson(row);
+    reportSynced([row], { isQuiet: json });
+    if (!json && row.retention) print(`It keeps ${retentionText(row.retention)}`);
+  });
+}

@@ -1,0 +1,157 @@
+/** `lux9 vault restore` with `--at`, `--path` or `--to`. */
+import { remoteSide } from "../../9p/client/copy/mod.ts";
+import type { CopySide, Tree } from "../../9p/mod.ts";
+import { order, volumesOf } from "../../faces/client/control/mod.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
+import { joinPath } from "../../os/mod.ts";
+import type { Point } from "../../services/vaults/head/mod.ts";
+import { type Extracted, extractPoint, type RestorePoints } from "../../services/vaults/points/mod.ts";
+import { COMPANIONS } from "../../state/store/sqlite_files.ts";
+import { would } from "../command_line/dry_run.ts";
+import { machineSide } from "../copy/machine_side.ts";
+import { Exit } from "../exit.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { plural, print, printJson, visible, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { Pace } from "../terminal/pace.ts";
+import { momentText } from "../text/field_text.ts";
+import { choosePoint } from "./choose_point.ts";
+import { type PointsOptions, withPoints } from "./open_points.ts";
+import { marksOf, pointRow } from "./point_text.ts";
+
+const NAMES_SHOWN = 10;
+
+export interface PointOptions extends PointsOptions {
+  at?: string;
+  path?: string;
+  to?: string;
+  as?: string;
+}
+
+export function restorePoint(
+  volume: string | undefined,
+  vault: string,
+  options: PointOptions,
+): Promise<void> {
+  return withPoints(volume, vault, options, async (volumes, signal) => {
+    if (volumes.length > 1) {
+      const names = volumes.map(({ points }) => points.head.name);
+      const choices = new Set(names).size === names.length
+        ? names
+        : volumes.map(({ folder }, i) => `${folder} (${names[i]})`);
+      throw new Exit(
+        "usage",
+        visible(`${vault} has several volumes: write one of ${choices.join(", ")} before it`),
+      );
+    }
+    const [{ points }] = volumes;
+    const all = await points.list();
+    const point = choosePoint(all, options.at, new Date());
+    const entries = await entriesAt(points, point, options.path);
+    const name = options.as ?? points.head.name;
+    if (options.dryRun) {
+      return would([`restore ${describe(point)} to ${options.to ?? `the new volume ${name}`}`], options.json);
+    }
+    const pace = new Pace();
+    const extractTo = async (side: CopySide, folder: string) => {
+      const extracted = await extractPoint(points, entries, {
+        side,
+        folder,
+        signal,
+        isForeign: point.isForeign === true,
+        onProgress: (bytes, bytesAll) => progress.tell(pace.text(bytes, bytesAll)),
+      }).finally(() => progress.end());
+      report({ points, all, point, vault, folder, extracted }, options);
+    };
+    if (options.to === undefined) {
+      return await withNode(
+        options,
+        async (tree) => extractTo(remoteSide(tree), await emptyVolume(tree, name)),
+      );
+    }
+    await Deno.mkdir(options.to, { recursive: true });
+    using machine = machineSide();
+    await extractTo(machine, await Deno.realPath(options.to));
+  });
+}
+
+/** The entries at and below a path of the volume. An SQLite database comes with its journals. */
+async function entriesAt(points: RestorePoints, point: Point, path = ""): Promise<Map<string, Uint8Array>> {
+  const top = joinPath("/", path).replace(/^\/$/, "");
+  const entries = await points.entries(
+    point,
+    top === "" ? [top] : [top, ...COMPANIONS.map((end) => top + end)],
+  );
+  if (entries.has(top) || entries.size > 0 && points.problems.size > 0) return entries;
+  const names = [...(await points.entries(point, [""])).keys()].filter((each) => each.lastIndexOf("/") === 0)
+    .sort();
+  const shown = names.slice(0, NAMES_SHOWN).map((name) => name.slice(1)).join(", ") +
+    (names.length > NAMES_SHOWN ? ", …" : "");
+  throw new Exit(
+    "failed",
+    visible([
+      `There is no ${path} in ${describe(point)}`,
+      `--path begins at the top of the volume, which has ${
+        shown || "nothing"
+      }, and --at chooses an earlier point`,
+      ...points.problems,
+    ].join(". ")),
+  );
+}
+
+/** Returns the path of a volume without files, which it creates if need be. */
+async function emptyVolume(tree: Tree, name: string): Promise<string> {
+  const find = async () => (await volumesOf(tree)).find((volume) => volume.name === name);
+  if (!await find()) await order(tree, ["volume", "create", name], "/ctl");
+  const { at: [path], copies = [] } = (await find())!;
+  if (path && copies.length <= 1 && (await Array.fromAsync(tree.list(path))).length === 0) return path;
+  throw new Exit(
+    "failed",
+    visible(`This node has a volume ${name}: choose another name with --as, or a folder with --to`),
+  );
+}
+
+function describe(point: Point): string {
+  const row = pointRow(point);
+  return `the state of ${momentText(row.time)} (${
+    [row.id, row.node && `by ${row.node}`, marksOf(row)].filter(Boolean).join(", ")
+  })`;
+}
+
+interface Outcome {
+  readonly points: RestorePoints;
+  readonly all: readonly Point[];
+  readonly point: Point;
+  readonly vault: string;
+  readonly folder: string;
+  readonly extracted: Extracted;
+}
+
+/** Exits with 1 unless every file is there. */
+function report({ points, all, point, vault, folder, extracted }: Outcome, { json, at }: PointOptions): void {
+  const { files, bytes, failures, lost } = extracted;
+  const volume = points.head.name;
+  const problems = [...points.problems, ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`)];
+  const passedOver = !point.isForeign && at !== point.id &&
+    all.findLast(({ isForeign, isKept }) => isForeign && isKept);
+  const incidents = [
+    points.vault.objects.damageText,
+    ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
+    passedOver &&
+    `A revoked node or an outsider left ${describe(passedOver)}: --at ${passedOver.id} restores that`,
+  ].filter((line) => typeof line === "string");
+  if (json) {
+    printJson([{ volume, vault, ...pointRow(point), files, bytes, at: [folder], problems, incidents }]);
+  } else {
+    for (const line of [...incidents, ...problems]) warn(visible(line));
+    const left = failures.length > 0 ? `; ${plural(failures.length, "name")} could not be restored` : "";
+    print(
+      visible(
+        `${volume} in ${vault}: ${describe(point)}, ${plural(files, "file")}, ${
+          bytesText(bytes)
+        }, restored to ${folder}${left}`,
+      ),
+    );
+  }
+  if (problems.length > 0) throw new Exit("failed", "");
+}

@@ -1,0 +1,30 @@
+import type { Command } from "../command_line/command.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { print, printJson } from "../output.ts";
+import { type WhereAndJson, withWhere } from "../reach.ts";
+import { askVaults, vaultArgument } from "./client.ts";
+import { reportSynced, type Synced } from "./list.ts";
+
+export function defineUpgrade(command: Command): void {
+  withWhere(command)
+    .argument("<volume>", "the volume")
+    .argument("<vault>", "the folder, the bucket or the node")
+    .option("--json", "as JSON")
+    .details(`
+A vault gets the format with restore points by itself, once all nodes that use it or hold its volume are known to be upgraded.
+This command is for nodes that are gone, or whose version cannot be known. Afterwards lux9 0.2.0 and earlier refuse the vault.
+
+Examples:
+  lux9 vault upgrade data /media/usb/backup`)
+    .action(upgrade);
+}
+
+async function upgrade(volume: string, name: string, { json, ...where }: WhereAndJson): Promise<void> {
+  const row = await withNode(
+    where,
+    (tree) => askVaults<Synced>(tree, { do: "upgrade", volume, vault: vaultArgument(name) }),
+  );
+  if (json) printJson(row);
+  reportSynced([row], { isQuiet: json });
+  if (!json) print("It keeps restore points, and an older lux9 cannot open it");
+}

@@ -1,0 +1,13 @@
+/**
+ * The restore points of a volume in a vault. The archive lists, for each path, the points at which it changed. It depends on no
+ * replica, so no checkpoint, merge or revocation changes it.
+ *
+ * @module
+ */
+export { advanceClock, DAY_SEC } from "./clock.ts";
+export { importPoints } from "./import_points.ts";
+export { ReplicaTree } from "./replica_tree.ts";
+export { type Base, recordTree } from "./record_tree.ts";
+export { expiredPoints } from "./retention.ts";
+export { ArchiveTable, type NewPoint } from "./table.ts";
+export { thin } from "./thin.ts";

@@ -1,0 +1,111 @@
+/** The objects of an archive. A change is `point[8] length[4] path length[4] entry`, little-endian. */
+import { z } from "zod";
+import { isWithin, NineError } from "../../../os/mod.ts";
+import { Packer, Unpacker } from "../../../state/operation/mod.ts";
+import { type Archive, POINT, type Point } from "../head/mod.ts";
+import type { Objects } from "../objects/mod.ts";
+
+/** Small enough that the restore of one folder reads little else. */
+const PART_BYTES = 1024 * 1024;
+const POINTS_IN_PART = 2000;
+/** A head has this many characters of a part's lowest and highest paths. */
+const BOUND_LENGTH = 100;
+
+/** From this point on the path has this entry, or with null does not exist. The root's path is empty, and others begin with `/`. */
+export interface Change {
+  readonly path: string;
+  readonly point: number;
+  readonly entry: Uint8Array | null;
+}
+
+export function packChange(into: Packer, { point, path, entry }: Change): Packer {
+  return into.integer(point).text(path).bytes(entry);
+}
+
+/** The entries are views of the bytes. Throws EIO if these end within a change. */
+export function* unpackChanges(bytes: Uint8Array): Generator<Change> {
+  for (const from = new Unpacker(bytes); from.left > 0;) {
+    yield { point: from.integer(), path: from.text(), entry: from.bytes() };
+  }
+}
+
+export function unpackPoints(bytes: Uint8Array): Point[] {
+  try {
+    return z.array(POINT).parse(JSON.parse(new TextDecoder().decode(bytes)));
+  } catch {
+    throw new NineError("EINVAL", "The vault has a list of restore points that this version cannot read");
+  }
+}
+
+export async function writePoints(objects: Objects, points: readonly Point[]): Promise<Archive["points"]> {
+  const parts: Archive["points"] = [];
+  for (let at = 0; at < points.length; at += POINTS_IN_PART) {
+    const json = JSON.stringify(points.slice(at, at + POINTS_IN_PART));
+    parts.push(await objects.writeMetadata(new TextEncoder().encode(json)));
+  }
+  return parts;
+}
+
+export async function writeChanges(objects: Objects, changes: Iterable<Change>): Promise<Archive["changes"]> {
+  const parts: Archive["changes"] = [];
+  const packer = new Packer();
+  let bounds: { first: string; last: string } | undefined;
+  const flush = async () => {
+    if (bounds) parts.push({ ref: await objects.writeMetadata(packer.packed()), ...bounds });
+    packer.begin();
+    bounds = undefined;
+  };
+  for (const change of changes) {
+    const start = change.path.slice(0, BOUND_LENGTH);
+    bounds ??= { first: start, last: start };
+    if (start < bounds.first) bounds.first = start;
+    if (start > bounds.last) bounds.last = start;
+    if (packChange(packer, change).packed().length >= PART_BYTES) await flush();
+  }
+  await flush();
+  return parts;
+}
+
+/** The points in the order of their numbers. `isWhole` is false if the vault has lost some. */
+export async function readPoints(
+  objects: Objects,
+  archive: Archive,
+): Promise<{ points: Point[]; isWhole: boolean }> {
+  const byNumber = new Map<number, Point>();
+  let isWhole = true;
+  for (const ref of archive.points) {
+    const bytes = await objects.read(ref);
+    isWhole &&= bytes !== undefined;
+    for (const point of bytes ? unpackPoints(bytes) : []) byNumber.set(point.number, point);
+  }
+  for (const point of archive.recentPoints) byNumber.set(point.number, point);
+  return { points: [...byNumber.values()].sort((a, b) => a.number - b.number), isWhole };
+}
+
+/** The packed entries that a point has at and below these paths. It reads only the objects that can have any. */
+export async function readTree(
+  objects: Objects,
+  archive: Archive,
+  point: number,
+  tops: readonly string[],
+): Promise<{ entries: Map<string, Uint8Array>; isWhole: boolean }> {
+  const entries = new Map<string, Uint8Array>();
+  // The changes of one path are stored in the order of their points.
+  const apply = (bytes: Uint8Array) => {
+    for (const change of unpackChanges(bytes)) {
+      if (change.point > point || !tops.some((top) => isWithin(change.path, top))) continue;
+      if (change.entry) entries.set(change.path, change.entry.slice());
+      else entries.delete(change.path);
+    }
+  };
+  let isWhole = true;
+  for (const { ref, first, last } of archive.changes) {
+    // "0" is the character after "/".
+    if (tops.every((top) => last < top.slice(0, BOUND_LENGTH) || first > `${top}0`)) continue;
+    const bytes = await objects.read(ref);
+    if (bytes) apply(bytes);
+    else isWhole = false;
+  }
+  apply(Uint8Array.fromBase64(archive.recentChanges));
+  return { entries, isWhole };
+}

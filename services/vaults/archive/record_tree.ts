@@ -1,0 +1,61 @@
+import { ROOT_INO } from "../../../state/store/mod.ts";
+import { isFolder, startOf } from "./entry.ts";
+import type { ReplicaTree } from "./replica_tree.ts";
+import type { ArchiveTable } from "./table.ts";
+
+/** The replica's tree after the transaction `seq` equals the point with this number. */
+export interface Base {
+  readonly seq: number;
+  readonly point: number;
+}
+
+interface Visit {
+  readonly path: string;
+  /** Undefined if the replica has nothing there. */
+  readonly ino: number | undefined;
+  /** Which names of a folder are compared. */
+  readonly names: "none" | "changed" | "all below";
+  readonly before?: Uint8Array | null;
+}
+
+/**
+ * Makes the table's next point equal to a tree of the replica. With a base, it compares only the paths that the replica or other
+ * writers have changed since.
+ */
+export function recordTree(
+  table: ArchiveTable,
+  tree: ReplicaTree,
+  seq: number,
+  base: Base | undefined,
+): void {
+  if (base === undefined || base.seq > seq) return compare({ path: "", ino: ROOT_INO, names: "all below" });
+  for (const path of new Set(table.changes(base.point + 1).map(({ path }) => path))) {
+    compare({ path, ino: tree.inoAt(path, seq), names: "none" });
+  }
+  const folders = new Map<number, string[]>();
+  for (const ino of tree.changedFiles(base.seq, seq)) {
+    for (const path of tree.pathsOf(ino, seq, folders)) compare({ path, ino, names: "changed" });
+  }
+
+  function compare(first: Visit): void {
+    for (const visits = [first]; visits.length > 0;) {
+      const { path, ino, names, before = table.latest(path) } = visits.pop()!;
+      const node = ino === undefined ? undefined : tree.past.node(ino, seq);
+      table.set(path, node ? tree.entryOf(node, seq) : null, before);
+      const wasFolder = before !== null && isFolder(startOf(before));
+      const isNowFolder = node !== undefined && isFolder(node);
+      if (wasFolder === isNowFolder && (!isNowFolder || names === "none")) continue;
+      const stored = table.children(path);
+      for (const { name, ino, since } of isNowFolder ? tree.names(node.ino, seq) : []) {
+        const before = stored.get(name) ?? null;
+        stored.delete(name);
+        // A new name may lead to another folder than it did, whose files have not changed themselves.
+        if (names === "changed" && before !== null && since <= base!.seq) continue;
+        visits.push({ path: `${path}/${name}`, ino, names: "all below", before });
+      }
+      for (const [name, before] of stored) {
+        visits.push({ path: `${path}/${name}`, ino: undefined, names: "none", before });
+      }
+    }
+  }
+}

@@ -1,0 +1,191 @@
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { S } from "../../../9p/qid.ts";
+import { ChunkReader, decodeDescriptor, Packs } from "../../../state/chunks/mod.ts";
+import { readingDisk } from "../../../state/disk/mod.ts";
+import { DATABASE, PACKS } from "../../../state/guard/mod.ts";
+import { checkEdge } from "../../../state/store/edge_row.ts";
+import {
+  ChangeReader,
+  ChunkRows,
+  isPartName,
+  KEPT,
+  metaOf,
+  type NodeRow,
+  PastReader,
+  ROOT_INO,
+  rowsOf,
+  statementsOf,
+  unpackKept,
+} from "../../../state/store/mod.ts";
+import { type NotedPurge, notedPurges } from "../../../state/store/noted_purges.ts";
+import { keyOf, type OpenVault, partsOf } from "../objects/mod.ts";
+import { isFolder, packEntry } from "./entry.ts";
+
+const DEPTH_MAX = 10_000;
+const NO_XATTRS: ReadonlyMap<string, Uint8Array> = new Map();
+
+interface Name {
+  readonly name: string;
+  readonly ino: number;
+  /** The transaction that added the name. */
+  readonly since: number;
+}
+
+/** A frozen view of a replica's index and history, which may be open elsewhere. `seq` always names the tree after that transaction. */
+export class ReplicaTree implements Disposable {
+  readonly #db: DatabaseSync;
+  readonly #sql: Record<keyof typeof SQL, StatementSync>;
+  readonly #changes: ChangeReader;
+  readonly #chunks: ChunkReader;
+  readonly #hasXattrs: boolean;
+  #written: { readonly after: number; readonly bySeq: Map<number, { ino: number }[]> } | undefined;
+  readonly past: PastReader;
+  readonly seq: number;
+  readonly chunkKey: Uint8Array;
+  readonly incarnation: string;
+
+  constructor(folder: string) {
+    const db = this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+    using undone = new DisposableStack();
+    undone.defer(() => db.close());
+    db.exec("PRAGMA busy_timeout = 10000; BEGIN");
+    this.seq = Number(metaOf(db, "seq"));
+    this.chunkKey = metaOf(db, "key") as Uint8Array;
+    this.incarnation = (metaOf(db, "incarnation") as Uint8Array).toHex();
+    this.#sql = statementsOf(db, SQL);
+    this.past = new PastReader(db);
+    this.#changes = new ChangeReader(db);
+    this.#hasXattrs = this.#sql.anyXattr.get() !== undefined;
+    const packs = new Packs(readingDisk(folder), PACKS);
+    this.#chunks = new ChunkReader({ packs, index: new ChunkRows(db), key: this.chunkKey });
+    undone.move();
+  }
+
+  /** The transactions whose trees history has whole, in order. `node` is empty where the writer is no longer known. */
+  moments(): { seq: number; time: number; node: string }[] {
+    const { from, points } = unpackKept(metaOf(this.#db, KEPT) as Uint8Array | undefined);
+    const kept = new Set(points);
+    const nodes = new Map(this.#sql.writers.all().map(({ seq, name }) => [seq, name as string | null]));
+    return [...rowsOf<{ seq: number; time: number }>(this.#db, "SELECT seq, time FROM moment ORDER BY seq")]
+      .filter(({ seq }) => seq >= from || kept.has(seq))
+      .map(({ seq, time }) => ({ seq, time, node: nodes.get(seq) ?? "" }));
+  }
+
+  /** Seconds since 1970. */
+  timeAt(seq: number): number {
+    return this.#sql.time.get(seq)?.time as number ?? 0;
+  }
+
+  purges(): NotedPurge[] {
+    return notedPurges(this.#db);
+  }
+
+  /** The files whose rows were written after `from`, up to `to`. A folder's row is written when it gains or loses a name. */
+  changedFiles(from: number, to: number): Set<number> {
+    const inos = new Set<number>();
+    if (from === to) return inos;
+    // The query reads the whole table, so its result serves all later ranges.
+    if (this.#written === undefined || from < this.#written.after) {
+      const rows = this.#sql.written.all({ from }) as { ino: number; since: number }[];
+      this.#written = { after: from, bySeq: Map.groupBy(rows, ({ since }) => since) };
+    }
+    for (let seq = from + 1; seq <= to; seq++) {
+      for (const { ino } of this.#written.bySeq.get(seq) ?? []) inos.add(ino);
+    }
+    return inos;
+  }
+
+  /** A folder's names, without those of unfinished uploads. */
+  names(parent: number, seq: number): Name[] {
+    const rows = this.#sql.names.all({ parent, seq }) as unknown as (Name & { eid: number; sum: number })[];
+    for (const { eid, name, ino, sum } of rows) checkEdge({ eid, parent, name, ino, sum });
+    return rows.filter(({ name }) => !isPartName(name));
+  }
+
+  /** `folders` caches the paths of folders for one `seq`. */
+  pathsOf(ino: number, seq: number, folders: Map<number, string[]>, depth = 0): string[] {
+    if (ino === ROOT_INO) return [""];
+    if (depth > DEPTH_MAX) return [];
+    return this.#changes.namesOf(ino, seq).filter(({ name }) => !isPartName(name)).flatMap((
+      { parent, name },
+    ) =>
+      folders.getOrInsertComputed(parent, () => this.pathsOf(parent, seq, folders, depth + 1))
+        .map((folder) => `${folder}/${name}`)
+    );
+  }
+
+  inoAt(path: string, seq: number): number | undefined {
+    let ino: number | undefined = ROOT_INO;
+    for (const name of path.split("/").slice(1)) ino &&= this.past.edge(ino, name, seq)?.ino;
+    return ino;
+  }
+
+  entryOf(node: NodeRow, seq: number): Uint8Array {
+    const { ino, mode, mtime, uid, gid, rdev, target } = node;
+    const size = (mode & S.IFMT) === S.IFREG ? node.size : 0;
+    const link = node.nlink > 1 && !isFolder(node) ? String(this.#sql.id.get(ino)?.id ?? ino) : "";
+    const xattrs = this.#hasXattrs ? this.past.xattrs(ino, seq) : NO_XATTRS;
+    return packEntry({
+      mode,
+      size,
+      content: size > 0 ? node.content : null,
+      mtime,
+      uid,
+      gid,
+      rdev,
+      target,
+      link,
+      xattrs,
+    });
+  }
+
+  /** Undefined if the replica lacks the chunk, has it damaged, or has moved it since the view began. */
+  chunk(id: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#chunks.chunk(id);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Gives the vault those chunks of the contents that it lacks and the replica has. These are few: texts that the replica merged
+   * itself, which are in no record, and files that were written after the records had left.
+   */
+  async upload(contents: Iterable<Uint8Array>, vault: OpenVault): Promise<void> {
+    const entered = new Set<string>();
+    for (const content of contents) {
+      const stored = await vault.chunks();
+      for (const pieces = [decodeDescriptor(content)]; pieces.length > 0;) {
+        const { id, depth, size } = pieces.pop()!;
+        if (id === undefined || depth > 0 && entered.has(keyOf(id))) continue;
+        const isStored = stored.has(id);
+        const bytes = isStored && depth === 0 ? undefined : this.chunk(id);
+        if (bytes === undefined) continue;
+        if (depth > 0) {
+          entered.add(keyOf(id));
+          pieces.push(...partsOf(bytes, { depth, size }).reverse());
+        }
+        if (isStored) continue;
+        stored.add(id, bytes);
+        await vault.flush();
+      }
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#chunks.close();
+    this.#db.close();
+  }
+}
+
+const SQL = {
+  anyXattr: "SELECT 1 FROM xattr UNION ALL SELECT 1 FROM xattr_past LIMIT 1",
+  id: "SELECT id FROM node WHERE ino = ?",
+  time: "SELECT time FROM moment WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
+  writers: "SELECT seq, name FROM journal JOIN author USING (author) JOIN copy ON copy.key = author.key",
+  written: "SELECT ino, since FROM node WHERE since > :from UNION ALL " +
+    "SELECT ino, since FROM node_past WHERE until > :from AND since > :from",
+  names: "SELECT eid, name, ino, since, sum FROM edge WHERE parent = :parent AND since <= :seq UNION ALL " +
+    "SELECT eid, name, ino, since, sum FROM edge_past WHERE parent = :parent AND since <= :seq AND until > :seq",
+} as const;

@@ -1,0 +1,77 @@
+/** What an update of a vault is told, and what it can call. */
+import type { Memory, Readiness, RetentionDays } from "../head/mod.ts";
+import type { LockedStore } from "../objects/mod.ts";
+import type { Replica } from "./conversation.ts";
+import type { Pass } from "./uploads.ts";
+
+export interface UpdateJob {
+  readonly volume: {
+    readonly id: string;
+    readonly name: string;
+    readonly folder: string;
+    /** The key that the replica signs records with. */
+    readonly key: string;
+    /** Its name in claims. */
+    readonly incarnation: string;
+    readonly isWhole: boolean;
+    readonly isBounded: boolean;
+    /** Grows when it deletes history. */
+    readonly thinned: number;
+    /** The number of chunks that it lacks, not counting those on demand. */
+    readonly lacking: number;
+    /** Changes when a snapshot is made or removed. Empty if there is none. */
+    readonly snapshots: string;
+    /** Its last transaction. */
+    readonly seq: number;
+    readonly retention: RetentionDays;
+  };
+  /** This node's Ed25519 secrets. All open heads, and the first signs them. */
+  readonly secrets: readonly Uint8Array[];
+  /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */
+  readonly members?: { readonly readers: readonly string[]; readonly writers: readonly string[] };
+  readonly memory: Memory;
+  /** The recipient of the paper key for a vault that is new. With `replacesPaper`, for any vault. */
+  readonly paper?: string;
+  readonly replacesPaper?: boolean;
+  /** Opens a vault that is not sealed for this node yet. */
+  readonly paperKey?: string;
+  /** Outside a mesh: seals the vault for this node alone. */
+  readonly dropsReaders?: boolean;
+  /** If given, all objects are listed, and this many are read. */
+  readonly audit?: number;
+  /** A local folder for this volume and vault. */
+  readonly work: string;
+  /** Makes or keeps the replica's claim, under its node's name; or ends it. `isForced`: although older nodes have written. */
+  readonly claim?: { readonly name: string; readonly isForced?: boolean } | "none";
+  /** The first digits of a claim to remove, or of an older node that is gone. */
+  readonly forgets?: string;
+  /** Writes a checkpoint that is not due: in any case, or if that can free contents. */
+  readonly checkpoints?: "now" | "to free";
+  /** This node's name in restore points. */
+  readonly node: string;
+  readonly readiness: Readiness;
+  /** Raises the format although some nodes are not known to read it. */
+  readonly upgrades?: boolean;
+  /** Uses a vault of a mesh from outside that mesh. */
+  readonly isWithoutMesh?: boolean;
+  /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */
+  readonly prunes?: {
+    readonly paper: string;
+    /** Lowers the vault's retention to the volume's. */
+    readonly shortens?: boolean;
+    readonly points?: readonly string[];
+    readonly forgetsDamaged?: boolean;
+  };
+}
+
+export interface UpdateHost {
+  readonly store: LockedStore;
+  readonly replica: Replica;
+  /** Saves the memory durably. */
+  remember(memory: Memory): Promise<void>;
+  /** Reports that the vault has lost, changed or withheld something. */
+  notice(text: string): Promise<void>;
+  readonly pass: Pass;
+  /** The clock that dates restore points. */
+  nowMs(): number;
+}

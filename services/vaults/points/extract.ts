@@ -1,0 +1,235 @@
+import { hash } from "node:crypto";
+import { keepAll } from "../../../9p/client/copy/keep.ts";
+import type { CopyFile, CopySide } from "../../../9p/client/copy/side.ts";
+import { S } from "../../../9p/qid.ts";
+import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
+import { ContentsLost, contentsOf, descriptorOf, hasContents } from "./file_contents.ts";
+import type { RestorePoints } from "./restore_points.ts";
+
+/** After these, every further file would fail too. */
+const FATAL: readonly number[] = [Errno.ENOSPC, Errno.EDQUOT, Errno.EROFS, Errno.EHOSTUNREACH];
+
+export interface ExtractOptions {
+  /** A folder that exists. Each file gets its whole path of the volume below it. */
+  readonly side: CopySide;
+  readonly folder: string;
+  /** The entries may come from a thief, so nothing becomes a device or a setuid program. */
+  readonly isForeign: boolean;
+  readonly signal: AbortSignal;
+  onProgress(bytes: number, bytesAll: number): void;
+}
+
+export interface Extracted {
+  /** These are in the folder now, also from an earlier attempt. */
+  files: number;
+  bytes: number;
+  readonly failures: { readonly path: string; readonly reason: string }[];
+  /** For each attribute that could not be set, such as `its owner alice`, the number of files. */
+  readonly lost: Map<string, number>;
+}
+
+/**
+ * Writes the entries of a restore point as files. It never replaces one, follows no symbolic link, and gives a file its name only
+ * when it is complete. Running it again goes on where it stopped.
+ */
+export async function extractPoint(
+  points: RestorePoints,
+  entries: ReadonlyMap<string, Uint8Array>,
+  options: ExtractOptions,
+): Promise<Extracted> {
+  const extraction = new Extraction(points, options);
+  await extraction.run(entries);
+  return extraction.result;
+}
+
+class Extraction {
+  readonly result: Extracted = { files: 0, bytes: 0, failures: [], lost: new Map() };
+  /** The paths that are known to be real folders, and whether each was there before. */
+  readonly #folders = new Map([["", true]]);
+  /** The first name of each file that has several. */
+  readonly #linked = new Map<string, string>();
+  #bytesAll = 0;
+
+  constructor(readonly points: RestorePoints, readonly options: ExtractOptions) {}
+
+  async run(entries: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    const chunks = await this.points.vault.chunks();
+    const folders: string[] = [];
+    const files: { path: string; pack: number; offset: number }[] = [];
+    for (const [path, packed] of entries) {
+      const entry = unpackEntry(packed);
+      const { id } = descriptorOf(entry);
+      const place = id && chunks.placesOf(id)[0];
+      if (!isFolder(entry)) files.push({ path, pack: place?.pack.number ?? 0, offset: place?.offset ?? 0 });
+      else if (path !== "") folders.push(path);
+      this.#bytesAll += entry.size;
+    }
+    const entryAt = (path: string) => unpackEntry(entries.get(path)!);
+    for (const path of folders.sort()) await this.#attempt(path, () => this.#makeFolder(path));
+    // In the order of the packs, so that each is fetched once.
+    for (const { path } of files.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
+      await this.#attempt(path, () => this.#restore(path, entryAt(path)));
+    }
+    // Last and from the inside out, since a mode may take away the right to enter or write.
+    for (const path of folders.reverse().filter((path) => this.#folders.has(path))) {
+      await this.#attempt(path, () => this.#setAttributesAt(this.options.folder + path, entryAt(path)));
+    }
+  }
+
+  async #attempt(path: string, act: () => Promise<unknown>): Promise<void> {
+    this.options.signal.throwIfAborted();
+    try {
+      if (!/^(\/(?!\.\.?(\/|$))[^/\0]+)+$/.test(path)) {
+        throw new NineError("EINVAL", "No file can have this path");
+      }
+      await act();
+    } catch (thrown) {
+      if (this.options.signal.aborted || FATAL.includes(errnoOf(thrown))) throw thrown;
+      this.result.failures.push({ path, reason: reasonOf(thrown) });
+    }
+  }
+
+  /** Returns whether the folder was there before. */
+  async #makeFolder(path: string): Promise<boolean> {
+    const { side, folder } = this.options;
+    if (this.#folders.has(path)) return this.#folders.get(path)!;
+    await this.#makeFolder(parentOf(path));
+    const found = await side.stat(folder + path);
+    if (found && !isFolder(found)) throw inTheWay(folder + path);
+    if (!found) await side.make(folder + path, { mode: S.IFDIR | 0o700 });
+    this.#folders.set(path, found !== undefined);
+    return found !== undefined;
+  }
+
+  async #restore(path: string, entry: Entry): Promise<void> {
+    const { side, folder, isForeign, onProgress } = this.options;
+    const mayBeBegun = await this.#makeFolder(parentOf(path));
+    const target = folder + path;
+    const type = entry.mode & S.IFMT;
+    const link = entry.link && `${entry.link} ${entry.mode} ${entry.content?.toHex()} ${entry.target}`;
+    // Also in a new folder: the disk may take two spellings for one name.
+    const found = await side.stat(target);
+    if (found) {
+      if (!await this.#isEqual(target, found, entry)) throw inTheWay(target);
+    } else if (!await this.#linkTo(this.#linked.get(link), target)) {
+      if (type === S.IFREG) await this.#writeFile(target, entry, mayBeBegun);
+      else if (isForeign && (type === S.IFBLK || type === S.IFCHR)) {
+        throw new NineError("EPERM", "A device is not restored from an untrusted point");
+      } else {
+        await side.make(target, { mode: type | 0o600, rdev: entry.rdev, target: entry.target || undefined });
+        await this.#setAttributesAt(target, entry);
+      }
+    }
+    if (link) this.#linked.getOrInsert(link, target);
+    this.result.files++;
+    onProgress(this.result.bytes += entry.size, this.#bytesAll);
+  }
+
+  async #isEqual(
+    target: string,
+    found: Pick<Entry, "mode" | "size" | "rdev">,
+    entry: Entry,
+  ): Promise<boolean> {
+    const { side } = this.options;
+    const type = entry.mode & S.IFMT;
+    if ((found.mode & S.IFMT) !== type) return false;
+    if (type === S.IFLNK) return await side.readlink(target) === entry.target;
+    if (type !== S.IFREG) return found.rdev === entry.rdev;
+    if (found.size !== entry.size) return false;
+    await using file = await side.source(target, found.size);
+    return await hasContents(this.points, entry, file);
+  }
+
+  /** False if there is no first name yet, or the disk has no hard links. */
+  async #linkTo(first: string | undefined, target: string): Promise<boolean> {
+    if (first === undefined) return false;
+    try {
+      await this.options.side.link(first, target);
+      return true;
+    } catch {
+      this.#noteLost("its hard link");
+      return false;
+    }
+  }
+
+  async #writeFile(target: string, entry: Entry, mayBeBegun: boolean): Promise<void> {
+    const { side, signal, onProgress } = this.options;
+    const part = partName(target, "new");
+    const earlier = partName(target, "earlier");
+    const begunBytes = mayBeBegun ? await this.#keepLonger(part, earlier) : undefined;
+    try {
+      await using begun = begunBytes ? await side.source(earlier, begunBytes) : undefined;
+      await using file = await side.create(part, 0o600);
+      const { id, depth, size } = descriptorOf(entry);
+      let done = this.result.bytes;
+      await file.write(contentsOf(this.points, entry, begun), {
+        size,
+        isSparse: id === undefined || depth > 0,
+        signal,
+        onWritten: (bytes) => onProgress(done += bytes, this.#bytesAll),
+      });
+      await this.#setAttributes(file, entry);
+    } catch (thrown) {
+      if (thrown instanceof ContentsLost) await unless(["ENOENT"], side.remove(part));
+      throw thrown;
+    }
+    if (begunBytes !== undefined) await side.remove(earlier);
+    await side.rename(part, target).catch(async (thrown) => {
+      await side.remove(part);
+      throw thrown;
+    });
+  }
+
+  /** Of the parts that interrupted attempts have left, keeps the longer as `earlier`. Returns its size. */
+  async #keepLonger(part: string, earlier: string): Promise<number | undefined> {
+    const { side } = this.options;
+    const kept = await side.stat(earlier);
+    const last = await side.stat(part);
+    if (last && last.size > (kept?.size ?? 0)) {
+      await side.rename(part, earlier);
+      return last.size;
+    }
+    if (last) await side.remove(part);
+    return kept?.size;
+  }
+
+  async #setAttributesAt(target: string, entry: Entry): Promise<void> {
+    await using file = await this.options.side.file(target);
+    await this.#setAttributes(file, entry);
+  }
+
+  async #setAttributes(file: CopyFile, entry: Entry): Promise<void> {
+    const { isForeign } = this.options;
+    const xattrs = new Map(entry.xattrs.entries().filter(([name]) => !isForeign || name.startsWith("user.")));
+    const attr = { ...entry, atime: entry.mtime, mode: isForeign ? entry.mode & ~0o6000 : entry.mode };
+    try {
+      await keepAll(file, { xattrs: () => Promise.resolve(xattrs) }, attr, (what) => this.#noteLost(what));
+    } catch {
+      // FAT has no modes, and the contents matter more.
+      this.#noteLost("its mode");
+      await file.change({ mtime: entry.mtime }).catch(() => this.#noteLost("its time"));
+    }
+  }
+
+  #noteLost(what: string): void {
+    this.result.lost.set(what, (this.result.lost.get(what) ?? 0) + 1);
+  }
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/"));
+}
+
+/** The name of an unfinished upload, which synced folders leave alone. */
+function partName(target: string, role: string): string {
+  const parent = parentOf(target);
+  return `${parent}/.lux9-part-${hash("sha256", role + target.slice(parent.length), "hex").slice(0, 24)}`;
+}
+
+function inTheWay(target: string): NineError {
+  return new NineError(
+    "EEXIST",
+    `${target} exists and differs, and is left as it is: restore into an empty folder`,
+  );
+}

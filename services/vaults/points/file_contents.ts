@@ -1,0 +1,81 @@
+/** The bytes of a restore point's file. Bytes that are on the disk already are recognised by their ids, and not fetched again. */
+import type { Source } from "../../../9p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import { CHUNK_MAX, decodeDescriptor, type Descriptor, EMPTY, List } from "../../../state/chunks/mod.ts";
+import type { Entry } from "../archive/entry.ts";
+import type { RestorePoints } from "./restore_points.ts";
+
+const ZEROS = new Uint8Array(CHUNK_MAX);
+
+export class ContentsLost extends NineError {
+  constructor() {
+    super("EIO", "The vault lacks its contents, or has them damaged");
+  }
+}
+
+export function descriptorOf({ content }: Entry): Descriptor {
+  return content ? decodeDescriptor(content) : EMPTY;
+}
+
+/** `begun` is the beginning of the file, as an interrupted restore left it. */
+export function contentsOf(points: RestorePoints, entry: Entry, begun?: Source): Source {
+  const pieces = piecesOf(points, descriptorOf(entry));
+  let rest: Uint8Array = new Uint8Array();
+  return {
+    async read(into) {
+      while (rest.length === 0) {
+        const { value: piece, done } = await pieces.next();
+        if (done) return null;
+        const local = begun && await readIfEqual(points, begun, piece);
+        if (local === undefined) begun = undefined;
+        const bytes = local ?? (piece.id ? await points.chunk(piece.id) : ZEROS.subarray(0, piece.size));
+        if (bytes?.length !== piece.size) throw new ContentsLost();
+        rest = bytes;
+      }
+      const count = Math.min(into.length, rest.length);
+      into.set(rest.subarray(0, count));
+      rest = rest.subarray(count);
+      return count;
+    },
+  };
+}
+
+/** Whether a file of the entry's size has the entry's contents. */
+export async function hasContents(points: RestorePoints, entry: Entry, file: Source): Promise<boolean> {
+  for await (const piece of piecesOf(points, descriptorOf(entry))) {
+    if (await readIfEqual(points, file, piece) === undefined) return false;
+  }
+  return true;
+}
+
+/** The chunks and holes of a content, in order. None is longer than a chunk. */
+async function* piecesOf(points: RestorePoints, piece: Descriptor): AsyncGenerator<Descriptor, void> {
+  const { id, depth, size } = piece;
+  if (id === undefined) {
+    for (let left = size; left > 0; left -= CHUNK_MAX) {
+      yield { id, depth: 0, size: Math.min(left, CHUNK_MAX) };
+    }
+    return;
+  }
+  if (depth === 0 && size <= CHUNK_MAX) return yield piece;
+  const bytes = depth > 0 && await points.chunk(id);
+  if (!bytes) throw new ContentsLost();
+  const list = new List(bytes.slice(), size);
+  for (let i = 0; i < list.count; i++) {
+    yield* piecesOf(points, { id: list.id(i), depth: depth - 1, size: list.ends[i] - list.start(i) });
+  }
+}
+
+async function readIfEqual(
+  points: RestorePoints,
+  file: Source,
+  { id, size }: Descriptor,
+): Promise<Uint8Array | undefined> {
+  const bytes = new Uint8Array(size);
+  for (let done = 0; done < size;) {
+    const count = await file.read(bytes.subarray(done));
+    if (count === null) return undefined;
+    done += count;
+  }
+  return (id ? points.matches(id, bytes) : bytes.every((byte) => byte === 0)) ? bytes : undefined;
+}

@@ -1,0 +1,79 @@
+/** From a folder to a vault and back, as after malware and a lost machine. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { inFolder, lux9 } from "../scenarios/lux9_command.ts";
+import { startNode } from "./vault_node.ts";
+
+Deno.test("a folder comes back from a restore point without a node", (t) =>
+  inFolder(async (top) => {
+    const sh = (script: string) => execFileSync("sh", ["-ec", script], { cwd: top, encoding: "utf8" });
+    const listing = (folder: string) =>
+      sh(`cd ${folder}; find . ! -type d ! -type l -printf '%p %m %s %T@\\n' | sort`);
+    await using node = await startNode();
+    const { on, usb, key } = node;
+    const elsewhere = (...words: string[]) => lux9("vault", ...words, usb, ...key, "--home", `${top}/new`);
+    sh(
+      `mkdir -p docs/thesis/empty; cd docs/thesis; echo good >text; chmod 750 text; ln -s text link; : >nothing
+      echo latin >"$(printf 'gr\\366\\337e')"; head -c 3000000 /dev/urandom >figure; truncate -s 9M figure
+      echo other >../thesis-notes; cp -a .. ../../want`,
+    );
+
+    await node.fails(/no folder/, "vault", "add", `${top}/docs`, `${usb}/typo/vault`, ...key);
+    assert.match(await on("vault", "add", `${top}/docs`, usb, ...key), /^docs in .* is up to date/m);
+    await on("volume", "retention", "docs", "--daily", "3650");
+    sh("echo scrambled | tee docs/thesis/text >docs/thesis/figure");
+    await on("vault", "sync");
+    await on("vault", "rm", "docs", usb);
+    const [good] = JSON.parse((await elsewhere("history", "--json")).out);
+
+    await t.step(
+      "--to writes the chosen files, goes on after an interruption, and replaces nothing",
+      async () => {
+        const restore = () =>
+          elsewhere("restore", "--at", good.time, "--path", "thesis", "--to", `${top}/got`);
+        assert.match((await restore()).out, new RegExp(`${good.id}.* 5 files`));
+        sh("rm got/thesis/text");
+        assert.equal((await restore()).code, 0);
+        assert.equal(sh("diff -r --no-dereference want/thesis got/thesis; ls -A got"), "thesis\n");
+        assert.equal(listing("got/thesis"), listing("want/thesis"));
+        sh("echo mine >got/thesis/text");
+        const { code, err } = await restore();
+        assert.equal(code, 1);
+        assert.match(err, /thesis\/text exists and differs/);
+        assert.equal(sh("cat got/thesis/text"), "mine\n");
+        assert.ok(!existsSync(`${top}/new`));
+      },
+    );
+
+    await t.step("a wrong path, a time that is too early and a link in the way fail", async () => {
+      sh("mkdir trap outside; ln -s ../outside trap/thesis");
+      for (
+        const [reason, ...words] of [
+          ["which has thesis, thesis-notes", "--path", "Thesis"],
+          ["does not reach back", "--at", "3d ago"],
+          ["thesis exists and differs"],
+        ]
+      ) {
+        const { code, err } = await elsewhere("restore", ...words, "--to", `${top}/trap`);
+        assert.ok(code === 1 && err.includes(reason), err);
+      }
+      assert.equal(sh("ls -A outside"), "");
+    });
+
+    await t.step("a restored volume has the point's files, or the vault's retention", async () => {
+      await on("vault", "restore", usb, "--at", good.id, "--as", "earlier", ...key);
+      assert.equal(await node.read("/vol/earlier/thesis/text"), "good\n");
+      await on("vault", "restore", usb, "--as", "again", ...key);
+      assert.match(await on("volume", "retention", "again"), /3650/);
+    });
+
+    await t.step("prune deletes a point on purpose", async () => {
+      await on("vault", "add", "docs", usb);
+      await on("vault", "prune", "docs", usb, "--point", good.id, "--yes", ...key);
+      assert.match(
+        (await elsewhere("restore", "--at", good.id, "--to", `${top}/gone`)).err,
+        /no restore point/,
+      );
+    });
+  }));
