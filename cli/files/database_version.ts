@@ -1,7 +1,7 @@
 import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { databaseFiles } from "../copy/databases/database_files.ts";
-import { pastOf } from "../restore/past.ts";
+import { pastOf } from "../../faces/restore/mod.ts";
 import { sourceOf } from "../restore/plan.ts";
 
 /** The source that `lux9 restore` takes for `PATH@VERSION`, if it is a database. `version` is the path of that file alone. */
