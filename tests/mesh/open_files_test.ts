@@ -112,7 +112,7 @@ interopTest(
       assert.equal(heir.prepare("SELECT count(*) n FROM t").get()!.n, 40);
     });
 
-    await test.step("restore does not choose a version of a database whose journal it cannot find", async () => {
+    await test.step("restore finds the previous version of a renamed database", async () => {
       await create("draft.db", "DELETE");
       {
         using db = new DatabaseSync(`${A}/draft.db`);
@@ -120,8 +120,9 @@ interopTest(
       }
       await allEqual();
       Deno.renameSync(`${A}/draft.db`, `${A}/final.db`);
-      await assert.rejects(a.run("restore", "/data/final.db"), /may hold half a transaction: name a time/);
-      assert.deepEqual(rowsOf(A, "final.db"), ["row"]);
+      await a.run("restore", "/data/final.db");
+      await allEqual();
+      assert.deepEqual(rowsOf(A, "final.db"), []);
     });
 
     await test.step("connections with a rollback journal that commit in turn share one database", async () => {
