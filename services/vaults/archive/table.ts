@@ -79,7 +79,8 @@ export class ArchiveTable implements Disposable {
     for (const change of unpackChanges(Uint8Array.fromBase64(archive.recentChanges))) this.#insert(change);
     for (const point of archive.recentPoints) this.putPoint(point);
     this.#stored = archive;
-    this.#sum = isWhole ? archive.sum : this.#sumOfRows();
+    // Rows that have all just come from the vault are right, whatever sum another writer has left.
+    this.#sum = isWhole && loaded.size > 0 ? archive.sum : this.#sumOfRows();
     this.isChanged = false;
     if (!isWhole) {
       for (const point of this.points()) this.putPoint({ ...point, isIncomplete: true });

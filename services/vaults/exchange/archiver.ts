@@ -134,9 +134,25 @@ export class Archiver implements Disposable {
     const { incarnation } = tree;
     const first = table.nextNumber;
     const states: (Pick<NewPoint, "timeMs" | "snapshot"> & { seq: number })[] = this.#matchSnapshots(tree);
+    const snapshots = tree.past.snapshots().map(({ name, sec }) => snapshotKey(name, sec));
+    const applied = this.#purged?.incarnation === incarnation ? this.#purged.number : 0;
+    this.#purges = tree.purges().filter(({ number }) => number > applied);
+    this.#chunkKey = tree.chunkKey;
+    const last = this.#lastRecorded(tree);
+    // Two replicas may show different trees for a while, as with an open file. They must not store them in turn for ever.
+    if (
+      states.length === 0 && last && isOrdinary(table.lastPoint) &&
+      tree.changedFiles(last.seq, tree.seq).size === 0
+    ) {
+      this.#recorded = { ...this.#recorded!, snapshots };
+      return;
+    }
     if (earlier && tree.past.keptUpTo(earlier.seq)?.seq === earlier.seq) states.push(earlier);
     states.sort((a, b) => a.seq - b.seq).push({ seq: tree.seq, timeMs: this.options.nowMs() });
-    let base = this.#baseIn(tree);
+    // After a rewrite, the changes since an earlier point no longer name every path that differs.
+    let base = this.#recorded?.generation === table.generation || last?.point === table.lastPoint?.number
+      ? last
+      : undefined;
     for (const { seq, ...facts } of states) {
       recordTree(table, tree, seq, base);
       if (table.hasChanges || facts.snapshot || !isOrdinary(table.lastPoint)) {
@@ -145,17 +161,14 @@ export class Archiver implements Disposable {
       base = { seq, point: table.nextNumber - 1 };
     }
     if (!bringsContents) await tree.upload(table.contents(first), this.vault);
-    this.#chunkKey = tree.chunkKey;
     this.#recorded = {
       incarnation,
       seq: tree.seq,
       seqSec: tree.timeAt(tree.seq),
       generation: table.generation,
       point: table.lastPoint!.id,
-      snapshots: tree.past.snapshots().map(({ name, sec }) => snapshotKey(name, sec)),
+      snapshots,
     };
-    const applied = this.#purged?.incarnation === incarnation ? this.#purged.number : 0;
-    this.#purges = tree.purges().filter(({ number }) => number > applied);
   }
 
   /** Whether the archive needs a new head. */
@@ -180,9 +193,11 @@ export class Archiver implements Disposable {
     const isUntidy = parts.some((ref) => objects.isWeak(ref)) ||
       parts.filter(({ bytes }) => bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
     if (removed.size > 0 || this.#purges.length > 0 || isUntidy) thin(table, removed, this.#purges);
-    this.#recorded = { ...this.#recorded!, generation: table.generation };
+    if (this.#recorded?.point === table.lastPoint!.id) {
+      this.#recorded = { ...this.#recorded, generation: table.generation };
+    }
     const purge = this.#purges.splice(0).at(-1);
-    if (purge) this.#purged = { incarnation: this.#recorded.incarnation, number: purge.number };
+    if (purge) this.#purged = { incarnation: this.#recorded!.incarnation, number: purge.number };
     this.#thinnedSec = this.#clock.ageSec;
   }
 
@@ -245,14 +260,12 @@ export class Archiver implements Disposable {
     return point;
   }
 
-  /** Undefined if the replica was put back to an earlier state, or the archive was rewritten, since this node's last point. */
-  #baseIn(tree: ReplicaTree): Base | undefined {
+  /** This node's last point. Undefined if that is gone, or the replica was put back to an earlier state. */
+  #lastRecorded(tree: ReplicaTree): Base | undefined {
     const recorded = this.#recorded;
-    if (recorded?.incarnation !== tree.incarnation || recorded.generation !== this.table.generation) {
-      return undefined;
-    }
+    if (recorded?.incarnation !== tree.incarnation || recorded.seq > tree.seq) return undefined;
     const point = this.table.pointNamed(recorded.point);
-    return point && tree.timeAt(recorded.seq) === recorded.seqSec
+    return point && !point.isIncomplete && tree.timeAt(recorded.seq) === recorded.seqSec
       ? { seq: recorded.seq, point: point.number }
       : undefined;
   }

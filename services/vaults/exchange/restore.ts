@@ -118,6 +118,8 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     problems: [
       regression(opened.head, job.seen),
       ...isHarmless ? [] : damage,
+      hasLostOnlyPoints(vault) && lacking.count === 0 &&
+      "Only earlier restore points need them. Put them back from a copy, or give them up with lux9 vault prune --damaged",
       problem && `Later changes are missing: ${problem}`,
       lacking.count > 0 &&
       `The vault lacks the contents of ${lacking.count} of the files: ${lacking.paths.join(", ")}`,
@@ -128,6 +130,11 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
 
 function isNearlyFull(folder: string): boolean {
   return !new RoomBudget(() => roomAt(dirname(folder))).takeSpare(FULL_BYTES);
+}
+
+/** An update has repaired all that it could, and has kept the rest of the damage in the catalog. */
+function hasLostOnlyPoints({ head, objects: { damage } }: OpenVault): boolean {
+  return !!head.archive && !head.claims && damage.size > 0 && new Set(head.damaged).isSupersetOf(damage);
 }
 
 function isCoveredBySpares({ head, objects: { damage } }: OpenVault): boolean {
