@@ -1,9 +1,16 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { note, print, printJson, visible } from "../output.ts";
+import { note, print, printJson, shellWord, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { announceVaultLosses, askVaults, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
+import {
+  announceVaultLosses,
+  askVaults,
+  loadFormat,
+  readPaperKey,
+  vaultArgument,
+  vaultsOf,
+} from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
 import type { VaultPlan } from "../../services/vaults/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
@@ -87,6 +94,15 @@ async function add(
       paperKey: given,
       isWithoutMesh: withoutMesh,
     });
+    for (const other of newKey ? (await vaultsOf(tree)).vaults : []) {
+      if (other.paperKey === undefined || other.paperKey === row.paperKey) continue;
+      const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key -`;
+      warn(
+        visible(
+          `${other.volume} in ${other.vault} still opens only with the paper key ${other.paperKey}. To give it the new one: ${command}`,
+        ),
+      );
+    }
     if (row.upgrade) note(visible(row.upgrade));
     reportSynced([row], { isQuiet: json });
     if (!json && !made && !given) {

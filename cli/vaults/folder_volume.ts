@@ -72,6 +72,16 @@ async function newVolume(tree: Tree, wanted: string): Promise<string> {
   const volumes = await volumesOf(tree);
   let name = wanted;
   for (let i = 2; name === "data" || volumes.some((one) => one.name === name); i++) name = `${wanted}-${i}`;
+  const [namesake] = volumes.find((one) => one.name === wanted)?.at ?? [];
+  if (namesake) {
+    note(
+      visible(
+        `This node has a volume ${wanted}, so the folder gets the new volume ${name}. To go on with a restored volume instead, use lux9 folder add FOLDER ${
+          shellWord(namesake)
+        }`,
+      ),
+    );
+  }
   await order(tree, ["volume", "create", name], "/ctl");
   return name;
 }

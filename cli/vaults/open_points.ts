@@ -22,6 +22,7 @@ import { note, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { type BucketOptions, vaultWithSettings } from "./bucket_options.ts";
 import { readPaperKey } from "./client.ts";
+import { otherKeysText } from "../../services/vaults/other_keys.ts";
 
 export interface PointsOptions extends Where, BucketOptions {
   key?: string;
@@ -97,6 +98,7 @@ async function openVolumes(
   const chosen: OpenedVolume[] = [];
   const others: string[] = [];
   let failure: unknown;
+  let unopened = 0;
   for (const folder of folders) {
     try {
       const store = await open();
@@ -107,10 +109,19 @@ async function openVolumes(
       if (points && [undefined, folder, points.head.name].includes(volume)) chosen.push({ folder, points });
       else store.close();
       if (points) others.push(points.head.name);
+      else unopened++;
     } catch (thrown) {
       signal.throwIfAborted();
       failure = thrown;
       if (folders.length > 1) warn(visible(`${folder} in ${name}: ${reasonOf(thrown)}`));
+    }
+  }
+  if (chosen.length > 0 && volume === undefined) {
+    if (unopened > 0) warn(otherKeysText(unopened));
+    if (failure) {
+      chosen[0].points.problems.add(
+        "Another volume of the vault cannot be read: name this one to leave that out",
+      );
     }
   }
   if (chosen.length > 0) return chosen;

@@ -114,6 +114,9 @@ async function restore(
       bytes
         ? "Its contents stay in the vault until they are read. An older lux9 cannot open that vault now"
         : `${next} goes on storing it there`,
+      ...bytes || at.length === 0
+        ? []
+        : [`lux9 folder add FOLDER ${shellWord(at[0])} keeps its files in an ordinary folder`],
     ].join("\n");
   });
 }

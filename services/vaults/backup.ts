@@ -302,10 +302,11 @@ export class Backup {
     const { volume, memory: { head, hasUnreadable } } = this.file;
     if (!head?.lacking.length || !hasUnreadable && this.#hasOfferedAll) return;
     const reason = head.damaged
-      ? "The vault has lost contents that have left this node: lux9 vault check names the files"
+      ? "The vault has lost contents that have left this node: lux9 vault check names the files. Replace each with lux9 put, or remove it with lux9 rm"
       : hasUnreadable
       ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
-      : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them";
+      : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them. " +
+        "If no node has them, lux9 vault check names the files: replace each with lux9 put, or remove it with lux9 rm";
     return { state: "failed", reason };
   }
 

@@ -26,6 +26,7 @@ import { Aliases } from "./identity/aliases.ts";
 import { recognize } from "./identity/recognize.ts";
 import { compareStores } from "./identity/compare_stores.ts";
 import { readSealed } from "./read_sealed.ts";
+import { watchForNews } from "./watch_for_news.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
@@ -307,6 +308,7 @@ export class NodeVaults {
     const paper = recipient ?? await this.#paper();
     try {
       const before = await this.host.flush(volume, this.#stop.signal);
+      const notesOnNews = isNew ? await watchForNews(backup) : undefined;
       const { incidents, gaps } = await backup.sync({
         creates: true,
         isWithoutMesh,
@@ -318,6 +320,7 @@ export class NodeVaults {
       await backup.save({});
       if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
       const wasThere = backup.foundHeads.length > 0;
+      if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
       if (isNew && wasThere) incidents.push(...await this.#replaceOldAddresses(backup));
       const { place, folder } = backup.file;
       if ("bucket" in place) {

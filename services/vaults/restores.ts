@@ -18,6 +18,7 @@ import {
 } from "./store/mod.ts";
 import { connect, nameOf, type Place, vaultsThere } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";
+import { otherKeysText } from "./other_keys.ts";
 
 /** The work of an interrupted restore is kept for this long. */
 const RESUMED_MS = 7 * 86_400_000;
@@ -137,6 +138,7 @@ export class Restores {
       );
       throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
     }
+    const unopened = volume === undefined ? folders.length - found.size - rows.length : 0;
     if (volume !== undefined && chosen.length > 0) rows.length = 0;
     for (const [folder, described] of chosen) {
       const name = request.as ?? described.name;
@@ -144,6 +146,9 @@ export class Restores {
         const problems = await this.#checkFree(name).then(() => [], (thrown) => [reasonOf(thrown)]);
         rows.push({ volume: name, vault, time: dateOf(described.time), problems });
       } else rows.push(await this.#row(request, folder, name));
+    }
+    if (unopened > 0) {
+      rows[0] = { ...rows[0], incidents: [...rows[0].incidents ?? [], otherKeysText(unopened)] };
     }
     return rows;
   }

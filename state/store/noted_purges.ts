@@ -1,7 +1,10 @@
 /** The purges of a volume, kept in `meta` for its vaults: a disk that lies in a drawer learns of them much later. */
 import { hash } from "node:crypto";
 import type { DatabaseSync } from "node:sqlite";
+import { metaOf } from "./queries.ts";
 
+/** A key of `meta`: the number of the last purge. */
+export const LAST_PURGE = "lastPurge";
 const PURGES_MAX = 4096;
 /** A purge must work on a full disk, so its row stays small. */
 const CONTENTS_MAX = 128;
@@ -31,8 +34,7 @@ export function notePurge(
   hasCurrentFiles: boolean,
   erased: readonly Uint8Array[],
 ): void {
-  const last = db.prepare(`SELECT value FROM meta WHERE ${IS_PURGE} ORDER BY key DESC LIMIT 1`).get();
-  const number = (last ? JSON.parse(last.value as string).number : 0) + 1;
+  const number = Number(metaOf(db, LAST_PURGE) ?? 0) + 1;
   const contents = erased.slice(0, CONTENTS_MAX).map(purgeMarkOf);
   const purge: NotedPurge = {
     number,
@@ -41,18 +43,18 @@ export function notePurge(
     hasCurrentFiles,
     contents,
   };
-  db.prepare("INSERT INTO meta(key, value) VALUES(?, ?)").run(keyOf(number), JSON.stringify(purge));
+  const put = db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, ?)");
+  put.run(LAST_PURGE, number);
+  put.run(keyOf(number), JSON.stringify(purge));
   db.prepare("DELETE FROM meta WHERE key = ?").run(keyOf(number - PURGES_MAX));
 }
 
 /** Oldest first. */
 export function notedPurges(db: DatabaseSync): NotedPurge[] {
-  return db.prepare(`SELECT value FROM meta WHERE ${IS_PURGE} ORDER BY key`).all().map(({ value }) =>
+  return db.prepare("SELECT value FROM meta WHERE key GLOB 'purge *' ORDER BY key").all().map(({ value }) =>
     JSON.parse(value as string)
   );
 }
-
-const IS_PURGE = "key GLOB 'purge *'";
 
 function keyOf(number: number): string {
   return `purge ${String(number).padStart(12, "0")}`;

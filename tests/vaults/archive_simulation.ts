@@ -11,12 +11,13 @@ import { chooseContents } from "../../mesh/copies/mod.ts";
 import { call, mkdir, type Place } from "../../servers/volume/_fixture.ts";
 import { BucketStore } from "../../services/vaults/bucket/mod.ts";
 import type { Copy } from "../../services/vaults/exchange/_vaults.ts";
-import { volumeFacts } from "../../services/vaults/job/mod.ts";
+import { incarnationOf, type UpdateJob, volumeFacts } from "../../services/vaults/job/mod.ts";
 import { filesOf, reading } from "../../services/vaults/points/_points.ts";
 import { type Random, seeded } from "../../state/disk/random.ts";
 import { ArchiveModel, type Confirmed, DAY_MS, RETENTION } from "./archive_model.ts";
 import { BoundedWorld, contentOf, Member } from "./bounded_world.ts";
 import { MemoryS3 } from "./memory_s3.ts";
+import { paperRecipient } from "../../services/vaults/format/mod.ts";
 
 const REPLICA = {
   retention: { everything: 0, hourly: 0, daily: 0 },
@@ -48,6 +49,7 @@ class Simulation {
   nowMs = START_MS;
   skewMs = 0;
   lastSnapshot: Confirmed | undefined;
+  lastStolen: Confirmed | undefined;
 
   constructor(readonly all: BoundedWorld, readonly random: Random) {
     all.world.nowMs = () => this.nowMs + this.skewMs;
@@ -101,12 +103,16 @@ class Simulation {
   }
 
   /** Returns the state that the vault has confirmed, unless the node was killed. */
-  async update(member: Member, killAt = Infinity): Promise<Confirmed | undefined> {
+  async update(
+    member: Member,
+    killAt = Infinity,
+    more: Partial<UpdateJob> = {},
+  ): Promise<Confirmed | undefined> {
     this.model.attemptsMs.push(this.nowMs += 60_000);
     const { store } = member.copy;
     await store.caughtUp();
     const volume = { ...volumeFacts(store, "data"), retention: RETENTION };
-    const isKilled = await member.update({ volume, audit: 0, checkpoints: "to free" }, killAt);
+    const isKilled = await member.update({ volume, audit: 0, checkpoints: "to free", ...more }, killAt);
     this.count(isKilled ? "crashes" : "confirmed states");
     if (isKilled) return undefined;
     await store.caughtUp();
@@ -146,10 +152,11 @@ class Simulation {
 
   /** A laptop leaves a photo only in the vault, and is stolen. A new one takes its place. */
   async revoke(): Promise<void> {
+    await this.pruneLostNodes();
     await this.updateAll();
     const laptop = this.all.members.pop()!;
     await laptop.copy.write("photo", contentOf(5000 + this.owners.size));
-    (await this.update(laptop))!.isPinned = true;
+    this.lastStolen = Object.assign((await this.update(laptop))!, { isPinned: true });
     await laptop.copy.close();
     this.tellMembers();
     assert.ok(
@@ -158,6 +165,25 @@ class Simulation {
     );
     await this.join(false);
     this.count("revocations");
+  }
+
+  /** The states and snapshots of lost machines stay until their owner deletes them. */
+  async pruneLostNodes(): Promise<void> {
+    const { world, members } = this.all;
+    const alive = members.map(({ copy }) => incarnationOf(copy.store));
+    const points = (await this.reading((_, all) => Promise.resolve(all)))
+      .filter(({ isKept, snapshot }) =>
+        isKept || snapshot?.holders.every((holder) => !alive.includes(holder))
+      );
+    const prunes = { paper: await paperRecipient(world.paperKey), points: points.map(({ id }) => id) };
+    await this.update(members[0], Infinity, { prunes, checkpoints: "now" });
+    if (this.lastStolen) this.lastStolen.isPinned = false;
+  }
+
+  reading<T>(act: Parameters<typeof reading<T>>[1]): Promise<T> {
+    const { world, bucket } = this.all;
+    world.connect = () => new BucketStore(bucket.client("owner"), new AbortController().signal, () => {});
+    return reading(world, act);
   }
 
   /** A machine stores a change, and is then put back to an image of its disk from before that. */
@@ -226,9 +252,7 @@ class Simulation {
 
   /** Restores every state that is owed, from the bucket and the paper key. */
   check(): Promise<void> {
-    const { world, bucket } = this.all;
-    world.connect = () => new BucketStore(bucket.client("owner"), new AbortController().signal, () => {});
-    return reading(world, async (points, all) => {
+    return this.reading(async (points, all) => {
       // An earlier format has the real clock's times, so there any point may stand for a state.
       const anyPoint = points.head.archive
         ? undefined

@@ -37,22 +37,23 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
         assert.equal((await restore()).code, 0);
         assert.equal(sh("diff -r --no-dereference want/thesis got/thesis; ls -A got"), "thesis\n");
         assert.equal(listing("got/thesis"), listing("want/thesis"));
-        sh("echo mine >got/thesis/text");
+        sh("echo mine >got/thesis/text; rm got/thesis/nothing");
         const { code, err } = await restore();
         assert.equal(code, 1);
         assert.match(err, /thesis\/text exists and differs/);
-        assert.equal(sh("cat got/thesis/text"), "mine\n");
+        assert.equal(sh("cat got/thesis/text; test ! -e got/thesis/nothing"), "mine\n");
         assert.ok(!existsSync(`${top}/new`));
       },
     );
 
     await t.step("a wrong path, a time that is too early and a link in the way fail", async () => {
-      sh("mkdir trap outside; ln -s ../outside trap/thesis");
+      sh("mkdir trap outside; ln -s ../outside trap/thesis; : >trap/thesis-notes-wal");
       for (
         const [reason, ...words] of [
           ["which has thesis, thesis-notes", "--path", "Thesis"],
           ["does not reach back", "--at", "3d ago"],
-          ["thesis exists and differs"],
+          ["thesis exists and differs", "--path", "thesis/text"],
+          ["notes-wal is no part", "--path", "thesis-notes"],
         ]
       ) {
         const { code, err } = await elsewhere("restore", ...words, "--to", `${top}/trap`);

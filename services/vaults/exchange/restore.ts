@@ -6,7 +6,15 @@ import { copiesOf, type Head, metadataOf, regression } from "../head/mod.ts";
 import { materialize, removeReplica } from "./materialize.ts";
 import { checkContents } from "./check_contents.ts";
 import { roomAt, RoomBudget } from "../../../state/disk/mod.ts";
-import { findHead, FULL_BYTES, idOfKey, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
+import {
+  findHead,
+  type FoundHead,
+  FULL_BYTES,
+  idOfKey,
+  type LockedStore,
+  Objects,
+  OpenVault,
+} from "../objects/mod.ts";
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 
@@ -64,7 +72,7 @@ export async function describe(store: LockedStore, opener: Opener): Promise<Desc
 
 /** Builds a replica from a locked vault alone, and verifies it. With damage, it has as much as the vault still has. */
 export async function restore(job: RestoreJob, store: LockedStore): Promise<Restored> {
-  const { opened, isDamaged } = await headFor(store, job.opener);
+  const { opened, isDamaged, loss } = await headFor(store, job.opener);
   if (opened === undefined) throw new NineError("EACCES", "The key does not open the vault");
   if (job.seen !== undefined && job.seen.volume !== opened.head.volume) {
     throw new NineError("EINVAL", "The vault has another volume in this one's place");
@@ -106,7 +114,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     : { bytes: verified, lacking: lackingIn(job.into) };
   await forgetReplacedPacks(vault);
   const damage = [
-    isDamaged && "One of the two copies of the vault's head is damaged",
+    isDamaged && !loss && "One of the two copies of the vault's head is damaged",
     vault.objects.damageText,
   ].filter((each) => typeof each === "string");
   const isHarmless = !job.readsAll && vault.head.archive !== undefined && isCoveredBySpares(vault);
@@ -116,6 +124,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
     warnings: isHarmless ? damage.map((text) => `${text}. A spare was used, so nothing is lost`) : [],
     problems: [
+      loss,
       regression(opened.head, job.seen),
       ...isHarmless ? [] : damage,
       hasLostOnlyPoints(vault) && lacking.count === 0 &&
@@ -163,15 +172,19 @@ async function fits(vault: OpenVault): Promise<boolean> {
   return !vault.head.claims && packs.reduce((sum, { ref }) => sum + ref.bytes, 0) < roomAt(folder).free / 2;
 }
 
-async function headFor(store: LockedStore, opener: Opener): Promise<{ opened?: Opened; isDamaged: boolean }> {
+async function headFor(store: LockedStore, opener: Opener): Promise<FoundHead> {
   const isPaper = "paperKey" in opener;
-  const { name, opened, isDamaged } = await findHead(store, [
+  const { name, opened, isDamaged, loss } = await findHead(store, [
     isPaper ? opener.paperKey : identityOf(opener.secret),
   ]);
   if (name === undefined) {
     throw new NineError("EIO", `The vault's head is ${isDamaged ? "damaged" : "missing"}`);
   }
-  return { isDamaged, ...opened && (isPaper || (opener.writers?.includes(opened.by) ?? true)) && { opened } };
+  return {
+    isDamaged,
+    loss,
+    ...opened && (isPaper || (opener.writers?.includes(opened.by) ?? true)) && { opened },
+  };
 }
 
 function describedBy({ head: { volume, name, time, claims, retention, isShared }, by }: Opened): Described {

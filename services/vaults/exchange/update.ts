@@ -101,7 +101,7 @@ class Update implements AsyncDisposable {
       },
     });
     // A first upload that is interrupted goes on without the command that knew the paper key.
-    if (head.serial === 0) await vault.commit({});
+    if (head.serial === 0 && !this.#passedOver) await vault.commit({});
     // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
     if (this.#isRebuilt || this.#isUnited) await this.#remember({ damaged: this.#memory.damaged ?? [] });
     const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
@@ -184,7 +184,12 @@ class Update implements AsyncDisposable {
             "Put the objects back from a copy, or give them up with lux9 vault prune --damaged",
         );
       }
-      return await this.#remember({ snapshots: volume.snapshots, hasUnreadable, thinned: volume.thinned });
+      return await this.#remember({
+        snapshots: volume.snapshots,
+        hasUnreadable,
+        thinned: volume.thinned,
+        lastPurge: volume.lastPurge,
+      });
     }
     // The date belongs to the state, so it stays while the vault lacks changes.
     const date = isEven ? {} : { time: vault.head.time };
@@ -225,7 +230,13 @@ class Update implements AsyncDisposable {
   async #openArchive(vault: OpenVault): Promise<void> {
     const { job, host } = this;
     const isNew = vault.head.archive === undefined;
-    if (isNew && !this.#mayRaiseFormat(vault.head)) return;
+    if (isNew && !this.#mayRaiseFormat(vault.head)) {
+      if (this.#passedOver === undefined || this.#memory.head !== undefined) return;
+      throw new NineError(
+        "EPROTO",
+        `${UNTRUSTED}, and its states would be lost: get them with lux9 vault restore --to, and use another folder as the vault`,
+      );
+    }
     // A new disk in the place of a lost one begins its own history.
     if (this.#isRebuilt && await vault.isEmpty()) vault.head = { ...vault.head, archive: undefined };
     const archiver = this.#archiver = await Archiver.open(vault, {
@@ -321,7 +332,7 @@ class Update implements AsyncDisposable {
   }
 
   /** Decides which head to go on from, and reports one that is damaged, old or signed by the wrong key. */
-  async #startingHead({ opened, name, isDamaged }: FoundHead): Promise<Head> {
+  async #startingHead({ opened, name, isDamaged, loss }: FoundHead): Promise<Head> {
     const { job, host } = this;
     const seen = this.#memory.head;
     if (name !== undefined && opened === undefined) {
@@ -349,7 +360,7 @@ class Update implements AsyncDisposable {
     if (head.volume !== job.volume.id) {
       throw new NineError("EINVAL", "The vault has another volume in this one's place");
     }
-    if (isDamaged) await host.notice("One of the two copies of the vault's head is damaged");
+    if (isDamaged) await host.notice(loss ?? "One of the two copies of the vault's head is damaged");
     const old = regression(head, seen);
     if (old !== undefined) await host.notice(old);
     this.#isHeadDue = isDamaged || old !== undefined;
@@ -387,13 +398,22 @@ class Update implements AsyncDisposable {
     return head;
   }
 
-  /** Outside a mesh, a writer proves itself by knowing the recipient of the paper key, which the vault never sees. */
-  #trusts({ paper }: Head, by: string): boolean {
-    const { members, paperKey } = this.job;
+  /**
+   * Outside a mesh, a writer proves itself by knowing the recipient of the paper key, which the vault never sees. A stolen member
+   * knows that too. So in a mesh it counts only for a head that brings no change, as that of the vault which the volume came from.
+   */
+  #trusts({ paper, vector }: Head, by: string): boolean {
+    const { members, volume } = this.job;
     const seen = this.#memory.head;
-    const isProven = paperKey !== undefined && paper === this.job.paper && (!members || seen === undefined);
+    const own = new Map(volume.numbers);
+    const hasNews = vector.some(([author, { number }]) => number > (own.get(author) ?? 0));
+    const isProven = this.#hasPaperKeyOf(paper) && (!members || seen === undefined && !hasNews);
     if (isProven || this.#keys.includes(by)) return true;
     return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
+  }
+
+  #hasPaperKeyOf(paper: string): boolean {
+    return this.job.paperKey !== undefined && paper === this.job.paper;
   }
 
   /**
@@ -402,9 +422,14 @@ class Update implements AsyncDisposable {
    * may have the only copy of those records' contents, so they stay. So do its restore points, marked as foreign.
    */
   async #withoutTrust(head: Head, by: string): Promise<Head> {
-    const seen = this.#memory.head;
+    const mayBeginAnew = this.#mayWrite && this.#hasPaperKeyOf(head.paper);
+    const seen = this.#memory.head ??
+      (mayBeginAnew ? { ...newHead(this.job.volume, head.paper), retention: head.retention } : undefined);
     if (seen === undefined) {
-      throw new NineError("EACCES", `${UNTRUSTED}: a node that has used the vault before must come online`);
+      throw new NineError(
+        "EACCES",
+        `${UNTRUSTED}: a node that has used the vault before must come online. If none is left, add the vault with --key on a node that may change the volume`,
+      );
     }
     await this.host.notice(UNTRUSTED);
     this.#passedOver = { head, isForeign: true };
@@ -490,6 +515,8 @@ class Update implements AsyncDisposable {
       // Only a checkpoint tells damaged contents from those that were purged or have expired.
       lacking.length > 0 && audit !== undefined &&
         (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||
+      // From format 3 on, the archive knows of purges.
+      !head.archive && volume.lastPurge !== (this.#memory.lastPurge ?? 0) ||
       volume.snapshots !== (this.#memory.snapshots ?? "");
   }
 

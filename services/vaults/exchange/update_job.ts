@@ -1,5 +1,5 @@
 /** What an update of a vault is told, and what it can call. */
-import type { Memory, Readiness, RetentionDays } from "../head/mod.ts";
+import type { Memory, Numbers, Readiness, RetentionDays } from "../head/mod.ts";
 import type { LockedStore } from "../objects/mod.ts";
 import type { Replica } from "./conversation.ts";
 import type { Pass } from "./uploads.ts";
@@ -21,6 +21,9 @@ export interface UpdateJob {
     readonly lacking: number;
     /** Changes when a snapshot is made or removed. Empty if there is none. */
     readonly snapshots: string;
+    readonly lastPurge: number;
+    /** How many records it has of each author. */
+    readonly numbers: Numbers;
     /** Its last transaction. */
     readonly seq: number;
     readonly retention: RetentionDays;

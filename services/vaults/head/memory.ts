@@ -17,6 +17,8 @@ export const MEMORY = z.object({
   hasUnreadable: z.boolean().optional(),
   /** How often the replica had deleted history by this node's last checkpoint. */
   thinned: z.number().optional(),
+  /** The number of its last purge by then. */
+  lastPurge: z.number().optional(),
   /** A checkpoint of this node may be dropping packs, so the replica must not evict their chunks. */
   isFreeing: z.boolean().optional(),
   /** The replica's tree after the transaction `seq`, of that time, equals this restore point. The next one needs only the changes since. */

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { copyKey } from "../../../state/record/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { UpdateJob } from "../exchange/mod.ts";
+import { LAST_PURGE } from "../../../state/store/noted_purges.ts";
 
 /** The facts about an open volume that an update needs. */
 export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume"] {
@@ -16,6 +17,8 @@ export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume
     lacking: index.lacking(),
     snapshots: snapshotsDigest(store),
     seq: index.seq,
+    lastPurge: Number(index.meta(LAST_PURGE) ?? 0),
+    numbers: index.authors().map(({ author, number }) => [author, number]),
     retention: store.retention,
   };
 }

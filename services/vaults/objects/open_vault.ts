@@ -20,6 +20,8 @@ export interface FoundHead {
   readonly name?: string;
   /** A file of the head is damaged. */
   readonly isDamaged: boolean;
+  /** A sentence if the newest head is lost, and an earlier one was found in its place. */
+  readonly loss?: string;
 }
 
 /** Reads the newest head. It has a `name` but is not `opened` if it is sealed for other keys. */
@@ -33,7 +35,14 @@ export async function findHead(store: LockedStore, identities: readonly string[]
     if (sealed && checksumOf(sealed) === HEAD.exec(file)![2]) found = { name: headName(file), sealed };
     else isDamaged = true;
   }
-  return { isDamaged, ...found && { name: found.name, opened: await openHead(found.sealed, identities) } };
+  const loss = found && found.name !== headName(files[0])
+    ? "Both copies of the vault's newest head are damaged, so this is an earlier state"
+    : undefined;
+  return {
+    isDamaged,
+    loss,
+    ...found && { name: found.name, opened: await openHead(found.sealed, identities) },
+  };
 }
 
 function headName(file: string): string {

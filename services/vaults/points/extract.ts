@@ -4,8 +4,9 @@ import type { CopyFile, CopySide } from "../../../9p/client/copy/side.ts";
 import { S } from "../../../9p/qid.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
-import { ContentsLost, contentsOf, descriptorOf, hasContents } from "./file_contents.ts";
+import { ContentsLost, contentsOf, descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
+import { checkTarget, parentOf, PART_PREFIX } from "./check_target.ts";
 
 /** After these, every further file would fail too. */
 const FATAL: readonly number[] = [Errno.ENOSPC, Errno.EDQUOT, Errno.EROFS, Errno.EHOSTUNREACH];
@@ -38,7 +39,7 @@ export async function extractPoint(
   entries: ReadonlyMap<string, Uint8Array>,
   options: ExtractOptions,
 ): Promise<Extracted> {
-  const extraction = new Extraction(points, options);
+  const extraction = new Extraction(points, options, await checkTarget(points, entries, options));
   await extraction.run(entries);
   return extraction.result;
 }
@@ -51,7 +52,11 @@ class Extraction {
   readonly #linked = new Map<string, string>();
   #bytesAll = 0;
 
-  constructor(readonly points: RestorePoints, readonly options: ExtractOptions) {}
+  constructor(
+    readonly points: RestorePoints,
+    readonly options: ExtractOptions,
+    readonly present: ReadonlySet<string>,
+  ) {}
 
   async run(entries: ReadonlyMap<string, Uint8Array>): Promise<void> {
     const chunks = await this.points.vault.chunks();
@@ -108,11 +113,9 @@ class Extraction {
     const target = folder + path;
     const type = entry.mode & S.IFMT;
     const link = entry.link && `${entry.link} ${entry.mode} ${entry.content?.toHex()} ${entry.target}`;
-    // Also in a new folder: the disk may take two spellings for one name.
-    const found = await side.stat(target);
-    if (found) {
-      if (!await this.#isEqual(target, found, entry)) throw inTheWay(target);
-    } else if (!await this.#linkTo(this.#linked.get(link), target)) {
+    const isPresent = this.present.has(path);
+    if (!isPresent && await side.stat(target)) throw inTheWay(target);
+    if (!isPresent && !await this.#linkTo(this.#linked.get(link), target)) {
       if (type === S.IFREG) await this.#writeFile(target, entry, mayBeBegun);
       else if (isForeign && (type === S.IFBLK || type === S.IFCHR)) {
         throw new NineError("EPERM", "A device is not restored from an untrusted point");
@@ -124,21 +127,6 @@ class Extraction {
     if (link) this.#linked.getOrInsert(link, target);
     this.result.files++;
     onProgress(this.result.bytes += entry.size, this.#bytesAll);
-  }
-
-  async #isEqual(
-    target: string,
-    found: Pick<Entry, "mode" | "size" | "rdev">,
-    entry: Entry,
-  ): Promise<boolean> {
-    const { side } = this.options;
-    const type = entry.mode & S.IFMT;
-    if ((found.mode & S.IFMT) !== type) return false;
-    if (type === S.IFLNK) return await side.readlink(target) === entry.target;
-    if (type !== S.IFREG) return found.rdev === entry.rdev;
-    if (found.size !== entry.size) return false;
-    await using file = await side.source(target, found.size);
-    return await hasContents(this.points, entry, file);
   }
 
   /** False if there is no first name yet, or the disk has no hard links. */
@@ -217,19 +205,15 @@ class Extraction {
   }
 }
 
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/"));
-}
-
 /** The name of an unfinished upload, which synced folders leave alone. */
 function partName(target: string, role: string): string {
   const parent = parentOf(target);
-  return `${parent}/.lux9-part-${hash("sha256", role + target.slice(parent.length), "hex").slice(0, 24)}`;
+  return `${parent}/${PART_PREFIX}${hash("sha256", role + target.slice(parent.length), "hex").slice(0, 24)}`;
 }
 
 function inTheWay(target: string): NineError {
   return new NineError(
     "EEXIST",
-    `${target} exists and differs, and is left as it is: restore into an empty folder`,
+    `${target} exists by now, as on a disk that ignores case: restore it elsewhere with --path`,
   );
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { renameSync, rmSync } from "node:fs";
+import { cpSync, renameSync, rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { call, mkdir, put } from "../../../servers/volume/_fixture.ts";
 import { type Copy, World } from "../exchange/_vaults.ts";
@@ -8,6 +8,7 @@ import { restore } from "../exchange/mod.ts";
 import { newPaperKey, paperRecipient } from "../format/mod.ts";
 import { metadataOf } from "../head/mod.ts";
 import { filesOf, reading, textsOf } from "./_points.ts";
+import { volumeFacts } from "../job/mod.ts";
 
 const NOW = { checkpoints: "now" } as const;
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -169,4 +170,45 @@ Deno.test("an interrupted restore or check goes on where it was, in the checkpoi
     assert.deepEqual(problems, []);
     assert.ok(bytes >= 128_000_000 && reads.length < 42, `${reads.length} reads`);
   }
+});
+
+Deno.test("the paper key does not let a revoked node's changes into the mesh", async () => {
+  await using world = new World();
+  const laptop = await world.copy();
+  await store(laptop, "thesis", "good");
+  const desk = await world.copy((await world.restore()).folder);
+  await store(laptop, "thesis", "by the thief");
+  world.members = { readers: [desk.key], writers: [desk.key] };
+  const members = new Map([laptop, desk].map(({ store, key }) => [volumeFacts(store, "data").key, key]));
+  desk.store.allow({ isReader: false, members, changers: new Set([desk.key]) });
+  await desk.update({ paperKey: world.paperKey, audit: 0 });
+  await desk.update({ audit: Infinity });
+  assert.equal(await desk.text("thesis"), "good");
+  assert.deepEqual(await textsOf(world, "/thesis"), ["untrusted: good", "untrusted: by the thief", "good"]);
+  assert.deepEqual((await world.restore()).problems, []);
+});
+
+Deno.test("an earlier head that a copy has kept does not pass for the damaged newest one", async () => {
+  await using world = new World();
+  const alpha = await world.copy();
+  await store(alpha, "thesis", "first");
+  cpSync(world.folder, `${world.root}/old`, { recursive: true });
+  await store(alpha, "thesis", "second");
+  for (const path of world.files()) if (/head$|spare$/.test(path)) Deno.truncateSync(path, 100);
+  cpSync(`${world.root}/old`, world.folder, { recursive: true });
+  assert.match((await world.restore()).problems.join(), /an earlier state/);
+  assert.match(
+    await reading(world, ({ problems }) => Promise.resolve([...problems].join())),
+    /an earlier state/,
+  );
+});
+
+Deno.test("a purge reaches a vault of an earlier format at the next update", async () => {
+  await using world = new World();
+  world.isOnTrial = true;
+  const alpha = await world.copy();
+  await store(alpha, "secret.bin", "password", "harmless");
+  await alpha.store.purge(["secret.bin"]);
+  await alpha.update();
+  assert.deepEqual((await textsOf(world, "/secret.bin")).filter(Boolean), ["harmless"]);
 });

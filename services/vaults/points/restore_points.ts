@@ -26,16 +26,18 @@ export class RestorePoints implements AsyncDisposable {
     paperKey: string,
     scratch: () => Promise<string>,
   ): Promise<RestorePoints | undefined> {
-    const { name, opened, isDamaged } = await findHead(store, [paperKey]);
+    const { name, opened, isDamaged, loss } = await findHead(store, [paperKey]);
     if (name === undefined) {
       throw new NineError("EIO", `The vault's head is ${isDamaged ? "damaged" : "missing"}`);
     }
     if (opened === undefined) return undefined;
     const isLarge = opened.head.catalog.reduce((sum, { bytes }) => sum + bytes, 0) > CATALOG_BYTES_IN_MEMORY;
-    return new RestorePoints(
+    const points = new RestorePoints(
       new OpenVault(new Objects(store, isLarge ? await scratch() : undefined), opened.head),
       scratch,
     );
+    if (loss) points.problems.add(loss);
+    return points;
   }
 
   get head(): Head {

@@ -176,6 +176,9 @@ async function checkRoom(folder: string, bytes: number): Promise<void> {
   const reserve = Math.min(RESERVE_BYTES, blocks * bsize * RESERVE_PART);
   // Some file systems report no blocks at all.
   if (blocks > 0 && bavail * bsize - bytes < reserve) {
-    throw new NineError("ENOSPC", "The disk of the vault is full: make room there");
+    throw new NineError(
+      "ENOSPC",
+      "The disk of the vault is full: make room there. A removed file is still stored as history, until lux9 volume purge PATH",
+    );
   }
 }
