@@ -31,6 +31,7 @@ export async function explainChoice(
   const isTime = moment !== undefined && TIME.test(moment.name);
   if (isTime) {
     note(`Chose the state of ${momentText(moment.time)}, the last one that is kept up to that time`);
+    warnOfWrongClock(past, moment, where);
   } else if (source && when === undefined) {
     if (chosen.type === "directory") await explainFolder(files, past, moment!, where);
     else await explainFile(files, past, chosen, where);
@@ -40,6 +41,22 @@ export async function explainChoice(
   }
   // Snapshots are whole, whatever the limit is.
   if (chosen.type === "directory" && (isTime || when === undefined)) await noteSizeLimit(files, past);
+}
+
+/** A state that is dated before its predecessor was written under a clock that was behind, and may be later than the wanted time. */
+function warnOfWrongClock({ moments, path, volume }: Past, chosen: Moment, where: Where): void {
+  const chosenMs = Date.parse(chosen.time);
+  const at = moments.findIndex(({ time }) => Date.parse(time) <= chosenMs);
+  const before = moments.slice(at + 1).find(({ time }) => Date.parse(time) > chosenMs);
+  if (at < 0 || before === undefined) return;
+  warn(visible(
+    `A clock was wrong, so that state may be from after the time that you named. The one before it is dated ${
+      momentText(before.time)
+    }, ` +
+      `and is at /snap/${volume}/${before.name}. To see all versions: lux9 history ${printedWord(path)}${
+        whereWords(where)
+      }`,
+  ));
 }
 
 async function explainFile(files: Files, past: Past, chosen: FileInfo, where: Where): Promise<void> {
