@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, statIfThere } from "../../os/mod.ts";
 import { socketOf } from "./folder.ts";
 
 /** sockaddr_un has room for this many bytes. */
@@ -29,6 +29,12 @@ function makeFolder(path: string): void {
   try {
     Deno.mkdirSync(path, { recursive: true, mode: 0o700 });
   } catch (thrown) {
+    if (thrown instanceof Deno.errors.AlreadyExists && !statIfThere(path)) {
+      throw new NineError(
+        "EEXIST",
+        `${path} is a link to a folder that is missing: mount its disk, or remove the link`,
+      );
+    }
     const what = thrown instanceof Deno.errors.AlreadyExists
       ? `${path} is not a folder`
       : `The folder ${path} cannot be made (${reasonOf(thrown)})`;

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { exists, replaceFile, unless } from "../../os/mod.ts";
 import { dirname } from "node:path";
+import { unmountedDisk } from "../../servers/host/mounts/mount_table.ts";
 
 /** The folder of the home that has a mark for each served folder on which a disk was mounted. */
 export const SERVED_DISKS = "served-disks";
@@ -20,10 +21,7 @@ export async function noteServedDisk(home: string, folder: string): Promise<void
 export async function checkDiskIsMounted(home: string, folder: string): Promise<void> {
   if (!exists(markOf(home, folder)) || await isMountPoint(folder)) return;
   for await (const _ of Deno.readDir(folder)) return;
-  throw new NineError(
-    "ENOTCONN",
-    `${folder} is empty, and a disk was mounted there: mount it again. To serve the folder without that disk, put a file into it`,
-  );
+  throw unmountedDisk(folder);
 }
 
 async function isMountPoint(folder: string): Promise<boolean> {

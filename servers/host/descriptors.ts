@@ -4,14 +4,16 @@ import { resolvePath } from "../../os/mod.ts";
 import { AT, c, errno, F_DUPFD_CLOEXEC, failure, OPEN, RLIMIT_NOFILE } from "../../os/libc/mod.ts";
 import { closeApart } from "./last_close.ts";
 import { component, path } from "./libc/cstring.ts";
-import { statAt, statFd } from "./libc/statx.ts";
+import { stat, statAt, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
+import { unmountedDisk } from "./mounts/mount_table.ts";
 
 /** For how long a descriptor is used without looking whether its name still leads to it. */
 const TRUST_MS = 1000;
 /** A descriptor unused for this long is closed, so that deleted files give their space back. */
 const IDLE_MS = 4000;
 const SWEEP_MS = 1000;
+const PARENT = Uint8Array.of(0x2e, 0x2e, 0);
 
 /** The part of `Tree` that is needed to find places. */
 interface Served {
@@ -27,7 +29,7 @@ interface Served {
  * cache, asked again for their name after a second, and closed after some seconds without use.
  *
  * The root is found by the folder's path, through symlinks, and is whatever folder is there now: one that a deploy has put
- * in its place, or a disk that was mounted on it.
+ * in its place, or a disk that was mounted on it. The exception is the empty folder that an unmounted disk leaves.
  */
 export class Descriptors {
   readonly #tree: Served;
@@ -42,6 +44,7 @@ export class Descriptors {
   #operation = 0;
   #sweep: ReturnType<typeof setInterval> | undefined;
   #closed = false;
+  #wasMountPoint = false;
 
   constructor(tree: Served, sizeMax: number, readonly closesIdle = true) {
     this.#tree = tree;
@@ -132,10 +135,19 @@ export class Descriptors {
     if (this.#closed) throw new NineError("EIO", `The server of ${this.#tree.folder} has been closed`);
     const fd = this.openat(AT.FDCWD, this.#path, OPEN.PATH | OPEN.DIRECTORY, 0);
     if (fd < 0) throw failure(openErrno(), `Serve the folder ${this.#tree.folder}`);
-    if (statFd(fd)) return fd;
-    const error = failure(errno(), `Look at the folder ${this.#tree.folder}`);
-    c.close(fd);
-    throw error;
+    try {
+      const deviceAbove = statAt(fd, PARENT) ? stat.dev : undefined;
+      if (!statFd(fd)) throw failure(errno(), `Look at the folder ${this.#tree.folder}`);
+      const isMountPoint = deviceAbove !== undefined && deviceAbove !== stat.dev;
+      if (this.#wasMountPoint && !isMountPoint && isEmpty(this.#tree.folder)) {
+        throw unmountedDisk(this.#tree.folder);
+      }
+      this.#wasMountPoint = isMountPoint;
+      return fd;
+    } catch (thrown) {
+      c.close(fd);
+      throw thrown;
+    }
   }
 
   closeAll(root: Place): void {
@@ -177,6 +189,11 @@ export class Descriptors {
   #follow(root: Place, now: number): void {
     // An operation goes on in the folder in which it began.
     if (root.fd >= 0 && (root.usedIn === this.#operation || this.#tree.isCovered())) return;
+    // Closed first, so that a disk that was unmounted lazily is let go even while nothing takes its place.
+    if (root.fd >= 0 && this.#wasMountPoint) {
+      c.close(root.fd);
+      root.fd = -1;
+    }
     const fd = this.openFolder();
     if (root.fd >= 0) c.close(root.fd);
     root.fd = fd;
@@ -250,6 +267,10 @@ export class Descriptors {
     if (this.#sweep !== undefined) clearInterval(this.#sweep);
     this.#sweep = undefined;
   }
+}
+
+function isEmpty(folder: string): boolean {
+  return Deno.readDirSync(folder).next().done === true;
 }
 
 function isTrusted(place: Place, now: number): boolean {

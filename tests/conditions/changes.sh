@@ -151,6 +151,13 @@ served_stick() {
     echo lost | lux9 put - /stick/new && return 1
     plug_in
     eventually says '^two$' lux9 cat /stick/note
+
+    umount --lazy stick
+    eventually says 'a disk was mounted there' lux9 ls /stick
+    echo lost | lux9 put - /stick/new && return 1
+    says data lux9 ls -l /
+    plug_in
+    eventually says '^two$' lux9 cat /stick/note
     lux9 down
     umount stick
 }

@@ -1,4 +1,5 @@
 import { pathOfBytes } from "../../../9p/client_only.ts";
+import { NineError } from "../../../os/mod.ts";
 
 /** One mount of this machine. */
 export interface Mounted {
@@ -17,6 +18,14 @@ export const MOUNTINFO = "/proc/self/mountinfo";
 /** The current mounts, in mount order. No mounted file system is accessed. */
 export function readMounts(): Mounted[] {
   return parseMountinfo(Deno.readFileSync(MOUNTINFO));
+}
+
+/** The refusal to serve the empty folder that an unplugged disk leaves. */
+export function unmountedDisk(folder: string): NineError {
+  return new NineError(
+    "ENOTCONN",
+    `${folder} is empty, and a disk was mounted there: mount it again. To serve the folder without that disk, put a file into it`,
+  );
 }
 
 /** proc_pid_mountinfo(5): `36 35 98:0 /root /mount/point options … - type source options`. */
