@@ -15,6 +15,7 @@ import {
   packValue,
   parseKey,
   parseNodeId,
+  type Put,
   Renaming,
   unpackPuts,
   unpackValue,
@@ -66,7 +67,7 @@ interface Row {
  * the same files and versions, not duplicates.
  *
  * Runs in the open transaction, which must have done nothing else, and takes time in proportion to the
- * rewritten records. Returns the new values of keys, for `DocumentKeeper.rename`.
+ * journal. Returns the new values of keys, for `DocumentKeeper.rename`.
  */
 export function yieldBranch(options: BranchOptions, author: Author, number: number): RenamedKey[] {
   const { index, journal, self } = options;
@@ -74,8 +75,11 @@ export function yieldBranch(options: BranchOptions, author: Author, number: numb
   const renaming = new Renaming();
   for (const { signed: { record, hash } } of rows) {
     const { author, number } = record;
-    if (branches.get(author)!.from === number) renaming.branch(author, nameOf(author, number, hash));
-    renaming.learn(author, Array.from(record.changes, ([doc, bytes]) => [doc, unpackPuts(bytes)] as const));
+    if (branches.get(author)!.from === number) {
+      const isPruned = journal.oldest(author) !== 1;
+      renaming.branch(author, nameOf(author, number, hash), changesBefore(journal, author, number), isPruned);
+    }
+    renaming.learn(author, changesOf(record));
   }
   const touched = new Set(rows.flatMap(({ signed }) => [...signed.record.changes.keys()]));
   // Documents are loaded from the old records, so read them before the records are rewritten.
@@ -96,6 +100,20 @@ export function yieldBranch(options: BranchOptions, author: Author, number: numb
   const own = branches.get(self);
   if (own !== undefined) index.setMeta("incarnation", authorBytes(own.author));
   return renamed;
+}
+
+function changesOf({ changes }: Record): [DocId, readonly Put[]][] {
+  return Array.from(changes, ([doc, bytes]) => [doc, unpackPuts(bytes)]);
+}
+
+function* changesBefore(
+  journal: Journal,
+  author: Author,
+  number: number,
+): Generator<ReturnType<typeof changesOf>> {
+  for (const { record } of journal.all()) {
+    if (record.author === author && record.number < number) yield changesOf(record);
+  }
 }
 
 /** The records from `number` on, and all records that depend on them, in journal order. */

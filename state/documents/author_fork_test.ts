@@ -32,3 +32,29 @@ Deno.test("a replica that yields a branch waits for the others as long as before
     assert.ok(since(copy, other.publicKey) >= now, "It is waited for since it was last heard of");
   });
 });
+
+Deno.test("a yielded branch gives new ids to the files that it created, and to no others", async () => {
+  for (const isCreatedInBranch of [true, false]) {
+    await World.with(1, ([copy]) => {
+      const { keeper } = copy;
+      const self = keeper.author;
+      const old = copy.write("old", "before the fork");
+      const first = keeper.numberOf(self) + 1;
+      let ino = old;
+      // The rename overwrites the edge that created the file, as when a synced folder sends an edit.
+      copy.batch(() => {
+        if (isCreatedInBranch) {
+          ino = old + 2;
+          copy.copy("part", "after the fork", 1_000_000_000);
+        }
+        copy.move(ino, isCreatedInBranch ? "part" : "old", "new", undefined);
+      });
+      using db = new DatabaseSync(`${copy.folder}/${DATABASE}`, { readOnly: true });
+      const idOf = (ino: number) => db.prepare("SELECT id FROM node WHERE ino = ?").get(ino)!.id;
+      const [oldId, id] = [old, ino].map(idOf);
+      keeper.yieldBranch(self, first, keeper.applied, new Set());
+      assert.equal(idOf(ino) !== id, isCreatedInBranch);
+      assert.equal(idOf(old), oldId);
+    });
+  }
+});

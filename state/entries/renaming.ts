@@ -17,11 +17,18 @@ export interface Branch {
   readonly to: Author;
   /** The author's stamps above this time belong to the branch. */
   clock: number | undefined;
+  /** The author's newest stamp in the known records before the branch. */
+  clockMin: number;
   /**
    * For each node or slot id that the branch mentions: true if the branch created it, false if it is older.
    */
   readonly made: Map<NodeId, boolean>;
 }
+
+type Changes = readonly (readonly [DocId, readonly Put[]])[];
+
+/** The operations of one record are assumed to lie within this time. */
+const RECORD_SEC_MAX = 60;
 
 /**
  * Rewrites the ids of nodes, slots and versions that were created on a branch of a fork, so that they cannot
@@ -30,8 +37,16 @@ export interface Branch {
 export class Renaming {
   readonly #branches = new Map<Author, Branch>();
 
-  branch(author: Author, to: Author): void {
-    this.#branches.set(author, { to, clock: undefined, made: new Map() });
+  /**
+   * `earlier` has the author's records before the branch, which tell where its clock stood. If some were pruned,
+   * they give only a lower bound, and the branch's first record decides.
+   */
+  branch(author: Author, to: Author, earlier: Iterable<Changes>, isPruned: boolean): void {
+    let clockMin = 0;
+    for (const changes of earlier) {
+      for (const at of timesIn(changes, author)) clockMin = Math.max(clockMin, at);
+    }
+    this.#branches.set(author, { to, clock: isPruned ? undefined : clockMin, clockMin, made: new Map() });
   }
 
   /**
@@ -39,13 +54,12 @@ export class Renaming {
    * first. The record that creates a node is recognised by the node's initial attributes. An id of unclear
    * origin, such as the slot of a moved hard link, counts as created: at worst the name then appears twice.
    */
-  learn(author: Author, changes: Iterable<readonly [DocId, readonly Put[]]>): void {
+  learn(author: Author, changes: Changes): void {
     const branch = this.#branches.get(author);
     if (branch === undefined) return;
-    const all = [...changes].flatMap(([doc, puts]) => puts.map((put) => ({ doc, ...put })));
+    const all = changes.flatMap(([doc, puts]) => puts.map((put) => ({ doc, ...put })));
     if (branch.clock === undefined) {
-      const own = all.flatMap(({ doc, key, payload }) => payload ? stampOf(doc, key, payload) ?? [] : [])
-        .filter((stamp) => stamp.author === author).map(({ at }) => at);
+      const own = [...timesIn(changes, author)].filter((at) => at > branch.clockMin);
       if (own.length > 0) branch.clock = own.reduce((a, b) => Math.min(a, b)) - 1;
     }
     const mentioned = new Map<NodeId, boolean>();
@@ -61,7 +75,10 @@ export class Renaming {
         continue;
       }
       const { attributes, removed } = unpackEdge(payload, parts.node);
-      mention(parts.node, attributes !== undefined && isAbove(attributes, author, branch.clock ?? 0));
+      mention(
+        parts.node,
+        attributes !== undefined && isAbove(attributes, author, branch.clock ?? branch.clockMin),
+      );
       if (parts.slot !== "") mention(parts.slot, removed === undefined);
     }
     for (const [id, isMade] of mentioned) if (!branch.made.has(id)) branch.made.set(id, isMade);
@@ -164,6 +181,27 @@ export class Renaming {
 /** Whether `author` set every attribute group after `clock`. */
 function isAbove({ stamps }: AttributesRecord, author: Author, clock: number): boolean {
   return Object.values(stamps).every((stamp) => stamp.author === author && stamp.at > clock);
+}
+
+/** The times of an author's stamps in one record. */
+function* timesIn(changes: Changes, author: Author): Generator<number> {
+  for (const [doc, puts] of changes) {
+    for (const { key, payload } of puts) {
+      if (payload === undefined) continue;
+      for (const stamp of [stampOf(doc, key, payload), ...recentCreation(key, payload)]) {
+        if (stamp?.author === author) yield stamp.at;
+      }
+    }
+  }
+}
+
+/** If a file is created and renamed in one record, only the attributes in its edge keep the stamp of the creation. */
+function recentCreation(key: Key, payload: Uint8Array): Stamp[] {
+  const parts = parseKey(key);
+  if (parts?.kind !== "edge") return [];
+  const { attributes, time } = unpackEdge(payload, parts.node);
+  if (attributes === undefined || Math.abs(time.sec - attributes.ctime.sec) > RECORD_SEC_MAX) return [];
+  return Object.values(attributes.stamps);
 }
 
 /** The stamp of the write that set a payload. */

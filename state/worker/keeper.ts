@@ -358,8 +358,11 @@ export class Keeper implements Disposable {
 
   /** Reloads the documents, after the stored ones were changed behind their cache. */
   #renew(): void {
+    const before = this.author;
     this.#incarnation.documents.free();
     this.#incarnation = this.#newIncarnation();
+    // The new author has every operation of the old one, so the indexes of synced folders stay valid.
+    if (this.author !== before) this.#index.setMeta("copied", `${before} ${Infinity} ${this.author}`);
   }
 
   #newIncarnation(): Incarnation {
