@@ -11,6 +11,8 @@ export class Handle {
   lends = 0;
   /** A directory only: where its listing is. */
   cursor: Cursor | undefined;
+  /** A directory only: whether entries were read from the descriptor. */
+  wasListed = false;
   /** A directory only: names that 9P cannot write, of those that were read since the listing began. */
   unnamed: readonly string[] = [];
 

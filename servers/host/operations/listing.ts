@@ -1,6 +1,6 @@
 import { Errno, NineError, NOBODY, plainAttr, S } from "../../../9p/interface/mod.ts";
 import type { Attr, Entry, U64 } from "../../../9p/mod.ts";
-import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
+import { c, errno, failure, interrupted, OPEN, SEEK_SET, SYS } from "../../../os/libc/mod.ts";
 import { isCoarse, racyMs } from "../../../lib/time/racy_times.ts";
 import { stale } from "../descriptors.ts";
 import type { Handle } from "../handle.ts";
@@ -15,6 +15,7 @@ import { FAT_MAGICS } from "../inodes/device.ts";
 const UNNAMED_MAX = 11;
 /** How much of such a name is shown. */
 const SHOWN_BYTES = 40;
+const FUSE_SUPER_MAGIC = 0x65735546;
 
 /** The entries of a directory as they were at one time, or those of them that have been read so far. */
 class Listing {
@@ -169,7 +170,9 @@ function start(tree: Tree, place: Place, handle: Handle): Cursor {
   // Waiting does not make the time of a directory on FAT reliable: its root has none, and cameras add files without changing
   // it. The same goes for the cloud storage behind many FUSE mounts.
   const isCacheable = !isCoarse(stat) && !FAT_MAGICS.includes(place.inode.device.magic) && racyMs(stat) === 0;
-  seek(tree, place, handle, 0);
+  if (handle.wasListed && place.inode.device.magic === FUSE_SUPER_MAGIC && !place.removed) {
+    reopen(tree, place, handle);
+  } else seek(tree, place, handle, 0);
   return handle.cursor = { listing, at: 0, isCacheable };
 }
 
@@ -189,6 +192,15 @@ function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
   return handle.cursor = { listing: new Listing(false), at: 0, isCacheable: false };
 }
 
+/** Goes back to the start. On sshfs, a rewound directory reads as empty, and its cache then shows that to every program. */
+function reopen(tree: Tree, place: Place, handle: Handle): void {
+  const fd = tree.reopen(handle.fd, OPEN.DIRECTORY);
+  const isReplaced = fd >= 0 && c.dup3(fd, handle.fd, OPEN.CLOEXEC) >= 0;
+  const number = errno();
+  if (fd >= 0) c.close(fd);
+  if (!isReplaced) throw failure(number, `List ${tree.pathOf(place)} again`);
+}
+
 function seek(tree: Tree, place: Place, handle: Handle, cookie: U64): void {
   if (c.lseek(handle.fd, cookie, SEEK_SET) < 0) {
     throw failure(errno(), `Go to cookie ${cookie} of ${tree.pathOf(place)}`);
@@ -197,6 +209,7 @@ function seek(tree: Tree, place: Place, handle: Handle, cookie: U64): void {
 
 /** Reads the next piece of the directory into the cursor's listing, which may then be complete. */
 function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): void {
+  handle.wasListed = true;
   let length;
   do length = c.getdents64(SYS.getdents64, handle.fd, DIRENTS, DIRENTS.length); while (interrupted(length));
   if (length < 0) {
