@@ -27,6 +27,8 @@ export interface MemberStatus {
   readonly version?: string;
   /** Why it cannot be reached or trusted. */
   readonly trouble?: string;
+  /** Two homes use this peer's key. */
+  readonly isKeyShared?: boolean;
 }
 
 export interface MeshStatus {
@@ -126,6 +128,7 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       (way === "away" ? reason && mesh.withNames(reason) : about && versionTrouble(about));
     return {
       ...{ name, key, role, way },
+      ...forked !== undefined && { isKeyShared: true },
       ...isUnchecked && { isUnchecked },
       ...isNeighbour && { isNeighbour },
       ...address !== undefined && { address },

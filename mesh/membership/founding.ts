@@ -26,13 +26,22 @@ export function foundMesh(home: string, { mesh, node, recovery, tpm }: Founding)
   return kept;
 }
 
-export function checkInNoMesh(home: string): void {
+/** `invitedTo` is the id of the mesh that the node wants to join. */
+export function checkInNoMesh(home: string, invitedTo?: string): void {
   const folder = MeshFolder.of(home);
   if (!folder.exists) return;
   const kept = new StoredMembership(folder);
   // A removed key stays removed, and a forked one is useless. So the node drops it, and goes on with a new identity.
   if (kept.self?.removed || kept.self?.isForked) return folder.remove();
-  const { name } = kept.membership;
+  const { name, id } = kept.membership;
+  // A clone that left first would keep the keys of the original's volumes.
+  if (id === invitedTo) {
+    const advice = folder.copiedAs
+      ? `It is a copy of ${kept.self?.name}: with another --name it joins ${name} as a new node`
+      : "If this machine is a clone, give it its own /etc/machine-id, or run both nodes until lux9 status here " +
+        "reports two homes. Then, with the node running, join with another --name";
+    throw new NineError("EEXIST", `This node is in the mesh ${name} already. ${advice}`);
+  }
   const copy = folder.copiedAs
     ? `. It is a copy of ${kept.self?.name}: with another --name it joins ${name} as a new node`
     : "";

@@ -16,7 +16,7 @@ export async function joinWithoutNode(
   const invitation = parseInvitation(line, Math.floor(Date.now() / 1000));
   const own = MeshFolder.of(home);
   const before = standingOf(own);
-  if (before && !takesNewIdentity(before, invitation.mesh, name)) checkInNoMesh(home);
+  if (before && !takesNewIdentity(before, invitation.mesh, name)) checkInNoMesh(home, invitation.mesh);
   // The old identity stays until the mesh has admitted the new one.
   const folder = before ? new MeshFolder(`${own.path}/next`) : own;
   if (before && (folder.exists || folder.copiedAs)) folder.remove();

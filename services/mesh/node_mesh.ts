@@ -205,7 +205,7 @@ export class NodeMesh {
       }
       return await this.#joinAnew(line.at(0), line.at(1));
     }
-    checkInNoMesh(home);
+    checkInNoMesh(home, invitation.mesh);
     const mesh = this.#running(folder, new StoredMembership(folder, invitation.mesh));
     try {
       await mesh.join(invitation, line.at(1));

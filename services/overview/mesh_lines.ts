@@ -85,11 +85,15 @@ function volumeLine(
 }
 
 function nodeLine(
-  { name, way, since, trouble }: MeshStatus["members"][number],
+  { name, way, since, trouble, isKeyShared }: MeshStatus["members"][number],
   mesh: MeshStatus,
   backedUp: readonly string[],
   now: Date,
 ): Line {
+  // Only one of the two homes answers at a time, so nothing is known of the other's files.
+  if (isKeyShared && trouble) {
+    return { kind: "node", name, level: "attention", text: trouble, command, isSent: false };
+  }
   const copies = mesh.volumes.flatMap(({ name: volume, here, holders }) => {
     if (here?.state !== "whole" || !holders.includes(name)) return [];
     const copy: Copy = here.copies.find(({ node }) => node === name) ??

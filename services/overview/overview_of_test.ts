@@ -112,3 +112,10 @@ Deno.test("overviewOf: the line of an old node says what it can lose, whatever i
     assert.match(textOf({ state, hasUnknownFolders: true }), /lose conflict files/);
   }
 });
+
+Deno.test("overviewOf: a node whose key two homes use needs attention, since only one of them has answered", () => {
+  const { mesh } = copy();
+  const members = [{ ...mesh!.members[0], isKeyShared: true, trouble: "Two homes use its key" }];
+  const [{ level, isSent, text }] = overviewOf({ failures: [], mesh: { ...mesh!, members } }).lines;
+  assert.deepEqual([level, isSent, text], ["attention", false, "Two homes use its key"]);
+});

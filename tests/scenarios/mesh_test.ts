@@ -38,7 +38,7 @@ Deno.test("a mesh: founded, joined, shared, allowed, revoked, without a restart"
     assert.match(await on("gamma", "join", line, "--name", "gamma"), /lux9 up starts the node/);
     await start("gamma");
     const again = await lux9("join", line, "--home", home("beta"));
-    assert.match(again.err, /in the mesh lab already/);
+    assert.match(again.err, /in the mesh lab already\. If this machine is a clone/);
     await until("all see each other", async () => {
       const seen = await Promise.all(NAMES.map(status));
       return seen.every(({ members }) => members.filter(({ way }) => way === "direct").length === 2);

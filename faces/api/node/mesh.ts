@@ -19,6 +19,7 @@ const Member = z.looseObject({
   latencyMs: z.number().optional(),
   since: text.optional(),
   trouble: text.optional(),
+  isKeyShared: z.boolean().optional(),
 }).openapi("Member");
 
 const Amount = z.object({ files: z.int(), bytes: z.int() }).openapi("FilesAndBytes");
