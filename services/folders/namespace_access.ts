@@ -117,6 +117,10 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     const contents = placeOf(node)?.inode.contents;
     return contents?.changes === 0 ? contents.settledContent(store) : null;
   };
+  const lacks = (node: object) => {
+    const content = store.hasAbsent && settled(node);
+    return !!content && store.lacks(content, 0, decodeDescriptor(content).size);
+  };
   const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
   return {
     id: String(store.index.meta("volume")),
@@ -135,10 +139,8 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     spools: store.spools,
     takesSpool: (bytes) => store.takesWholeFiles && store.space().free > bytes + SPARE_BYTES,
     cache: store.cache,
-    isAbsent(node) {
-      const content = store.hasAbsent && store.index.meta("contents") === "on-demand" && settled(node);
-      return !!content && store.lacks(content, 0, decodeDescriptor(content).size);
-    },
+    lacks,
+    isAbsent: (node) => store.hasAbsent && store.index.meta("contents") === "on-demand" && lacks(node),
     absentChunks: (node, block, signal) => absentChunks(store, settled(node), block, signal),
     fetchAround(node, range, signal) {
       const contents = placeOf(node)?.inode.contents;
@@ -190,7 +192,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
   };
 }
 
-/** Reads the note that `startNewIncarnation` leaves in a copied volume. It is void after a further change of author. */
+/** Reads the note that `startNewIncarnation` leaves in a copied volume, and the Keeper after a fork. It is void after a further change of author. */
 function originalOf({ index }: VolumeStore): VolumeAccess["original"] {
   const [author, lastOperation, successor] = String(index.meta("copied") ?? "").split(" ");
   return successor === ownAuthor(index) ? { author, lastOperation: Number(lastOperation) } : undefined;

@@ -156,7 +156,12 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     const kept = unsynced.count > 0
       ? `; ${row.direction} keeps back ${counted(unsynced.count, "change")}`
       : "";
-    return { ...line, text: `in sync with ${path}, ${size}${kept}` };
+    const doubt = row.lacksChangeTimes
+      ? `, judging by sizes and modification times: ${
+        commandOf("folder", "scan", name)
+      } compares the contents`
+      : "";
+    return { ...line, text: `in sync with ${path}, ${size}${doubt}${kept}` };
   }
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };

@@ -2,12 +2,15 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { statfsSync } from "node:fs";
+import { O } from "../../9p/mod.ts";
+import { liveNode } from "../../services/_live_node.ts";
 import { assertBytes } from "../assert_bytes.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { until } from "../slowness.ts";
 import { add, CREATE, rowsIn, sql } from "./sqlite_user.ts";
-import { FolderNode } from "./synced_folder.ts";
+import { mountSshfs, SSH_COMMANDS, sshfsMissing } from "../bench/mount/sshfs.ts";
+import { FolderNode, plain, SyncedFolder } from "./synced_folder.ts";
 
 const MIB = 1 << 20;
 
@@ -133,6 +136,8 @@ Deno.test({
         for (const name of Object.keys(refused)) {
           assert.match(problems.first.find(({ path }) => path === name)!.reason, /cannot hold the name/);
         }
+        assert.match(problems.first.find(({ path }) => path === "link")!.reason, /no symlinks/);
+        assert.equal((await lab.node.client.stat(`${f.path}/Readme`)).mode & 0o777, 0o755);
         assert.deepEqual(f.onDisk(), { Readme: "5", script: "6" });
         assert.deepEqual(await f.inTree(), { ...refused, Readme: "5", script: "6" });
         assert.equal((await lab.node.client.stat(`${f.path}/script`)).mode & 0o777, 0o700);
@@ -148,7 +153,6 @@ Deno.test({
             f.at("script"),
           ]);
         await f.whilePaused(() => overwrite("7"));
-        await f.order("reread");
         assert.equal((await f.inTree()).script, "7");
         await overwrite("8");
         await until("the write is noticed", async () => (await f.inTree()).script === "8");
@@ -159,6 +163,43 @@ Deno.test({
         assert.match(reason!, /clone/);
         await f.order("confirm");
         assert.equal((await f.inTree()).script, undefined);
+      },
+    });
+
+    await t.step({
+      name: "on sshfs, a second listing is whole, and an edit without a trace is not destroyed (needs sshfs)",
+      ignore: sshfsMissing() !== undefined,
+      async fn() {
+        await using stack = new AsyncDisposableStack();
+        const mount = await mountSshfs(SSH_COMMANDS["sshfs without ssh"], lab.scratch, stack);
+        const f = new SyncedFolder(lab.node, mount, "/data/sshfs");
+        const { client } = lab.node;
+        const writeOnServer = (text: string) => {
+          for (const [name, count] of [["deleted", 1], ["large", MIB]] as const) {
+            Deno.writeTextFileSync(`${mount}/../served/${name}`, text.repeat(count));
+            Deno.utimeSync(`${mount}/../served/${name}`, 1e9, 1e9);
+          }
+        };
+        writeOnServer("old");
+        await f.add();
+        stack.defer(async () => void await f.order("rm"));
+        assert.equal((await f.status()).lacksChangeTimes, true);
+        writeOnServer("new");
+        await client.remove(`${f.path}/deleted`);
+        await f.put("large", "replaced");
+        await f.order("wait");
+        const starts = Object.entries(plain(await f.inTree())).map(([name, text]) =>
+          `${name} ${text.slice(0, 3)}`
+        );
+        assert.deepEqual(starts.sort(), ["deleted new", "large rep", "large.conflict new"]);
+
+        await f.order("pause");
+        await using server = await liveNode(`mounts: [{at: /nas, host: ${mount}}]`);
+        await using directory = await server.client.open("/nas", O.RDONLY);
+        for (const count of [4, 5]) {
+          f.write(`file ${count}`, "");
+          assert.equal((await Array.fromAsync(directory.list())).length, count);
+        }
       },
     });
 

@@ -118,6 +118,22 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     await on("status", "--wait");
   });
 
+  await t.step("replaces contents that cannot be fetched, once that is confirmed", async () => {
+    await on("vault", "sync");
+    assert.ok(await isEvicted(client, "/data/photos/small1"));
+    await order(`pause ${folder}`);
+    await client.rename("/data/photos/small1", "/data/photos/lost");
+    writeFileSync(`${folder}/lost`, "found");
+    renameSync(usb, `${usb}-away`);
+    using away = new DisposableStack();
+    away.defer(() => renameSync(`${usb}-away`, usb));
+    await order(`resume ${folder}`);
+    await until("it asks", async () => /^lost: .*lux9 folder confirm/.test((await row()).reason));
+    await order(`confirm ${folder}`);
+    assert.equal(await node.read("/data/photos/lost"), "found");
+    await synced();
+  });
+
   await t.step("receives all of it within the bound", async () => {
     await order(`rm ${folder}`);
     await checkPeak(() => order(`add ${top}/copy /data/photos`));

@@ -59,6 +59,8 @@ export interface FolderStatus {
   readonly notice?: string;
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
+  /** Another machine can overwrite a file here without a trace in its attributes. Only a thorough scan finds that. */
+  readonly lacksChangeTimes?: boolean;
 }
 
 /** How far the engine has come. The times are by a clock that never goes back. */

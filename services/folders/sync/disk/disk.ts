@@ -45,6 +45,7 @@ const DIRECTORY = OPEN.RDONLY | OPEN.DIRECTORY | OPEN.CLOEXEC;
 
 const statfs = new BigUint64Array(new ArrayBuffer(120));
 const target = new Uint8Array(new ArrayBuffer(PATH_MAX));
+const foldedListings = new WeakMap<ReadonlySet<string>, Set<string>>();
 
 interface OpenDirectory {
   readonly path: string;
@@ -130,9 +131,12 @@ export class Disk implements Disposable {
 
   /** The names exactly as they are stored: a stat would also find `a` by `A` on some file systems. */
   list(dir: string, onUnnamed?: () => void): Set<string> {
-    const fd = this.directory(dir);
+    let fd = this.directory(dir);
+    using stack = new DisposableStack();
+    // On sshfs, a rewound directory reads as empty, and its cache then shows that to every program.
+    if (this.keepsNames) c.lseek(fd, 0, SEEK_SET);
+    else fd = stack.adopt(opened(c.openat(fd, cPath("."), DIRECTORY, 0), `List ${dir || "."}`), closeFd);
     const names = new Set<string>();
-    c.lseek(fd, 0, SEEK_SET);
     for (;;) {
       const length = c.getdents64(SYS.getdents64, fd, DIRENTS, DIRENTS.length);
       if (length < 0) {
@@ -141,6 +145,23 @@ export class Disk implements Disposable {
       if (length === 0) return names;
       eachDirent(length, ({ name }) => void (name === undefined ? onUnnamed?.() : names.add(name)));
     }
+  }
+
+  /** Throws ESTALE if a name that a listing lacks is there after all, so that a wrong listing deletes nothing. */
+  checkGone(path: string, listed: ReadonlySet<string>): void {
+    if (this.stat(path) === undefined) return;
+    // After a rename from `a` to `A`, some file systems find the file by both names.
+    const spellings = foldedListings.getOrInsertComputed(listed, () => new Set(listed.values().map(folded)));
+    if (spellings.has(folded(split(path)[1]))) return;
+    throw new NineError(
+      "ESTALE",
+      "It exists, but its directory does not list it. If that lasts, mount the file system again",
+    );
+  }
+
+  /** FAT has no modes, and its drivers often show 0777. That must not let every user of another machine write. */
+  modeToSend({ kind, mode }: Entry): number {
+    return this.isLikeFat && kind !== "symlink" && (mode & 0o002) !== 0 ? mode & ~0o022 : mode;
   }
 
   stat(path: string): Entry | undefined {
@@ -339,6 +360,11 @@ export function attempt<T>(step: () => T): T | undefined {
   } catch (thrown) {
     if (!(thrown instanceof NineError)) throw thrown;
   }
+}
+
+/** A name without the differences that some file systems ignore. */
+function folded(name: string): string {
+  return name.toLowerCase().toUpperCase().normalize().replace(/[. ]+$/, "");
 }
 
 function isAtOrBelow(path: string, dir: string): boolean {

@@ -56,7 +56,10 @@ export async function syncAttributes(
   };
   if (toTree.length > 0 && pass.maySend(path)) {
     const expected = kind === "directory" ? undefined : remote.entry.stamp;
-    const attributes = pick(local, toTree);
+    const attributes = pick(
+      { ...local, entry: { ...local.entry, mode: disk.modeToSend(local.entry) } },
+      toTree,
+    );
     return pass.send({ op: "attributes", path, expected, attributes }, (entry) => {
       const now = recorded(entry!, attributes.xattrs ?? remote.xattrs);
       index.set(path, { ...next, folder, tree: tree.stamp === "" ? withOld(now, tree, toFolder) : now });

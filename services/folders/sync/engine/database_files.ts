@@ -10,6 +10,7 @@ import {
 import { racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
 import type { Side } from "../types.ts";
+import { isStampProof } from "./content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import type { Use } from "../../../../os/libc/file_use.ts";
@@ -39,6 +40,7 @@ export async function findDatabase(pass: Pass, path: string): Promise<DatabaseNa
     ...{ suffix, path: path + suffix, tree: entries[i], base: index.get(path + suffix) },
     folder: listed?.has(name + suffix) === false ? undefined : disk.stat(path + suffix),
   }));
+  for (const one of names) if (listed && one.base && !one.folder) disk.checkGone(one.path, listed);
   const kinds = names.flatMap(({ folder, tree, base }) => [folder?.kind, tree?.kind, base?.kind]);
   if (kinds.some((kind) => kind !== undefined && kind !== "file")) return undefined;
   for (const side of ["folder", "tree"] as const) {
@@ -100,7 +102,8 @@ async function readFolderFile(pass: Pass, { path, base, suffix }: DatabaseName):
   using file = pass.options.disk.open(path);
   const { entry } = file;
   const isRacy = racyMs(entry) > 0 || suffix === "-shm" && file.isOpenForWriting();
-  const isKnown = entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp;
+  const isKnown = entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp &&
+    isStampProof(pass.options.disk, entry);
   return {
     entry,
     isRacy,

@@ -7,6 +7,7 @@ import { isGitCleanup, isNeededByCommits } from "./git.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { Look } from "../pending/marks.ts";
+import { isStampProof } from "./content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
 import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";
@@ -15,7 +16,10 @@ import { attempt } from "../disk/disk.ts";
 /** Whether a side has the base's contents. Undefined if that cannot be told yet. */
 export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
   const [entry, base] = [name[side]!, name.base!];
-  if (base.kind === "directory" || entry.stamp === base[side].stamp) return true;
+  const { disk, deleting } = pass.options;
+  // A deletion may wait through many passes. The file is read only in one that can remove it.
+  const mustRead = side === "folder" && deleting.size > 0 && !isStampProof(disk, entry);
+  if (base.kind === "directory" || entry.stamp === base[side].stamp && !mustRead) return true;
   if (base.kind === "file" && entry.size !== base.size) return false;
   if (side === "tree") return await isTreeUnchanged(pass, name);
   const local = await seeLocal(pass, name);

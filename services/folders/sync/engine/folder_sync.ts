@@ -147,7 +147,7 @@ export class FolderSync implements Watcher {
     const { question, paths = [] } = this.#unconfirmed() ?? {};
     this.#orders.push(async (index) => {
       for (const path of paths) {
-        if (question === "replace database") this.#backlog.released.add(path);
+        if (question !== "send ignored") this.#backlog.released.add(path);
         else index.setHold(path, "released");
         this.#marks.add(path, Look.ALL);
       }
@@ -183,8 +183,10 @@ export class FolderSync implements Watcher {
   status(): FolderStatus {
     const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
     let totals = { files: 0, bytes: 0 };
+    let lacksChangeTimes: boolean | undefined;
     try {
       totals = this.#index?.totals() ?? totals;
+      if (this.#index && this.#contentChecks.mayMissEdits(this.#index)) lacksChangeTimes = true;
     } catch {
       // The next pass meets the same error, and reports it.
     }
@@ -204,6 +206,7 @@ export class FolderSync implements Watcher {
       unconfirmed: this.#unconfirmed()?.paths.length,
       notice: this.#sides.notice,
       scanSeconds,
+      lacksChangeTimes,
     };
   }
 
@@ -248,10 +251,15 @@ export class FolderSync implements Watcher {
       const { question, paths } = unconfirmed;
       const names = paths.length > 1 ? `${paths[0]} and ${paths.length - 1} more` : paths[0];
       const command = `lux9 folder confirm ${shellWord(folder)}`;
-      const reason = question === "replace database"
-        ? `Changes wait for databases that may be in use: ${names}. Close their programs, and then run ${command}`
-        : `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`;
-      return { state: "incomplete", reason };
+      const reasons = {
+        "replace unreadable":
+          `${names}: ${unconfirmed.reason}. If the volume's version is lost, replace it with the folder's: ${command}`,
+        "replace database":
+          `Changes wait for databases that may be in use: ${names}. Close their programs, and then run ${command}`,
+        "send ignored":
+          `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`,
+      };
+      return { state: "incomplete", reason: reasons[question] };
     }
     const { count, first: [first] } = this.#backlog.notes("problems");
     if (count === 0) return undefined;
@@ -358,6 +366,7 @@ export class FolderSync implements Watcher {
     }
     if (opened.needsScan) {
       this.#mayBeClone = disk.isLikeFat && !this.#options.isSingle;
+      if (disk.isLikeFat) this.#contentChecks.requestAll();
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
     }

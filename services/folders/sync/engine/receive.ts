@@ -24,6 +24,8 @@ interface Written {
   readonly content?: string;
 }
 
+/** The errors of symlink(2) on a file system that has no symlinks. */
+const NO_SYMLINKS: readonly number[] = [Errno.EPERM, Errno.ENOSYS, Errno.EOPNOTSUPP];
 const WRITEBACK_BLOCKS = 4;
 /** The page faults of a new buffer cost more than the copy into it. */
 const spareBuffers: Uint8Array[] = [];
@@ -134,7 +136,12 @@ async function write(
   if (remote.isAbsent) remote = await withBytes(pass, name, remote);
   const { bytes, entry: { kind, size } } = remote;
   if (kind === "symlink") {
-    disk.symlink(staged, decoder.decode(bytes));
+    try {
+      disk.symlink(staged, decoder.decode(bytes));
+    } catch (thrown) {
+      if (disk.keepsNames || !NO_SYMLINKS.includes(errnoOf(thrown))) throw thrown;
+      throw new UnfitName("it has no symlinks. The link stays on the other nodes");
+    }
     disk.inheritOwner(staged);
     disk.setAttributes(staged, remote.entry, attributes);
     const entry = disk.stat(staged);

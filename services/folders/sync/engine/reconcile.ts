@@ -5,6 +5,8 @@ import { syncAttributes } from "./attributes.ts";
 import { deleted, isUnchanged } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
 import { Look } from "../pending/marks.ts";
+import { replaceUnreadable } from "./replace_unreadable.ts";
+import { isStampProof } from "./content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
 import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
@@ -78,12 +80,23 @@ async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
 
 async function inBothFiles(pass: Pass, name: Name): Promise<void> {
   const { path, folder, base } = name;
-  const isLocalAsBase = folder!.stamp === base?.folder.stamp;
+  const { disk, direction } = pass.options;
+  const isLocalAsBase = folder!.stamp === base?.folder.stamp &&
+    (direction === "send-only" || isStampProof(disk, folder!));
   markOtherNames(pass, name);
   const read = await seeLocal(pass, name, !isLocalAsBase);
   if (read === undefined) return;
   if (read.hashes === undefined && read.entry.stamp !== base!.folder.stamp) throw changedMeanwhile(path);
   const local = { ...read, hashes: read.hashes ?? base!.hashes };
+  try {
+    await compareWithTree(pass, name, local);
+  } catch (thrown) {
+    await replaceUnreadable(pass, name, local, thrown);
+  }
+}
+
+async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<void> {
+  const { base } = name;
   let remote = await seeTree(pass, name);
   const hasLocalChange = local.hashes !== base?.hashes;
   const { size } = remote.entry;
@@ -174,15 +187,18 @@ async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
     return void await sendFile(pass, { ...name, base: undefined }, local, undefined);
   }
   const { entry, xattrs } = local;
-  pass.send({ op: "mkdir", path, attributes: { mode: entry.mode, xattrs } }, (made) => {
-    index.set(path, {
-      kind: "directory",
-      size: 0,
-      hashes: "",
-      folder: recorded(entry, xattrs),
-      tree: recorded(made!, xattrs),
-    });
-  });
+  pass.send(
+    { op: "mkdir", path, attributes: { mode: pass.options.disk.modeToSend(entry), xattrs } },
+    (made) => {
+      index.set(path, {
+        kind: "directory",
+        size: 0,
+        hashes: "",
+        folder: recorded(entry, xattrs),
+        tree: recorded(made!, xattrs),
+      });
+    },
+  );
   return { isDeep: true, madeIn: "tree", mtime: entry.mtime };
 }
 

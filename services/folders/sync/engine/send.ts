@@ -40,8 +40,11 @@ export async function prepareSend(
   local: Seen,
   remote: Seen | undefined,
 ): Promise<OutgoingFile> {
-  const { index, tree } = pass.options;
-  const { attributes, record } = attributesFor(local, "folder", remote, base);
+  const { index, tree, disk } = pass.options;
+  const { attributes: wanted, record } = attributesFor(local, "folder", remote, base);
+  const attributes = wanted.mode === remote?.entry.mode
+    ? wanted
+    : { ...wanted, mode: disk.modeToSend(local.entry) };
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
   let { hashes } = local;

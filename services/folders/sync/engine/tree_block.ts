@@ -1,6 +1,8 @@
+import { Buffer } from "node:buffer";
 import { isSameId } from "../../../../state/chunks/mod.ts";
+import { unless } from "../../../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
-import { BLOCK_BYTES } from "../entry.ts";
+import { BLOCK_BYTES, blockCount } from "../entry.ts";
 import type { ChunkAt } from "../tree/tree_access.ts";
 import type { Entry, Loaded } from "../types.ts";
 import type { Pass } from "./pass.ts";
@@ -17,6 +19,18 @@ export async function treeBlock(
     await pass.options.tree.absentChunks(path, entry, block);
   const bytes = chunks && attempt(() => fromFolder(pass, path, chunks, block * BLOCK_BYTES, entry.size));
   return bytes ? [bytes, []] : await pass.readBlock(path, entry, block, into);
+}
+
+/** Whether the folder's file is known to have the bytes of a file that the volume lacks in part or in full. */
+export async function isInFolder(pass: Pass, path: string, entry: Entry): Promise<boolean> {
+  using file = pass.options.disk.open(path);
+  const lacking = { entry, xattrs: [], isAbsent: true };
+  for (let block = 0; block < blockCount(entry.size); block++) {
+    const read = await unless(["EIO"], treeBlock(pass, { path, folder: file.entry }, lacking, block));
+    if (!read || Buffer.compare(read[0], file.readBlock(block, entry.size)) !== 0) return false;
+    await pass.breathe();
+  }
+  return true;
 }
 
 function fromFolder(

@@ -228,6 +228,7 @@ class Visit {
       try {
         const folder = this.#local.has(name) ? disk.stat(path) : undefined;
         const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
+        if (stamps && !folder) disk.checkGone(path, this.#local);
         const isDirectory = folder?.kind === "mount" ||
           (folder ?? this.#listed?.get(name))?.kind === "directory";
         if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) {

@@ -16,6 +16,7 @@ export type Item =
     /** It waits for a long job. */
     readonly isUnfinished?: boolean;
     readonly isFailure?: boolean;
+    readonly question?: Question;
   }
   /** Looked at again when it changes. */
   | {
@@ -28,7 +29,7 @@ export type Item =
   | Deletion;
 
 /** The changes other than deletions that only the user can allow, in the order in which they are asked about. */
-const QUESTIONS = ["replace database", "send ignored"] as const;
+const QUESTIONS = ["replace database", "send ignored", "replace unreadable"] as const;
 export type Question = typeof QUESTIONS[number];
 
 export interface Deletion {
@@ -81,7 +82,7 @@ export class Unfinished extends NineError {
 export class Backlog {
   /** The paths whose item stands for a database with its journals. */
   readonly databases = new Set<string>();
-  /** The databases that the user has declared closed. That holds until their waiting change is made. */
+  /** The files that the user has allowed to be replaced. That holds until their waiting change is made. */
   readonly released = new Set<string>();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
@@ -105,8 +106,9 @@ export class Backlog {
 
   failed(path: string, error: NineError): void {
     const { errno, message } = error;
-    if (error instanceof Unconfirmed) {
-      const { question } = error;
+    const question = error instanceof Unconfirmed ? error.question : undefined;
+    // Unreadable contents are tried again, since they may come back before the user answers.
+    if (question !== undefined && question !== "replace unreadable") {
       // As with an ignore rule, a file that stays out is no failure of the sync.
       this.#items.set(path, {
         kind: "skipped",
@@ -121,7 +123,7 @@ export class Backlog {
     const dueMs = performance.now() + Math.max(isRace ? 0 : 1000, backOffMs(RETRY, tries));
     const reason = isRace && tries <= QUIET_TRIES ? undefined : message;
     const isFailure = reason !== undefined && !(error instanceof UnfitName);
-    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason, isFailure });
+    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason, isFailure, question });
   }
 
   /** Looks at the path again after a time. */
@@ -245,13 +247,14 @@ export class Backlog {
   }
 
   /** The paths that the next confirmation is about. One answer must not allow changes of another kind unseen. */
-  unconfirmed(): { question: Question; paths: string[] } | undefined {
+  unconfirmed(): { question: Question; paths: string[]; reason?: string } | undefined {
     for (const question of QUESTIONS) {
       const asking = this.#all().entries().filter(([, item]) =>
         "question" in item && item.question === question
       );
       const paths = Array.from(asking, ([path]) => path);
-      if (paths.length > 0) return { question, paths };
+      const first = this.#all().get(paths[0]);
+      if (first && "reason" in first) return { question, paths, reason: first.reason };
     }
   }
 

@@ -31,6 +31,8 @@ export interface VolumeAccess {
     VolumeStore["cache"],
     "marginBytes" | "isFull" | "troubles" | "roomToWrite" | "reserve"
   >;
+  /** Whether some of the file's contents are not on this node, for whatever reason. */
+  lacks(node: object): boolean;
   /** Whether reading the file would fetch contents on demand. */
   isAbsent(node: object): boolean;
   /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */

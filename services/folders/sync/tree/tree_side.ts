@@ -150,6 +150,19 @@ export class TreeSide {
     return { entry: entryOf(attr), xattrs, bytes };
   }
 
+  /** Reads the attributes of a file whose contents this node lacks. Undefined for any other file. */
+  loadLacking(path: string): Promise<Loaded | undefined> {
+    const { volume } = this.#files;
+    return this.#files.at(path, async (node, attr) => {
+      if (!volume.lacks(node)) return undefined;
+      return {
+        entry: entryOf(attr),
+        xattrs: await this.#files.xattrs(node),
+        isAbsent: volume.isAbsent(node),
+      };
+    });
+  }
+
   /** Throws ESTALE unless the file still has the contents of `entry`. It reads `into` an earlier block of that length. */
   readBlock(path: string, entry: Entry, block: number, into?: Uint8Array): Promise<[Uint8Array, Piece[]]> {
     const { volume } = this.#files;
