@@ -12,7 +12,7 @@ const linesIn = (text: string) => text.split(/,\s+/);
 const REPORTS = linesIn(
   `ls, stat, du, history, status, ns, plan, explain, doctor, advise, why, top, ps, trace,
   version, certificate, quota, folder ls, link ls, link diff, volume ls, volume info, volume verify, snapshot ls,
-  snapshot diff, vault ls, vault check, conflicts ls, conflicts show, mesh status, mesh peers, mesh ping,
+  snapshot diff, vault ls, vault check, vault history, conflicts ls, conflicts show, mesh status, mesh peers, mesh ping,
   mesh netcheck, mesh allowed, mesh dag, translator test, translator inspect, translator ls, server ls, dev ls,
   mcp sessions, share-link ls, token ls, home status, home recovery-key, policy explain, policy diff, policy test,
   audit verify, release list, update status, registry search, registry ls`,
@@ -28,7 +28,7 @@ const KEEPERS = Object.values({
     registry add, registry init, registry publish, registry refresh`,
   "they start, stop or hasten work":
     `up, down, open, forward, exec, compute, folder pause, folder resume, folder scan,
-    vault sync, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
+    vault sync, vault upgrade, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
     update pause, update resume, image run`,
   "they replace only their own output": "translator build, translator dev, image build",
   "they change access, and keep all files":

@@ -37,7 +37,8 @@ A vault deletes expired restore points by itself, once a week. This command does
 others. A vault keeps the longest retention that any of its writers has had, so change it on every node before --shorten.
 
 Examples:
-  lux9 volume retention data --daily 30 && lux9 vault prune data /media/usb/backup --shorten --yes
+  lux9 volume retention data --daily 30
+  lux9 vault prune data /media/usb/backup --shorten --yes
   lux9 vault prune data /media/usb/backup --point 3f9a01c27be4 --yes`)
     .action(prune);
 }

@@ -45,7 +45,7 @@ With --to it needs no node, fetches only the chosen files, and replaces none. Af
 
 Examples:
   lux9 vault restore /media/usb/backup
-  lux9 vault restore /media/usb/backup --at "3d ago" --path thesis --to ~/recovered
+  lux9 vault restore /media/usb --at "3d ago" --path thesis --to ~/recovered
   lux9 vault restore photos attic --as photos-again
   lux9 vault restore s3://backups/home --endpoint URL --cache 20GB`)
     .action(restore);

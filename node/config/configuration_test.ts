@@ -345,7 +345,7 @@ Deno.test("answerWithoutNode: plans, applies and serves, and rolls back a file t
   Deno.mkdirSync(`${node.home}/gone`);
   await ask("serve gone /x");
   Deno.removeSync(`${node.home}/gone`);
-  assert.match((await ask("plan")).warnings[0], /:4:5: .*no folder .*gone.*does not start/);
+  assert.match((await ask("plan")).warnings[0], /:4:5: .*no folder .*gone.*mount its disk/);
 });
 
 const RIGHTS =

@@ -34,7 +34,10 @@ for (const [group, rows] of Object.entries({ cheap: CHEAP, further: MORE })) {
       inFolder(async (folder) => {
         await using machine = testMachine(folder);
         for (const [name, impose] of Object.entries(rows)) {
-          await t.step(name, () => mustPass(machine, `${impose} ${AS_ANN} sh three_uses.sh`));
+          await t.step(
+            name,
+            async () => void await mustPass(machine, `${impose} ${AS_ANN} sh three_uses.sh`),
+          );
         }
       }),
   );
@@ -42,18 +45,22 @@ for (const [group, rows] of Object.entries({ cheap: CHEAP, further: MORE })) {
 
 /** These rows begin with a real first start, which downloads from the registries. */
 for (const name of ["npm 6.14", "pip 9 on Python 3.6", "Deno"] as const) {
-  interopTest(`the three uses work with only ${name}`, whyNoMachine() ?? toolMissing(TOOLS[name]), () =>
-    inFolder(async (folder) => {
-      const program = await freshProgram(`${folder}/fresh`, TOOLS[name]);
-      if (name === "Deno") {
-        // The link leads into the checkout, which ann may be unable to enter.
-        await Deno.remove(`${program.env.PATH}/deno`);
-        await Deno.copyFile(Deno.execPath(), `${program.env.PATH}/deno`);
-      }
-      const { code, stderr } = await program.run(["version"]);
-      assert.equal(code, 0, stderr);
-      await using machine = testMachine(folder);
-      const path = shellWord(`${program.root}:${program.env.PATH}`);
-      await mustPass(machine, `chown -Rh 2001:2001 fresh; ${AS_ANN} PATH=${path} sh three_uses.sh`);
-    }));
+  interopTest(
+    `the three uses work with only ${name}`,
+    whyNoMachine() ?? toolMissing(TOOLS[name]),
+    () =>
+      inFolder(async (folder) => {
+        const program = await freshProgram(`${folder}/fresh`, TOOLS[name]);
+        if (name === "Deno") {
+          // The link leads into the checkout, which ann may be unable to enter.
+          await Deno.remove(`${program.env.PATH}/deno`);
+          await Deno.copyFile(Deno.execPath(), `${program.env.PATH}/deno`);
+        }
+        const { code, stderr } = await program.run(["version"]);
+        assert.equal(code, 0, stderr);
+        await using machine = testMachine(folder);
+        const path = shellWord(`${program.root}:${program.env.PATH}`);
+        await mustPass(machine, `chown -Rh 2001:2001 fresh; ${AS_ANN} PATH=${path} sh three_uses.sh`);
+      }),
+  );
 }

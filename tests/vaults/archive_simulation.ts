@@ -73,6 +73,8 @@ class Simulation {
       if (day % CHECK_DAYS !== 0) continue;
       await this.check();
       sizes.push(all.bytes);
+      // A merge after a rollback leaves one, which would keep its state for ever.
+      await this.removeSnapshots("before-rejoin");
     }
     await all.restore();
     return { sizes, counts: this.counts };
@@ -230,12 +232,18 @@ class Simulation {
     this.count("moves");
   }
 
-  /** Replaces all snapshots, also those that merges have made, by one on the bounded node. */
+  async removeSnapshots(prefix: string): Promise<void> {
+    for (const { copy: { store } } of this.all.members) {
+      for (const { name } of store.index.past.snapshots()) {
+        if (name.startsWith(prefix)) await store.unsnapshot(name, "me");
+      }
+    }
+  }
+
+  /** Replaces the last snapshot by a new one, on the bounded node. */
   async snapshot(): Promise<void> {
     if (this.lastSnapshot) this.lastSnapshot.isPinned = false;
-    for (const { copy: { store } } of this.all.members) {
-      for (const { name } of store.index.past.snapshots()) await store.unsnapshot(name, "me");
-    }
+    await this.removeSnapshots("s");
     const member = this.all.members[1];
     const state = {
       files: await sizesIn(member.copy),

@@ -5,14 +5,11 @@ import { simulate } from "./archive_simulation.ts";
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value) / values.length;
 
 for (const seed of seeds(1, 1)) {
-  Deno.test(`two years lose no confirmed state, and the vault's size levels off, seed ${seed}`, async () => {
-    const { sizes, counts } = await simulate({ seed, days: 730, eventDays: 35, hasPoints: true });
-    // The first half-year fills the retention.
-    const halfYears = [1, 2, 3].map((i) => Math.round(mean(sizes.slice(18 * i, 18 * (i + 1)))));
-    console.log(counts, "mean bytes in the later half-years:", halfYears);
-    assert.ok(
-      halfYears[2] < 1.3 * halfYears[0] && halfYears[2] < counts["bytes written"] / 4,
-      sizes.join(" "),
-    );
+  Deno.test(`three years lose no confirmed state, and the vault's size levels off, seed ${seed}`, async () => {
+    const { sizes, counts } = await simulate({ seed, days: 1095, eventDays: 35, hasPoints: true });
+    const years = [0, 1, 2].map((i) => Math.round(mean(sizes.slice(36 * i, 36 * (i + 1)))));
+    console.log(counts, "mean bytes in each year:", years);
+    // The replicas' journals take over a year to reach their bound.
+    assert.ok(years[2] < 1.2 * years[1] && years[2] < counts["bytes written"] / 10, sizes.join(" "));
   });
 }
