@@ -1,7 +1,8 @@
 import type { Command } from "../command_line/command.ts";
-import { control } from "../control.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { flushFolders } from "../folders/flush_folders.ts";
 import { print } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
 
 export function defineCreate(command: Command): void {
   withWhere(command)
@@ -12,6 +13,8 @@ export function defineCreate(command: Command): void {
 }
 
 async function create(volume: string, name: string, where: Where): Promise<void> {
-  await control(["snapshot", "create", volume, name], where);
+  await using tree = await reach(where);
+  await flushFolders(tree, volume);
+  await order(tree, ["snapshot", "create", volume, name], "/ctl");
   print(`The snapshot is at /snap/${volume}/${name}`);
 }

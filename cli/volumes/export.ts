@@ -13,6 +13,7 @@ import { interruptible } from "../interrupt.ts";
 import { TreeSize } from "../copy/tree_size.ts";
 import { Pace } from "../terminal/pace.ts";
 import { remoteSide } from "../../9p/mod.ts";
+import { flushFolders } from "../folders/flush_folders.ts";
 
 interface Options extends Where {
   snapshot?: string;
@@ -39,6 +40,7 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, name);
   if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
+  else await flushFolders(tree, name);
   const moment = snapshot ?? `export-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   if (snapshot === undefined) await order(tree, ["snapshot", "create", name, moment], "/ctl");
   let failed = 0;

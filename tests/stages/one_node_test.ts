@@ -43,6 +43,12 @@ Deno.test("from a folder to a vault", async (t) => {
     assert.equal(await node.read("/vol/back/f1/open"), "written");
   });
 
+  await t.step("so does a snapshot", async () => {
+    Deno.writeTextFileSync(`${scratch}/outside`, "unnoticed again");
+    await on("snapshot", "create", "data", "imported");
+    assert.equal(await node.read("/snap/data/imported/f1/old/0.txt"), "unnoticed again");
+  });
+
   const troubles: Record<string, [cause: () => unknown, cure: () => unknown]> = {
     "is paused": [() => f.order("pause"), () => f.order("resume")],
     "is missing": [

@@ -1,0 +1,24 @@
+import type { Tree } from "../../9p/mod.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import { folderGap, gapText } from "../../lib/stages/mod.ts";
+import { isWithin, reasonOf, unless } from "../../os/mod.ts";
+import { visible, warn } from "../output.ts";
+import { foldersOf, orderFolder } from "./folder_files.ts";
+
+/** Brings the changes of a volume's synced folders into it, before a state of it is kept. Warns of those that may be missing. */
+export async function flushFolders(tree: Tree, volume: string): Promise<void> {
+  const sending = (await unless(["EACCES"], foldersOf(tree)) ?? []).filter(({ direction }) =>
+    direction !== "receive-only"
+  );
+  if (sending.length === 0) return;
+  const places = (await volumesOf(tree)).find(({ name }) => name === volume)?.at ?? [];
+  for (const { folder, path } of sending) {
+    if (!places.some((place) => isWithin(path, place))) continue;
+    const failure = await orderFolder(tree, ["scan", folder]).catch(reasonOf);
+    const row = (await foldersOf(tree)).find((one) => one.folder === folder);
+    const gap = row && folderGap(row);
+    // A folder that is behind after a scan has only changed again since.
+    const reason = gap && gap.state !== "behind" ? gapText(gap) : failure;
+    if (reason) warn(visible(`The latest changes in ${folder} may be missing: ${reason}`));
+  }
+}
