@@ -10,9 +10,18 @@ import { momentText } from "../text/field_text.ts";
  */
 export function choosePoint(points: readonly Point[], at: string | undefined, now: Date): Point {
   const trusted = points.filter(({ isForeign }) => !isForeign);
+  const snapshots = trusted.filter(({ snapshot }) => snapshot && snapshot.name === at);
+  if (snapshots.length > 1) {
+    const choices = snapshots.map((point) => `${point.id} (${point.node}, ${momentText(dateOf(point))})`)
+      .join(", ");
+    throw new Exit(
+      "failed",
+      visible(`The vault has several snapshots ${at}: name one by its id, of ${choices}`),
+    );
+  }
   const named = at === undefined
     ? trusted.findLast(({ snapshot }) => !snapshot)
-    : points.findLast(({ id }) => id === at) ?? trusted.findLast(({ snapshot }) => snapshot?.name === at) ??
+    : points.findLast(({ id }) => id === at) ?? snapshots.at(0) ??
       trusted.findLast((point) => dateOf(point) === at) ?? points.findLast((point) => dateOf(point) === at);
   if (named) return named;
   if (at === undefined || trusted.length === 0) {

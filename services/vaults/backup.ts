@@ -16,6 +16,7 @@ import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
 import { hasAllContents, lacksOnlyHistory, passFrom } from "./absent_contents.ts";
 import { changedDisk } from "./changed_disk.ts";
 import { readinessOf, upgradeAdvice, upgradeRefusal } from "./format_upgrade.ts";
+import { retirePaper } from "./home_paper.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -305,8 +306,8 @@ export class Backup {
       ? "The vault has lost contents that have left this node: lux9 vault check names the files. Replace each with lux9 put, or remove it with lux9 rm"
       : hasUnreadable
       ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
-      : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them. " +
-        "If no node has them, lux9 vault check names the files: replace each with lux9 put, or remove it with lux9 rm";
+      : "The vault lacks contents that this node cannot give it: connect the vault that has them, run lux9 vault sync on a node with all contents, or fetch them. " +
+        "Only if no node and no vault has them, lux9 vault check names the files: replace each with lux9 put, or remove it with lux9 rm";
     return { state: "failed", reason };
   }
 
@@ -435,6 +436,8 @@ export class Backup {
           this.#isClaiming,
         pass: passFrom(store, signal),
         remember: async (memory) => {
+          const paper = this.file.memory.head?.paper;
+          if (paper && paper !== memory.head?.paper) await retirePaper(this.host.folder, paper);
           await this.save({ memory, incarnation: job.volume.incarnation });
           if (memory.isFreeing) await this.#evicting.idle;
           else if (store.cache.isDue) this.onStored();

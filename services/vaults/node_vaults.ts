@@ -27,6 +27,7 @@ import { recognize } from "./identity/recognize.ts";
 import { compareStores } from "./identity/compare_stores.ts";
 import { readSealed } from "./read_sealed.ts";
 import { watchForNews } from "./watch_for_news.ts";
+import { homePaper, setHomePaper } from "./home_paper.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
@@ -277,7 +278,7 @@ export class NodeVaults {
     try {
       const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
       const isKnown = this.#backups.get(backupName({ place, folder }))?.file.memory.head !== undefined;
-      return { needsKey: heads.length === 0 && !isKnown && await this.#paper() === undefined };
+      return { needsKey: heads.length === 0 && !isKnown && await homePaper(this.host.folder) === undefined };
     } finally {
       store.close();
     }
@@ -304,8 +305,8 @@ export class NodeVaults {
     const isNewKey = recipient !== undefined && paperKey === undefined;
     const oldPaper = backup.file.memory.head?.paper;
     if (isNewKey && !isNew) await this.guard.check({ kind: "new-key", volume, vault: backup.name });
-    if (isNewKey) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
-    const paper = recipient ?? await this.#paper();
+    if (isNewKey) await setHomePaper(this.host.folder, recipient);
+    const paper = recipient ?? await homePaper(this.host.folder);
     try {
       const before = await this.host.flush(volume, this.#stop.signal);
       const notesOnNews = isNew ? await watchForNews(backup) : undefined;
@@ -318,7 +319,7 @@ export class NodeVaults {
         dropsReaders: isNewKey,
       });
       await backup.save({});
-      if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
+      if (recipient !== undefined) await setHomePaper(this.host.folder, recipient);
       const wasThere = backup.foundHeads.length > 0;
       if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
       if (isNew && wasThere) incidents.push(...await this.#replaceOldAddresses(backup));
@@ -603,11 +604,6 @@ export class NodeVaults {
       }
       store.close();
     }
-  }
-
-  /** The recipient of the paper key that this home uses for new vaults. */
-  async #paper(): Promise<string | undefined> {
-    return (await unless(["ENOENT"], Deno.readTextFile(`${this.host.folder}/paper`)))?.trim();
   }
 
   #homeSecret(): Promise<Uint8Array> {

@@ -175,9 +175,13 @@ interopTest(
       assert.ok(await hasEvicted(alpha, "first"));
     });
 
-    await t.step("that release restores a second vault, which the bounded node has filled", async () => {
+    await t.step("a second vault, which the bounded node fills, restores only after an upgrade", async () => {
       await alpha.run("vault", "add", "data", usb);
       const rescuer = await lab.add("rescuer", { launcher, host: "old" });
+      await refuses(rescuer, /format 3.*upgrade lux9/, "vault", "restore", usb, "--as", "restored", ...key);
+      await rescuer.stop();
+      rescuer.launcher = alpha.launcher;
+      await rescuer.start();
       await rescuer.run("vault", "restore", usb, "--as", "restored", ...key);
       for (const name of ["first", "second", "third"]) await reads(rescuer, name, "/vol/restored");
     });

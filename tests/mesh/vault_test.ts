@@ -163,10 +163,15 @@ interopTest("a lost node's changes in an unread vault can be rescued", await net
   const { disk, carried, key } = await loseBeta(lab);
   const { code, err } = await alpha.try("mesh", "revoke", "beta");
   assert.equal(code, 0);
-  assert.match(err, /could not be read.*vault rm data .*vault restore data .* --as rescued/);
-  await alpha.run("vault", "rm", "data", disk);
+  assert.match(err, /could not be read.*untrusted restore points.*vault history data/);
   await Deno.rename(carried, disk);
-  await alpha.run("vault", "restore", "data", disk, "--as", "rescued", "--key", key);
+  await alpha.try("vault", "sync");
+  assert.equal(await read(alpha, "data", "photo"), undefined);
+  const points: { id: string; isUntrusted?: boolean }[] = JSON.parse(
+    await alpha.run("vault", "history", disk, "--key", key, "--json"),
+  );
+  const { id } = points.findLast(({ isUntrusted }) => isUntrusted)!;
+  await alpha.run("vault", "restore", "data", disk, "--at", id, "--as", "rescued", "--key", key);
   assert.equal(await read(alpha, "vol", "rescued", "photo"), "the last one");
 });
 

@@ -31,12 +31,13 @@ function stepped(writer: Writer, timeSec: number): Writer {
     const pausesSec = writer.pausesSec.map((sec) => Math.max(0, sec - stepSec));
     return { ...writer, timeSec, ageSec: writer.ageSec + stepSec, pausesSec };
   }
-  // A disk that is plugged in once a week has only long steps. Each counts as far as the two before it make it usual.
+  // A disk that is plugged in once a week has only long steps. One counts if it is about as long as the two before it.
   const [last = 0, beforeLast = 0] = writer.pausesSec;
+  const isUsual = stepSec <= 2 * Math.max(last, beforeLast);
   return {
     ...writer,
     timeSec,
-    ageSec: writer.ageSec + Math.min(stepSec, last, beforeLast),
-    pausesSec: [Math.min(stepSec, PAUSE_SEC_MAX), last],
+    ageSec: writer.ageSec + (isUsual ? Math.min(stepSec, last, beforeLast, PAUSE_SEC_MAX) : 0),
+    pausesSec: [stepSec, last],
   };
 }

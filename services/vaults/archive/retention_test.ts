@@ -22,7 +22,7 @@ Deno.test("the archive's clock counts days of use and regular pauses, and no jum
   assert.equal(ageAfter(100, 99, 100, 99, 100), 0);
   assert.equal(ageAfter(100, ["b", 900], 101, ["b", 901], 102, ["b", 902]), 2);
   assert.equal(ageAfter(0, 7, 14, 21, 28), 14);
-  assert.equal(ageAfter(0, 7, 14, 21, 4000), 14);
+  assert.equal(ageAfter(0, 7, 14, 21, 4000), 7);
 });
 
 Deno.test("a point ages from its replacement, and each node keeps its last of a day", () => {

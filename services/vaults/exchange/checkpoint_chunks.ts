@@ -68,7 +68,12 @@ export class CheckpointChunks {
       const { id, depth, size } = decodeDescriptor(content);
       if (id !== undefined) await this.#keepArchived({ id, depth, size });
     }
+    for (const { id, length } of this.#listsWithSpares()) {
+      const spare = this.#options.chunks.placesOf(id)[1];
+      if (spare) live.credit(spare, length);
+    }
     await this.#choosePacks();
+    await this.#renewSpares();
     await this.#upload();
     // The catalog has a pack's only key, and the owner may yet bring the pack back.
     if (keepsDamaged) { for (const name of this.#irreplaceable) this.unneeded.delete(name); }
@@ -139,6 +144,23 @@ export class CheckpointChunks {
           "The index of the vault's catalog was damaged in this home: the next update builds it again",
         );
       }
+    }
+  }
+
+  #listsWithSpares(): Iterable<Pick<LiveChunk, "id" | "length">> {
+    const { vault, live } = this.#options;
+    return vault.objects.hasSpares ? live.lists() : [];
+  }
+
+  /** Stores the lists again that would be left in one pack. Those that are left in none get both copies by the upload. */
+  async #renewSpares(): Promise<void> {
+    const { vault, chunks } = this.#options;
+    for (const { id } of this.#listsWithSpares()) {
+      const isSingle = chunks.placesOf(id).filter(({ pack }) => !this.unneeded.has(pack.name)).length === 1;
+      const list = isSingle && await this.#list(id);
+      if (!list) continue;
+      chunks.addSpare(id, list);
+      await vault.flush();
     }
   }
 

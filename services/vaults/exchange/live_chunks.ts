@@ -46,9 +46,7 @@ export class LiveChunks implements Disposable {
   ): void {
     const rank = stored ? stored.pack.number * 2 ** 24 + stored.offset : null;
     const { changes } = this.#sql.add.run(id, length, pack, offset, sum, root, rank, stored ? 1 : 0);
-    if (changes === 0 || stored === undefined) return;
-    const { name } = stored.pack;
-    this.liveBytes.set(name, (this.liveBytes.get(name) ?? 0) + length);
+    if (changes > 0 && stored) this.credit(stored, length);
   }
 
   find(id: Uint8Array): LiveChunk | undefined {
@@ -79,6 +77,16 @@ export class LiveChunks implements Disposable {
   /** False if the list was entered before. */
   enter({ id, depth, size }: Piece): boolean {
     return this.#sql.enter.run(id, depth, size).changes > 0;
+  }
+
+  /** The lists that were entered and found. */
+  lists(): Iterable<Pick<LiveChunk, "id" | "length">> {
+    return rowsOf(this.#db, "SELECT id, length FROM live WHERE id IN (SELECT id FROM entered)");
+  }
+
+  /** Counts bytes of a pack as being in use. */
+  credit({ pack: { name } }: Place, bytes: number): void {
+    this.liveBytes.set(name, (this.liveBytes.get(name) ?? 0) + bytes);
   }
 
   /** A chunk that neither the replica nor the vault has. */

@@ -117,7 +117,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     isDamaged && !loss && "One of the two copies of the vault's head is damaged",
     vault.objects.damageText,
   ].filter((each) => typeof each === "string");
-  const isHarmless = !job.readsAll && vault.head.archive !== undefined && isCoveredBySpares(vault);
+  const isHarmless = !job.readsAll && vault.head.archive !== undefined && await isCoveredBySpares(vault);
   return {
     ...{ ...describedBy(opened), files, bytes, lacking },
     damaged: [...vault.objects.damage.keys()],
@@ -146,23 +146,34 @@ function hasLostOnlyPoints({ head, objects: { damage } }: OpenVault): boolean {
   return !!head.archive && !head.claims && damage.size > 0 && new Set(head.damaged).isSupersetOf(damage);
 }
 
-function isCoveredBySpares({ head, objects: { damage } }: OpenVault): boolean {
+async function isCoveredBySpares(vault: OpenVault): Promise<boolean> {
+  const { head, objects: { damage } } = vault;
   const covered = metadataOf(head).map(copiesOf).filter((copies) =>
     copies.some(({ name }) => !damage.has(name))
   );
-  return new Set(covered.flat().map(({ name }) => name)).isSupersetOf(damage);
+  return new Set([...covered.flat().map(({ name }) => name), ...await replacedPacks(vault, damage)])
+    .isSupersetOf(damage);
 }
 
 /** A claim keeps a damaged pack in the catalog after its repair. That is no damage if other packs have all its chunks. */
 async function forgetReplacedPacks(vault: OpenVault): Promise<void> {
-  const known = new Set(vault.head.damaged);
+  for (const name of await replacedPacks(vault, new Set(vault.head.damaged))) {
+    vault.objects.damage.delete(name);
+  }
+}
+
+/** Those of these packs whose chunks are all in sound packs too. */
+async function replacedPacks(
+  vault: OpenVault,
+  known: Pick<ReadonlySet<string>, "has" | "size">,
+): Promise<string[]> {
   const chunks = await vault.chunks();
-  if (known.size === 0 || chunks.catalog.parts.some(({ name }) => vault.objects.damage.has(name))) return;
+  if (known.size === 0 || chunks.catalog.parts.some(({ name }) => vault.objects.damage.has(name))) return [];
   const replaced: string[] = [];
   for await (const pack of chunks.catalog.listings((name) => known.has(name))) {
     if (pack.chunks.every(({ id }) => chunks.placesOf(idOfKey(id)).length > 0)) replaced.push(pack.ref.name);
   }
-  for (const name of replaced) vault.objects.damage.delete(name);
+  return replaced;
 }
 
 /** The user of a bound has said that the contents take too much room. */

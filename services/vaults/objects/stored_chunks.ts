@@ -65,6 +65,8 @@ export class StoredChunks {
   /** Lists and small files get packs of their own, since a replica without the other contents needs many of them. */
   readonly #small = new Waiting();
   readonly #large = new Waiting();
+  /** A pack of lists stands for gigabytes of contents, so each list is in a second pack too. */
+  readonly #spareLists = new Waiting();
   /** Packs that are in no part of the catalog yet, and their chunks. */
   readonly #unlisted: Pack[] = [];
   readonly #fresh = new Map<string, Place>();
@@ -105,11 +107,17 @@ export class StoredChunks {
   add(id: Uint8Array, bytes: Uint8Array): void {
     const waiting = bytes.length < CHUNK_MIN || looksLikeList(bytes) ? this.#small : this.#large;
     waiting.add(keyOf(id), bytes);
+    if (looksLikeList(bytes)) this.addSpare(id, bytes);
+  }
+
+  /** Stores a list once more, in another pack. */
+  addSpare(id: Uint8Array, list: Uint8Array): void {
+    if (this.catalog.objects.hasSpares) this.#spareLists.add(keyOf(id), list);
   }
 
   /** Writes the packs that are full. */
   async flush(): Promise<void> {
-    for (const waiting of [this.#small, this.#large]) {
+    for (const waiting of [this.#small, this.#large, this.#spareLists]) {
       if (waiting.bytes >= FULL_BYTES || waiting.chunks.size >= CHUNKS_MAX) await this.#write(waiting);
     }
     if (this.#fresh.size >= UNLISTED_MAX) await this.#list();
@@ -121,6 +129,7 @@ export class StoredChunks {
     for (const key of this.#large.chunks.keys()) this.#small.add(key, this.#large.get(key)!);
     this.#large.clear();
     await this.#write(this.#small);
+    await this.#write(this.#spareLists);
     await this.#list();
     this.unsavedBytes = 0;
   }

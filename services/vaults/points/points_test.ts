@@ -6,9 +6,12 @@ import { call, mkdir, put } from "../../../servers/volume/_fixture.ts";
 import { type Copy, World } from "../exchange/_vaults.ts";
 import { restore } from "../exchange/mod.ts";
 import { newPaperKey, paperRecipient } from "../format/mod.ts";
-import { metadataOf } from "../head/mod.ts";
+import { metadataOf, type Point } from "../head/mod.ts";
 import { filesOf, reading, textsOf } from "./_points.ts";
 import { volumeFacts } from "../job/mod.ts";
+import { unpackEntry } from "../archive/entry.ts";
+import { descriptorOf } from "./file_contents.ts";
+import type { RestorePoints } from "./restore_points.ts";
 
 const NOW = { checkpoints: "now" } as const;
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -211,4 +214,26 @@ Deno.test("a purge reaches a vault of an earlier format at the next update", asy
   await alpha.store.purge(["secret.bin"]);
   await alpha.update();
   assert.deepEqual((await textsOf(world, "/secret.bin")).filter(Boolean), ["harmless"]);
+});
+
+Deno.test("no single small object has the only list of a large file's chunks", async () => {
+  await using world = new World();
+  const alpha = await world.copy();
+  for (const checkpoints of [undefined, undefined, "now"] as const) {
+    for (let i = 0; i < 4; i++) await alpha.write(`photo-${i}`, randomBytes(700_000));
+    await alpha.update({ checkpoints });
+    const listsOf = (points: RestorePoints, point: Point) =>
+      points.entries(point, [""]).then((entries) =>
+        [...entries.values()].flatMap((entry) => descriptorOf(unpackEntry(entry)).id ?? [])
+      );
+    for (const path of world.files().filter((path) => Deno.statSync(path).size < 500_000)) {
+      renameSync(path, `${world.root}/aside`);
+      await reading(world, async (points, all) => {
+        for (const point of all) {
+          for (const id of await listsOf(points, point)) assert.ok(await points.chunk(id));
+        }
+      });
+      renameSync(`${world.root}/aside`, path);
+    }
+  }
 });

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import type { Point } from "../../services/vaults/head/mod.ts";
+import { choosePoint } from "./choose_point.ts";
+
+const NOW = new Date("2031-01-02T00:00:00Z");
+const point = (id: string, clock: string, more: Partial<Point> = {}): Point => (
+  {
+    id,
+    timeMs: Date.parse(`2031-01-01T${clock}Z`),
+    number: 0,
+    ageSec: 0,
+    node: "desk",
+    files: 0,
+    bytes: 0,
+    ...more,
+  }
+);
+
+Deno.test("a time finds a trusted point by its own time, also after one from a clock that was behind", () => {
+  const points = [
+    point("good", "12:00:00.700"),
+    point("bad", "11:05"),
+    point("stolen", "13:00", { isForeign: true }),
+  ];
+  const chosen = ["2031-01-01T12:00:00Z", "1h ago", undefined, "stolen"].map((at) =>
+    choosePoint(points, at, NOW).id
+  );
+  assert.deepEqual(chosen, ["good", "good", "bad", "stolen"]);
+});
+
+Deno.test("a name that two snapshots have is refused", () => {
+  const points = ["one", "other"].map((id) =>
+    point(id, "12:00", { snapshot: { name: "xmas", seq: 1, holders: [] } })
+  );
+  assert.equal(choosePoint(points.slice(1), "xmas", NOW).id, "other");
+  assert.throws(() => choosePoint(points, "xmas", NOW), /several snapshots xmas.* one .* other /);
+});

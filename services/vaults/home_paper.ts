@@ -1,0 +1,18 @@
+/** The paper key that a home uses for new vaults. It stores only the recipient. `folder` is the home's folder `vaults`. */
+import { replaceFile, unless } from "../../os/mod.ts";
+
+export async function homePaper(folder: string): Promise<string | undefined> {
+  return (await unless(["ENOENT"], Deno.readTextFile(`${folder}/paper`)))?.trim();
+}
+
+export function setHomePaper(folder: string, recipient: string): Promise<void> {
+  return replaceFile(`${folder}/paper`, `${recipient}\n`);
+}
+
+/**
+ * Call when a vault's key was replaced, which means that it was lost or seen. The next new vault then prints a key of its own. It does
+ * not take the replacement, which another node chose: that node must not be able to read this home's other volumes.
+ */
+export async function retirePaper(folder: string, recipient: string): Promise<void> {
+  if (await homePaper(folder) === recipient) await unless(["ENOENT"], Deno.remove(`${folder}/paper`));
+}
