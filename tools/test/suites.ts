@@ -51,7 +51,7 @@ export const ALWAYS: readonly (
   { place: "tests/interop/kernel_mount_test.ts" },
   { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },
   { place: "tests/install/install_test.ts" },
-  { place: "tests/conditions/conditions_test.ts", only: "the cheap conditions", cpuSec: 130 },
+  { place: "tests/conditions/conditions_test.ts", only: "the cheap conditions", cpuSec: 105 },
   { place: "tests/isolation/isolation_test.ts" },
   { place: "tests/docs/grid_test.ts" },
   ...FEATURES.map((place) => ({ place })),
