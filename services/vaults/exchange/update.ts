@@ -6,7 +6,6 @@ import {
   type Claim,
   claimOf,
   type Head,
-  LACKING_MAX,
   longestRetention,
   type Memory,
   regression,
@@ -29,10 +28,8 @@ import { CatalogIndex, Damaged, findHead, type FoundHead, Objects, OpenVault } f
 import { ArchiveTable } from "../archive/mod.ts";
 import { Archiver } from "./archiver.ts";
 import type { UpdateHost, UpdateJob } from "./update_job.ts";
+import { continued, hasPaperKeyOf, isCheckpointDue, isTrusted, newHead } from "./update_rules.ts";
 
-/** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
-const ADDED_BYTES_MIN = 1024 * 1024;
-const CHECKPOINT_SEC = 7 * 86_400;
 /** After a longer exchange, the state with which it began gets a restore point of its own. */
 const LONG_EXCHANGE_MS = 10_000;
 const SESSIONS_MAX = 6;
@@ -162,7 +159,7 @@ class Update implements AsyncDisposable {
     if (
       this.#mayCheckpoint(vault.head) &&
       (isNeeded || isRaised || this.#isUnited || !isDamageKnown || archiver?.isThinningDue ||
-        this.#isCheckpointDue(vault.head))
+        isCheckpointDue(this.job, this.#memory, vault.head))
     ) {
       await archiver?.record({ bringsContents: true });
       if (this.job.forgets) archiver?.forgetHolder(this.job.forgets);
@@ -364,7 +361,9 @@ class Update implements AsyncDisposable {
     const old = regression(head, seen);
     if (old !== undefined) await host.notice(old);
     this.#isHeadDue = isDamaged || old !== undefined;
-    if (name !== this.#memory.headName && !this.#trusts(head, by)) return await this.#withoutTrust(head, by);
+    if (name !== this.#memory.headName && !this.#keys.includes(by) && !isTrusted(job, seen, head, by)) {
+      return await this.#withoutTrust(head, by);
+    }
     if (head.isShared && !job.members && job.paperKey && !this.#keys.includes(by)) {
       const text = `A mesh stored this volume. If its nodes still use the vault, they will ${
         head.archive
@@ -399,30 +398,12 @@ class Update implements AsyncDisposable {
   }
 
   /**
-   * Outside a mesh, a writer proves itself by knowing the recipient of the paper key, which the vault never sees. A stolen member
-   * knows that too. So in a mesh it counts only for a head that brings no change, as that of the vault which the volume came from.
-   */
-  #trusts({ paper, vector }: Head, by: string): boolean {
-    const { members, volume } = this.job;
-    const seen = this.#memory.head;
-    const own = new Map(volume.numbers);
-    const hasNews = vector.some(([author, { number }]) => number > (own.get(author) ?? 0));
-    const isProven = this.#hasPaperKeyOf(paper) && (!members || seen === undefined && !hasNews);
-    if (isProven || this.#keys.includes(by)) return true;
-    return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
-  }
-
-  #hasPaperKeyOf(paper: string): boolean {
-    return this.job.paperKey !== undefined && paper === this.job.paper;
-  }
-
-  /**
    * The writer has lost its right, as by a revocation. The replica takes the records that still count, which are signed by
    * their authors. Nothing else of the head is used: its catalog and checkpoint may be made up. But with claims its packs
    * may have the only copy of those records' contents, so they stay. So do its restore points, marked as foreign.
    */
   async #withoutTrust(head: Head, by: string): Promise<Head> {
-    const mayBeginAnew = this.#mayWrite && this.#hasPaperKeyOf(head.paper);
+    const mayBeginAnew = this.#mayWrite && hasPaperKeyOf(this.job, head.paper);
     const seen = this.#memory.head ??
       (mayBeginAnew ? { ...newHead(this.job.volume, head.paper), retention: head.retention } : undefined);
     if (seen === undefined) {
@@ -500,26 +481,6 @@ class Update implements AsyncDisposable {
     );
   }
 
-  #isCheckpointDue(head: Head): boolean {
-    const [{ volume, audit, checkpoints }, { checkpoint, addedBytes, lacking }] = [this.job, head];
-    const claim = this.#claim(head);
-    const mayFree = claim && volume.thinned !== (this.#memory.thinned ?? 0);
-    if (
-      checkpoints === "now" ||
-      mayFree && (checkpoints || Math.abs(Date.now() / 1000 - claim.time) > CHECKPOINT_SEC)
-    ) return true;
-    const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
-    return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
-      addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
-      lacking.length >= LACKING_MAX && (volume.isWhole && volume.lacking === 0 || audit !== undefined) ||
-      // Only a checkpoint tells damaged contents from those that were purged or have expired.
-      lacking.length > 0 && audit !== undefined &&
-        (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||
-      // From format 3 on, the archive knows of purges.
-      !head.archive && volume.lastPurge !== (this.#memory.lastPurge ?? 0) ||
-      volume.snapshots !== (this.#memory.snapshots ?? "");
-  }
-
   async #remember(changes: Partial<Memory>): Promise<void> {
     const memory = { ...this.#memory, ...changes };
     if (JSON.stringify(memory) !== JSON.stringify(this.#memory)) {
@@ -530,27 +491,4 @@ class Update implements AsyncDisposable {
 
 function readersDigest(keys: readonly string[]): string {
   return createHash("sha256").update(keys.toSorted().join()).digest("hex");
-}
-
-/** The serial and lineage from which the next head follows both of these. */
-function continued(one: Head, other: Head): Pick<Head, "serial" | "lineage"> {
-  const lineage = [...new Map([...one.lineage, ...other.lineage].sort(([, a], [, b]) => a - b))];
-  return { serial: Math.max(one.serial, other.serial), lineage };
-}
-
-function newHead({ id, name }: UpdateJob["volume"], paper: string): Head {
-  return {
-    ...{ format: 1, volume: id, name, time: 0, serial: 0, lineage: [], paper, readers: [] },
-    ...{
-      log: [],
-      floor: [],
-      vector: [],
-      addedBytes: 0,
-      catalog: [],
-      lacking: [],
-      statements: [],
-      copies: [],
-      writers: [],
-    },
-  };
 }
