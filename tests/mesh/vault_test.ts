@@ -62,6 +62,18 @@ interopTest(
       await beta.stop();
       await alpha.start();
       await shows(alpha, "answer", "MARKER-answer");
+      await alpha.run(
+        "vault",
+        "restore",
+        "attic",
+        "--key",
+        key,
+        "--path",
+        "answer",
+        "--to",
+        `${scratch}-got`,
+      );
+      assert.equal(await Deno.readTextFile(`${scratch}-got/answer`), "MARKER-answer");
       assert.equal((await run("grep", ["-rl", "MARKER", attic.home])).stdout, "");
       assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
     });

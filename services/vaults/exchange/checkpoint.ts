@@ -75,7 +75,8 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     idOf: chunkIds(rows.chunkKey),
     pass,
     claims,
-    archived: archiver?.table.contents() ?? [],
+    // A first upload has no pack that it could drop.
+    archived: archiver && chunks.catalog.parts.length > 0 ? archiver.table.contents() : [],
     keepsDamaged: claims.hasOwn || vault.head.archive !== undefined && !source.forgetsDamaged,
   });
   await contents.run(rows.hasAbsent);
