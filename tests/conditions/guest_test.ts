@@ -13,10 +13,19 @@ const SCRIPT = `
   ssh pi 'uname -r; grep -E "^(Mem|Swap)Total" /proc/meminfo'
 `;
 
-interopTest("the three uses work on Debian 11 with 1 GB of memory", await whyNoDebianGuest(), () =>
-  inFolder(async (folder) => {
-    await using guest = scriptShell("debian_guest.sh", folder, await debianDisk("fuse3", "bullseye"), "1024");
-    console.log(await mustPass(guest, SCRIPT));
-    await mustPass(guest, "ssh ann@pi 'PATH=$HOME/lux9:$PATH sh three_uses.sh'");
-    await mustPass(guest, "ssh pi grep oom_kill /proc/vmstat | grep -x 'oom_kill 0'");
-  }));
+interopTest(
+  "the three uses work on Debian 11 with 1 GB of memory",
+  await whyNoDebianGuest(),
+  () =>
+    inFolder(async (folder) => {
+      await using guest = scriptShell(
+        "debian_guest.sh",
+        folder,
+        await debianDisk("fuse3", "bullseye"),
+        "1024",
+      );
+      console.log(await mustPass(guest, SCRIPT));
+      await mustPass(guest, "ssh ann@pi 'PATH=$HOME/lux9:$PATH sh three_uses.sh'");
+      await mustPass(guest, "ssh pi grep oom_kill /proc/vmstat | grep -x 'oom_kill 0'");
+    }),
+);

@@ -17,9 +17,10 @@ export async function whyNoDebianGuest(): Promise<string | undefined> {
 
 /** The cached folder that debian_disk.sh makes with these further arguments. */
 export function debianDisk(...words: string[]): Promise<string> {
-  const digest = createHash("sha256").update(Deno.readFileSync(DISK_SCRIPT)).update(words.join()).digest("hex").slice(0, 12);
+  const digest = createHash("sha256").update(Deno.readFileSync(DISK_SCRIPT)).update(words.join()).digest(
+    "hex",
+  ).slice(0, 12);
   return madeOnce(`${cacheFolder("guest")}/debian-${digest}`, async (folder) => {
     await mustRun("unshare", ["--mount", "sh", DISK_SCRIPT, folder, ...words], { timeoutMs: 900_000 });
   });
 }
-
