@@ -88,7 +88,7 @@ Deno.test("a translator in TypeScript", async (t) => {
     const library = new Library(
       join(node.home, "translators"),
       new Grants(join(folder, "none")),
-      () => ({ isSame: () => false }),
+      () => ({ isSame: () => false, times: { ctimeSec: 1, ctimeNsec: 1, mtimeSec: 1, mtimeNsec: 1 } }),
     );
     const now = await library.get("mine");
     const [key, released] = [now, { ...now, isScript: undefined }].map((module) =>

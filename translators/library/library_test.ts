@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Grants, Health, Library, type Outcome } from "./mod.ts";
 
 /** By the text of the file, which is as strict as it gets. */
-function stampOf(path: string): { isSame(): boolean } {
+function stampOf(path: string) {
   let last: string | undefined;
   return {
     times: { ctimeSec: 1, ctimeNsec: 1, mtimeSec: 1, mtimeNsec: 1 },

@@ -3,6 +3,7 @@ import { checkRestorable } from "../../volume/restorable.ts";
 import { isRegular, named } from "../copies.ts";
 import type { PowerLossCopy } from "../power_loss_copy.ts";
 import type { Shell } from "./client_operations.ts";
+import { NineError } from "../../../os/mod.ts";
 
 export function freshName(snapshots: readonly { readonly name: string }[]): string {
   let number = 1;
@@ -26,9 +27,11 @@ export async function restore(
   const found = pick(snapshots);
   const path = pick(["", "", ...copy.entries(found.seq).map(({ path }) => path)]);
   try {
-    checkRestorable(copy.index, path === "" ? [] : path.split("/"), found);
-  } catch {
-    return;
+    const names = path === "" ? [] : path.split("/");
+    checkRestorable(copy.index, names, names, found);
+  } catch (thrown) {
+    if (thrown instanceof NineError) return;
+    throw thrown;
   }
   const texts = (seq?: number) =>
     copy.entries(seq).map(({ row }) => isRegular(row) ? contents.text(row) : "");

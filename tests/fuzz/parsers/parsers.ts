@@ -29,9 +29,9 @@ import { IgnoreRules } from "../../../services/folders/sync/ignore/ignore_rules.
 import { parseTerms } from "../../../services/search/terms.ts";
 import { failureOf, replyOf } from "../../../services/vaults/bucket/replies.ts";
 import type { S3 } from "../../../services/vaults/bucket/s3.ts";
-import { packState, readState } from "../../../services/vaults/bucket/state.ts";
+import { readState } from "../../../services/vaults/bucket/state.ts";
 import { checksumOf, packCatalog, seal, unpackCatalog, unseal } from "../../../services/vaults/format/mod.ts";
-import type { BucketSettings } from "../../../services/vaults/store/mod.ts";
+import { type BucketSettings, packState } from "../../../services/vaults/store/mod.ts";
 import { decode, encode, type Operation } from "../../../state/operation/mod.ts";
 import { galleryFolder } from "../../../translators/gallery/gallery.ts";
 import { parseManifest } from "../../../translators/manifest/manifest.ts";
