@@ -176,7 +176,9 @@ Deno.test("a translator in TypeScript", async (t) => {
     async () => {
       equal(await read("js:input.toUpperCase()", "é"), "É");
       equal(
-        [...Deno.readDirSync(join(node.home, "cache/compiled"))].filter(({ isFile }) => isFile).length,
+        [...Deno.readDirSync(join(node.home, "cache/compiled"))].filter(({ isFile, name }) =>
+          isFile && name !== "self-test"
+        ).length,
         1,
       );
       const status = JSON.parse(await text(tree, "/proc/translators/status.json"));
