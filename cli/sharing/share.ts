@@ -184,11 +184,10 @@ async function shareVolume(
   { with: nodes, readOnly, require, sync }: Options,
 ): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
+  const words = ["share", name, ...terms, ...require ? [`require=${require}`] : []];
   const before = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name);
-  if (before && nodes !== undefined) {
-    await announceLosses(tree, { kind: "mesh", words: ["share", name, ...terms] });
-  }
-  await orderMesh(tree, ["share", name, ...terms, ...require ? [`require=${require}`] : []]);
+  if (before && (nodes !== undefined || require)) await announceLosses(tree, { kind: "mesh", words });
+  await orderMesh(tree, words);
   const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
     (require ? `, while they attest as ${require}` : "");
   const { volumes } = await meshStatusOf(tree);
