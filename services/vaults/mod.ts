@@ -4,7 +4,8 @@
  * @module
  */
 export type { VaultRow } from "./vault_row.ts";
-export { NodeVaults, type VaultPlan } from "./node_vaults.ts";
+export { NodeVaults } from "./node_vaults.ts";
+export type { VaultPlan } from "./control/add_vault.ts";
 export type { RestoreRow } from "./restores.ts";
 export { volumeHost } from "../mesh/volume_host.ts";
 export { Buckets } from "./buckets.ts";

@@ -1,6 +1,6 @@
 import { accessTo, type Key, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
 import { FolderStore, RemoteStore, type VaultStore } from "./store/mod.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
@@ -77,4 +77,30 @@ export function membersOf(
     readers: readers.slice(0, READERS_MAX),
     writers: members.filter((member) => accessTo(share, member) === "write").map(({ key }) => key),
   };
+}
+
+/** The place that an argument of a command names. A bucket has no `path`. */
+export function placeOf(host: VaultsHost, { name, path }: { name: string; path?: string }): Place {
+  if (path === undefined) return { bucket: name };
+  const mesh = host.mesh();
+  const member = mesh?.kept.members.find((one) => one.name === name);
+  if (member === undefined) {
+    if (name.includes("/") || exists(path)) return { path };
+    throw new NineError(
+      "ENOENT",
+      `${name} is neither a node nor a folder: write ./${name} for a new folder`,
+    );
+  }
+  if (member.isVault) {
+    return member.key === mesh!.kept.key ? { path: storedFolder(host) } : { node: member.key };
+  }
+  throw new NineError(
+    "EINVAL",
+    `${name} is no vault: lux9 mesh role ${name} vault makes it one and ends its access to files, and ./${name} is a folder`,
+  );
+}
+
+/** Where a vault node stores the volumes of its mesh. */
+export function storedFolder(host: VaultsHost): string {
+  return `${host.folder}/stored`;
 }

@@ -1,10 +1,10 @@
-import { orAborted } from "../../lib/async/or_aborted.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
-import type { Backup } from "./backup.ts";
-import type { Head } from "./head/mod.ts";
-import { peekHead } from "./identity/peek_head.ts";
-import { isSamePlace, type Place } from "./places.ts";
-import type { RestoreRow } from "./restores.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { Backup } from "../backup.ts";
+import type { Head } from "../head/mod.ts";
+import { peekHead } from "../identity/peek_head.ts";
+import { isSamePlace, type Place } from "../places.ts";
+import type { RestoreRow } from "../restores.ts";
 
 /**
  * Relates the results of `vault check` to this node's volumes. A vault that can be restored may still be outdated, which gets

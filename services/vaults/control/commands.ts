@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { HEAD_SCHEMA } from "./head/mod.ts";
-import { CHANGE } from "./guard/changes.ts";
+import { HEAD_SCHEMA } from "../head/mod.ts";
+import { CHANGE } from "../guard/changes.ts";
 
 /** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
 const VAULT = z.object({

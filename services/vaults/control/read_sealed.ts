@@ -1,8 +1,8 @@
-import { orAborted } from "../../lib/async/or_aborted.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Command } from "./commands.ts";
-import { connect, type Place } from "./places.ts";
-import { HEADS, lockWhenFree } from "./store/mod.ts";
-import type { VaultsHost } from "./vaults_host.ts";
+import { connect, type Place } from "../places.ts";
+import { HEADS, lockWhenFree } from "../store/mod.ts";
+import type { VaultsHost } from "../vaults_host.ts";
 
 /** For a command that cannot reach a vault node itself: the vault's folders, a folder's heads, or one sealed file in base64. */
 export async function readSealed(

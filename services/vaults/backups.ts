@@ -1,0 +1,86 @@
+import { Serial } from "../../lib/async/serial.ts";
+import { NineError, replaceFile, unless } from "../../os/mod.ts";
+import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
+import { Backup } from "./backup.ts";
+import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
+import { isSamePlace } from "./places.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+import type { Command } from "./control/commands.ts";
+
+/** The backups of a node: one for each pair of a volume and a vault. */
+export class Backups {
+  /** Backups are made and removed one at a time. */
+  readonly turn: Serial = new Serial();
+  readonly #backups = new Map<string, Backup>();
+  #secret: Promise<Uint8Array> | undefined;
+
+  /** `onStored` is called when more of a bounded volume may be safe in a vault. */
+  constructor(readonly host: VaultsHost, readonly onStored: (volume: string) => void) {}
+
+  /** Starts the backups that the home has. */
+  async load(): Promise<void> {
+    const links = `${this.host.folder}/links`;
+    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
+      await unless(["ENOENT"], readBackup(`${links}/${name}`))
+        .then((file) => file && this.enter(file), this.host.onTrouble);
+    }
+  }
+
+  /** Includes the removed ones. */
+  get all(): Backup[] {
+    return [...this.#backups.values()];
+  }
+
+  get active(): Backup[] {
+    return this.all.filter(({ file }) => !file.isRemoved);
+  }
+
+  get(file: Pick<BackupFile, "place" | "folder">): Backup | undefined {
+    return this.#backups.get(backupName(file));
+  }
+
+  named({ volume, vault }: Pick<Command<"rm">, "volume" | "vault">, withRemoved: boolean): Backup[] {
+    const backups = this.all.filter(({ name, file }) =>
+      file.volume === volume && (withRemoved || !file.isRemoved) &&
+      (name === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))
+    );
+    if (backups.length === 0) {
+      throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+    }
+    return backups;
+  }
+
+  enter(file: BackupFile, starts = true): Backup {
+    const name = backupName(file);
+    const backup = new Backup(
+      this.host,
+      `${this.host.folder}/links/${name}`,
+      file,
+      () => this.#homeSecret(),
+      () => this.onStored(file.volume),
+    );
+    this.#backups.set(name, backup);
+    if (starts && !file.isRemoved) backup.start();
+    return backup;
+  }
+
+  /** The memory stays, so that an old state is still noticed if the vault is added again. */
+  async leave(backup: Backup): Promise<void> {
+    await backup.stop(false);
+    await backup.save({ isRemoved: true });
+  }
+
+  async forget(backup: Backup): Promise<void> {
+    await backup.stop(false);
+    this.#backups.delete(backupName(backup.file));
+    await unless(["ENOENT"], Deno.remove(backup.work, { recursive: true }));
+  }
+
+  #homeSecret(): Promise<Uint8Array> {
+    const path = `${this.host.folder}/key`;
+    return this.#secret ??= unless(["ENOENT"], Deno.readTextFile(path)).then(async (pem) => {
+      if (pem === undefined) await replaceFile(path, pem = pemOf(newSecret()));
+      return secretInPem(pem);
+    }).catch((thrown) => (this.#secret = undefined, Promise.reject(thrown)));
+  }
+}

@@ -1,0 +1,169 @@
+import { createHash } from "node:crypto";
+import { dirname } from "node:path";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { NineError, unless } from "../../../os/mod.ts";
+import { folderName } from "../store/mod.ts";
+import type { Backup } from "../backup.ts";
+import type { BackupFile } from "../backup_file.ts";
+import { connect, placeOf, shareOf } from "../places.ts";
+import { type VaultRow, withGaps } from "../vault_row.ts";
+import { checkNotSynced } from "../check_not_synced.ts";
+import type { Command, VaultArgument } from "./commands.ts";
+import { recognize } from "../identity/recognize.ts";
+import { watchForNews } from "./watch_for_news.ts";
+import { homePaper, setHomePaper } from "../home_paper.ts";
+import type { VaultParts } from "./vault_parts.ts";
+
+/** The answer to `plan`, which precedes `add`. */
+export interface VaultPlan {
+  /** Neither the vault nor this home has a paper key yet. */
+  readonly needsKey: boolean;
+}
+
+/** Checks that a vault can be added, and tells whether that needs a new paper key. */
+export async function planVault(
+  vaults: VaultParts,
+  { volume, vault }: Command<"plan">,
+  signal: AbortSignal,
+): Promise<VaultPlan> {
+  const { place, folder } = await fileFor(vaults, volume, vault);
+  if ("path" in place) {
+    if (!await unless(["ENOENT"], Deno.stat(dirname(place.path)))) {
+      throw new NineError(
+        "ENOENT",
+        `There is no folder ${dirname(place.path)}: check its name, or mount its disk`,
+      );
+    }
+    await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
+  }
+  const store = await connect(vaults.host, place, signal);
+  try {
+    const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
+    const isKnown = vaults.backups.get({ place, folder })?.file.memory.head !== undefined;
+    return { needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined };
+  } finally {
+    store.close();
+  }
+}
+
+/** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
+export async function addVault(
+  vaults: VaultParts,
+  { volume, vault, recipient, paperKey, isWithoutMesh }: Command<"add">,
+  folder?: string,
+): Promise<VaultRow & { incidents: string[] }> {
+  const { backup, isNew } = await vaults.backups.turn.run(async () => {
+    const file = { ...await fileFor(vaults, volume, vault, paperKey), ...folder && { folder } };
+    const before = vaults.backups.get(file);
+    if (before && !before.file.isRemoved && before.file.volume === volume) {
+      return { backup: before, isNew: false };
+    }
+    await before?.stop(false);
+    // The vault may have been used under another address since it was removed here.
+    const serialOf = ({ memory }: BackupFile) => memory.head?.serial ?? 0;
+    const { memory, incarnation } = before && serialOf(before.file) >= serialOf(file) ? before.file : file;
+    const otherDisks = before?.file.otherDisks;
+    return { backup: vaults.backups.enter({ ...file, memory, incarnation, otherDisks }, false), isNew: true };
+  });
+  const isNewKey = recipient !== undefined && paperKey === undefined;
+  const oldPaper = backup.file.memory.head?.paper;
+  if (isNewKey && !isNew) await vaults.guard.check({ kind: "new-key", volume, vault: backup.name });
+  if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
+  const paper = recipient ?? await homePaper(vaults.host.folder);
+  try {
+    const before = await vaults.host.flush(volume, vaults.stopped);
+    const notesOnNews = isNew ? await watchForNews(backup) : undefined;
+    const { incidents, gaps } = await backup.sync({
+      creates: true,
+      isWithoutMesh,
+      paper,
+      paperKey,
+      replacesPaper: recipient !== undefined,
+      dropsReaders: isNewKey,
+    });
+    await backup.save({});
+    if (recipient !== undefined) await setHomePaper(vaults.host.folder, recipient);
+    const wasThere = backup.foundHeads.length > 0;
+    if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
+    if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));
+    const { place, folder } = backup.file;
+    if ("bucket" in place) {
+      const isRekeyed = wasThere &&
+        (isNewKey || oldPaper !== undefined && oldPaper !== backup.file.memory.head?.paper);
+      incidents.push(
+        ...await vaults.host.buckets.deleteVersions(
+          place,
+          folder,
+          isRekeyed ? "rekey" : "add",
+          vaults.stopped,
+        ),
+      );
+    }
+    return withGaps({ ...vaults.aliases.rowOf(backup), incidents }, [...before, ...gaps]);
+  } finally {
+    if (backup.file.memory.head === undefined) await vaults.backups.forget(backup);
+    else if (isNew) backup.start();
+  }
+}
+
+/** Forgets the other addresses of a store that was just added. Returns notes about those, and about any that may be one. */
+async function replaceOldAddresses(vaults: VaultParts, added: Backup): Promise<string[]> {
+  await vaults.aliases.survey({ added });
+  const notes: string[] = [];
+  for (const old of vaults.backups.active.filter((one) => vaults.aliases.originalOf(one) === added)) {
+    if (old.file.sameAs?.isProven) {
+      await vaults.caches.follow(old, added);
+      await vaults.backups.turn.run(() => vaults.backups.leave(old));
+      notes.push(
+        `It is the same store as ${old.name}, and no second backup. This node now uses only the new address`,
+      );
+    } else notes.push(vaults.aliases.rowOf(old).reason!);
+  }
+  await vaults.caches.releaseOldClaims(added.file.volume);
+  return notes;
+}
+
+async function fileFor(
+  vaults: VaultParts,
+  volume: string,
+  vault: VaultArgument,
+  paperKey?: string,
+): Promise<BackupFile> {
+  const place = placeOf(vaults.host, vault);
+  const id = String((await vaults.host.volumes.store(volume)).index.meta("volume"));
+  const share = shareOf(vaults.host.mesh(), volume);
+  if ("node" in place && share === undefined) {
+    throw new NineError(
+      "EINVAL",
+      `A node stores only shared volumes: run lux9 share ${volume} first. Without --with, that offers it to all nodes`,
+    );
+  }
+  // A vault node finds a member's rights by the share.
+  const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
+  const fresh = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+  const known = vaults.backups.all.map(({ file }) => file);
+  const file = await recognize(vaults.host, fresh, { known, paperKey, signal: vaults.stopped });
+  await checkNoTwin(vaults, file, vault.name);
+  if ("path" in place) {
+    const folders = await vaults.host.foldersOf(volume);
+    await checkNotSynced(`${place.path}/${file.folder}`, folders, dirname(vaults.host.folder));
+  }
+  return file;
+}
+
+/** A restored volume has the id of its original, and so the same folder in a vault. */
+export async function checkNoTwin(vaults: VaultParts, file: BackupFile, vault: string): Promise<void> {
+  const { volumes } = vaults.host;
+  const twin = vaults.backups.get(file)?.file;
+  if (twin === undefined || twin.isRemoved || twin.volume === file.volume || !volumes.has(twin.volume)) {
+    return;
+  }
+  // An original that cannot be opened is the usual reason for a restore.
+  const original = await volumes.store(twin.volume).catch(() => undefined);
+  if (original?.index.meta("volume") !== file.id) return;
+  throw new NineError(
+    "EEXIST",
+    `${file.volume} is a copy of ${twin.volume}, and ${vault} can store only one of them: ` +
+      `lux9 vault rm ${twin.volume} ${vault} stops storing ${twin.volume} there`,
+  );
+}

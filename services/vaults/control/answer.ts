@@ -1,0 +1,88 @@
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { NineError } from "../../../os/mod.ts";
+import { isSamePlace, placeOf } from "../places.ts";
+import { COMMAND } from "./commands.ts";
+import { afterCheck } from "./after_check.ts";
+import { readSealed } from "./read_sealed.ts";
+import type { VaultParts } from "./vault_parts.ts";
+import { addVault, planVault } from "./add_vault.ts";
+import { removeVault } from "./remove_vault.ts";
+import { restoreBounded } from "./restore_bounded.ts";
+import { changePoints, syncVaults } from "./sync_vaults.ts";
+
+/** Answers a line of `/vaults.ctl`. */
+export async function answer(vaults: VaultParts, line: string, by: AbortSignal): Promise<unknown> {
+  const command = COMMAND.safeParse(await Promise.try(() => JSON.parse(line)).catch(() => undefined)).data;
+  // The line is not quoted, as it may have a paper key.
+  if (command === undefined) throw new NineError("EINVAL", "That is no command of lux9 vault");
+  const signal = AbortSignal.any([by, vaults.stopped]);
+  if ("vault" in command && command.vault.settings) {
+    const { name: bucket, settings } = command.vault;
+    const use = command.do === "plan" || command.do === "restore-bounded"
+      ? "add"
+      : command.do === "restore"
+      ? "restore"
+      : "check";
+    await vaults.host.buckets.learn(bucket, settings, {
+      use,
+      volumes: vaults.backups.active.filter(({ file }) => isSamePlace(file.place, { bucket }))
+        .map(({ file }) => ({ folder: file.folder, headName: file.memory.headName })),
+      signal,
+    });
+  }
+  switch (command.do) {
+    case "plan":
+      return await planVault(vaults, command, signal);
+    case "add":
+      return await orAborted(addVault(vaults, command), signal);
+    case "sync":
+      return await orAborted(syncVaults(vaults, command, signal), signal);
+    case "rm":
+      return await removeVault(vaults, command, signal);
+    case "upgrade":
+    case "prune":
+      return await orAborted(changePoints(vaults, command), signal);
+    case "read":
+      return await readSealed(vaults.host, placeOf(vaults.host, command.vault), command, signal);
+    case "losses":
+      return await orAborted(vaults.guard.preview(command.change), signal);
+    case "forget":
+      for (const backup of vaults.backups.named(command, false)) {
+        await vaults.guard.check({
+          kind: "forget-claim",
+          volume: command.volume,
+          vault: backup.name,
+          id: command.id,
+        });
+        await orAborted(backup.send({ forgets: command.id, checkpoints: "now" }), signal);
+      }
+      return {};
+    case "bound":
+      return await orAborted(
+        vaults.caches.bound({ ...command, place: command.to && placeOf(vaults.host, command.to) }),
+        signal,
+      );
+    case "unbound":
+      return await vaults.caches.unbound(command.volume, signal).then(() => ({}));
+    case "pin":
+      return await vaults.caches.pin(command.volume, command.path, command.removes, signal).then(() => ({}));
+    case "restore-bounded":
+      return await restoreBounded(vaults, command, signal);
+    default: {
+      const place = placeOf(vaults.host, command.vault);
+      const isCheck = command.do === "check";
+      const own = vaults.backups.active.find(({ file }) =>
+        file.volume === command.volume && isSamePlace(file.place, place)
+      );
+      const rows = await vaults.restores.run({
+        ...command,
+        place,
+        isCheck,
+        isPreview: command.do === "preview",
+        signal,
+        ...isCheck && { own: own?.file.folder },
+      });
+      return isCheck ? await afterCheck(rows, vaults.backups.all, { ...command, place, signal }) : rows;
+    }
+  }
+}

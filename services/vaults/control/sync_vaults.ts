@@ -1,0 +1,50 @@
+import { NineError } from "../../../os/mod.ts";
+import type { Gap } from "../../../lib/stages/mod.ts";
+import { type VaultRow, withGaps } from "../vault_row.ts";
+import type { Command } from "./commands.ts";
+import type { VaultParts } from "./vault_parts.ts";
+
+/** Updates the vaults of one volume, or of all. */
+export async function syncVaults(
+  vaults: VaultParts,
+  { volume, heals, onlyLists }: Command<"sync">,
+  signal: AbortSignal,
+): Promise<(VaultRow & { incidents: string[] })[]> {
+  await vaults.discovery.now();
+  const backups = vaults.backups.active.filter(({ file }) => volume === undefined || file.volume === volume);
+  if (backups.length === 0) {
+    throw new NineError(
+      "ENOENT",
+      `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
+    );
+  }
+  const usual = onlyLists ? { audit: 0 } : {};
+  const flushes = new Map<string, Promise<Gap[]>>();
+  const results = await Promise.all(backups.map(async (backup) => {
+    const before = await flushes.getOrInsertComputed(
+      backup.file.volume,
+      (name) => vaults.host.flush(name, signal),
+    );
+    const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual)
+      // The row has the failure.
+      .catch(() => ({ incidents: [], gaps: [] }));
+    return { backup, incidents, gaps: [...before, ...gaps] };
+  }));
+  await vaults.aliases.survey({ again: true });
+  return results.map(({ backup, incidents, gaps }) =>
+    withGaps({ ...vaults.aliases.rowOf(backup), incidents }, gaps)
+  );
+}
+
+/** Raises a vault's format, or deletes restore points. */
+export async function changePoints(
+  vaults: VaultParts,
+  command: Command<"upgrade" | "prune">,
+): Promise<VaultRow & { incidents: string[] }> {
+  const [backup] = vaults.backups.named(command, false);
+  const before = await vaults.host.flush(command.volume, vaults.stopped);
+  const { incidents, gaps } = command.do === "upgrade"
+    ? await backup.upgrade()
+    : await backup.sync({ prunes: command.prunes, checkpoints: "now" });
+  return withGaps({ ...vaults.aliases.rowOf(backup), incidents }, [...before, ...gaps]);
+}
