@@ -74,7 +74,12 @@ export class Peer {
         const limits = { maxInboundStopStreams: STREAMS_MAX, maxOutboundStopStreams: STREAMS_MAX };
         // The transport would add a listener, never to be freed, whenever a circuit comes without a reservation.
         const transportManager = { value: { listen: () => Promise.resolve() } };
-        const transport = circuitRelayTransport(limits)(Object.create(given, { transportManager }));
+        // It would tag a relay until the reservation ends by the relay's clock, and drop the reservation if that is in our
+        // past, as when the relay believes in 1970. The tag only makes libp2p keep a connection, which `Links` does here.
+        const peerStore = { value: { merge: () => Promise.resolve(), all: () => Promise.resolve([]) } };
+        const transport = circuitRelayTransport(limits)(
+          Object.create(given, { transportManager, peerStore }),
+        );
         store = (transport as unknown as { reservationStore: ReservationStore }).reservationStore;
         return transport;
       }],
