@@ -14,6 +14,8 @@ export interface VotersStatus {
   readonly tolerates: { readonly away: number; readonly lying: number };
   /** Why nothing becomes final, or why this voter does not vote. */
   readonly trouble?: string;
+  /** So many voters are gone for good that waiting cannot help. */
+  readonly needsReset?: boolean;
   /** Set if all other members depend on a single voter. */
   readonly warning?: string;
 }
@@ -50,6 +52,7 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
     quorum,
     tolerates,
     ...trouble && { trouble },
+    ...reset && { needsReset: true },
     ...warning && { warning },
   };
 }

@@ -22,7 +22,7 @@ export interface MemberStatus {
   readonly isNeighbour?: boolean;
   readonly address?: string;
   readonly latencyMs?: number;
-  /** When `way` last changed. */
+  /** When `way` last changed. For a member that is away, the last contact, if this node knows of one. */
   readonly since?: string;
   readonly version?: string;
   /** Why it cannot be reached or trusted. */
@@ -121,8 +121,11 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       const trouble = forked ?? listenTrouble;
       return { name, key, role, way: "self", ...trouble !== undefined && { trouble } };
     }
-    const { way = "away", address, latencyMs, since, reason, isUnchecked, isNeighbour } = peers.get(key) ??
+    const { way = "away", address, latencyMs, reason, isUnchecked, isNeighbour } = peers.get(key) ??
       {};
+    const seen = mesh.lastSeen.of(key);
+    const lastContact = seen?.wasMet ? seen.timeMs : undefined;
+    const since = way === "away" ? lastContact : peers.get(key)?.since;
     const about = mesh.about(key);
     const trouble = forked ??
       (way === "away" ? reason && mesh.withNames(reason) : about && versionTrouble(about));

@@ -20,6 +20,7 @@ import type { PeerHello, PeerOpen } from "./wire/peer_frames.ts";
 import { needsStateTransfer, PeerRequests } from "./peer_requests.ts";
 import { PeerLink } from "./wire/peer_link.ts";
 import { Stalls } from "./stalls.ts";
+import { LastingFailures } from "./lasting_failures.ts";
 
 export interface AntiEntropyOptions {
   readonly store: VolumeStore;
@@ -37,11 +38,13 @@ export interface AntiEntropyOptions {
   /** The plain folders that are synced with the volume. */
   readonly folders?: () => Promise<FolderFacts[]>;
   /** The current limit for sending to each peer, if there is one. */
-  readonly bytesPerSecond?: () => number | undefined;
+  readonly bytesPerSecond?: (peer: PeerIdentity) => number | undefined;
   /** An exchange without progress for this long is restarted over a new connection; 60 s by default. */
   readonly stallMs?: number;
   /** Called when something fails with a peer, but not again for the same reason. */
   onTrouble?(peer: PeerIdentity, reason: string): void;
+  /** Called when exchanges with a peer have failed for a while, and when they work again. */
+  onLastingFailure?(key: string, news: string): void;
 }
 
 /** The callbacks with which a replica opens and closes its streams by itself. */
@@ -76,6 +79,7 @@ export class AntiEntropy implements Disposable {
   readonly volume: string;
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
+  readonly #failures = new LastingFailures((key, news) => this.#options.onLastingFailure?.(key, news));
   readonly #healing = new Healing();
   readonly #subscriptions: readonly (() => void)[];
   readonly survey: Survey;
@@ -200,7 +204,7 @@ export class AntiEntropy implements Disposable {
 
   /** Serves a stream to a peer until it ends: anti-entropy, or the peer's first copy. Protocol violations go to `onTrouble`. */
   async meet(peer: PeerIdentity, stream: Duplex, origin: StreamOrigin = {}): Promise<void> {
-    const link = new PeerLink(stream, this.#options.bytesPerSecond);
+    const link = new PeerLink(stream, () => this.#options.bytesPerSecond?.(peer));
     if (this.#isClosed) return link.close();
     const met = this.#met.with(peer);
     const leads = this.#options.self.key < peer.key;
@@ -498,6 +502,10 @@ export class AntiEntropy implements Disposable {
     const isStalled = outcome.stalledMs !== undefined;
     const isConnected = met.connections.some(({ isGone }) => !isGone);
     if (reason !== undefined && (isConnected || isStalled)) this.#trouble(met, reason);
+    if (has !== undefined) this.#failures.succeeded(met.peer.key);
+    else if ((isConnected || isStalled) && outcome.peer.failed !== "later") {
+      this.#failures.failed(met.peer.key, reason ?? met.reason, performance.now());
+    }
     if (isStalled) this.#stalls.restart(met);
     else if (has !== undefined) this.#stalls.forget(met.peer);
     this.#confirm(met);

@@ -17,6 +17,8 @@ const OPERATIONS = "operations";
 const SETTINGS = "settings.json";
 /** Two lines that a clone does not share: the identity of the key's file, and a hash of the machine's id. */
 const PLACE = "place";
+/** When each member was last there. */
+const SEEN = "seen.json";
 
 /** The first line of the operations file, with its format's version. */
 const HEADER = "lux9 mesh operations 1\n";
@@ -47,6 +49,10 @@ export class MeshFolder {
   /** Whether the home is in a mesh. */
   get exists(): boolean {
     return existsSync(join(this.path, OPERATIONS));
+  }
+
+  get seenFile(): string {
+    return join(this.path, SEEN);
   }
 
   /** The member's secret key, which is created if it is missing. */
@@ -165,7 +171,7 @@ export class MeshFolder {
   /** Takes the home out of its mesh. The key is deleted too: in another mesh the node has a new identity. */
   remove(): void {
     // The operations go first: their file marks the home as being in a mesh.
-    for (const name of [OPERATIONS, SETTINGS, PLACE, KEY]) {
+    for (const name of [OPERATIONS, SETTINGS, SEEN, PLACE, KEY]) {
       if (this.#disk.list("").includes(name)) this.#disk.remove(name);
     }
     this.#disk.syncFolderBlocking("");

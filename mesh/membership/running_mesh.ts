@@ -17,6 +17,8 @@ import { Serial } from "../../lib/async/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
+import { LastSeen } from "./last_seen.ts";
+import { isOnLan } from "../../lib/io/lan.ts";
 import type { LocalSettings } from "./local_settings.ts";
 import { type About, aboutSchema, MEMBER_PROTOCOL, presentAbilities } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
@@ -48,6 +50,7 @@ export interface MeshConfig {
   readonly relay?: boolean;
   readonly discover?: boolean;
   readonly bytesPerSecond?: number;
+  readonly limitLan?: boolean;
   readonly tpm?: string;
 }
 
@@ -97,6 +100,7 @@ export interface MeshEvent {
 /** This node in its mesh: it connects to the members, keeps the membership in step with theirs, and informs its parts. */
 export class RunningMesh {
   readonly kept: StoredMembership;
+  readonly lastSeen: LastSeen;
   readonly #topics = new Topics();
   readonly gossip: Gossip = this.#topics;
   readonly #options: RunningMeshOptions;
@@ -128,6 +132,11 @@ export class RunningMesh {
     this.#options = options;
     const { kept } = options;
     this.kept = kept;
+    this.lastSeen = new LastSeen({
+      file: options.folder.seenFile,
+      peers: () => this.peers,
+      onTrouble: (thrown) => options.onTrouble("mesh", reasonOf(thrown)),
+    });
     this.#config = options.config ?? {};
     this.#settings = options.folder.settings();
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
@@ -171,9 +180,13 @@ export class RunningMesh {
     this.#settings = settings;
   }
 
-  /** The bandwidth limit of shared volumes for each member. */
-  get bytesPerSecond(): number | undefined {
-    return this.#config.bytesPerSecond;
+  /** The bandwidth limit for sending to a member by its present route. */
+  bytesPerSecondTo(key: Key): number | undefined {
+    const { bytesPerSecond, limitLan = true } = this.#config;
+    if (bytesPerSecond === undefined || limitLan) return bytesPerSecond;
+    const peer = this.peer(key);
+    const host = peer?.way === "direct" ? peer.address?.split("!")[1] : undefined;
+    return host !== undefined && isOnLan(host) ? undefined : bytesPerSecond;
   }
 
   get isPaused(): boolean {

@@ -20,6 +20,7 @@ import { degree } from "../net/mod.ts";
 import { overlayOf } from "../presence/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 import type { Transfers } from "./transfers.ts";
+import { escapeText } from "../../lib/text/escape.ts";
 
 /** How long to wait for changes that are in flight to another node. */
 const KEPT_MS = 5000;
@@ -64,7 +65,13 @@ export class MeshVolume {
     this.store = store;
     const { key, name } = mesh.kept.self!;
     this.#antiEntropy = new AntiEntropy({
-      ...{ store, self: { key, name }, bytesPerSecond: () => mesh.bytesPerSecond },
+      store,
+      self: { key, name },
+      bytesPerSecond: (peer) => mesh.bytesPerSecondTo(peer.key),
+      onLastingFailure: (peer, news) => {
+        const volume = mesh.settings.copies[options.id]?.name;
+        console.error(escapeText(`lux9: The exchange of ${volume} with ${mesh.nameOf(peer)} ${news}`));
+      },
       folders: options.folders,
       overlay: {
         overlayOf: (keys) => overlayOf(keys, degree()),
@@ -140,12 +147,12 @@ export class MeshVolume {
     if (this.store.state.worker === undefined) this.store.exchange().then((port) => port.close(), () => {});
   }
 
-  /** The status of this replica and of the other holders, which are asked for it. */
-  async status(): Promise<CopyReport> {
+  /** The status of this replica and of the other holders, which are asked for it. `isPassive`: none is dialled for that. */
+  async status(isPassive = false): Promise<CopyReport> {
     const { mesh, id } = this.#options;
     const holders = mesh.kept.membership.volumes.get(id)?.holders;
     const others = mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key));
-    await this.#antiEntropy.survey.run();
+    await this.#antiEntropy.survey.run(isPassive);
     const lacks = new Map<Key, Amount | undefined>();
     const same = this.#antiEntropy.peers().flatMap(({ peer, hasSameRecords }) =>
       hasSameRecords ? [peer.key] : []

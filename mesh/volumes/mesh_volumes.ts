@@ -269,7 +269,7 @@ export class MeshVolumes implements MeshPart {
     return copy !== undefined;
   }
 
-  status(): Promise<VolumeStatus[]> {
+  status(isPassive = false): Promise<VolumeStatus[]> {
     const { members, volumes } = this.#mesh.kept.membership;
     const nameOf = (key: Key) => members.get(key)?.name ?? key;
     const getsFiles = (key: Key) => !members.get(key)?.removed && members.get(key)?.role !== "relay";
@@ -281,7 +281,7 @@ export class MeshVolumes implements MeshPart {
         ...others !== undefined && { with: [...others].filter(getsFiles).map(nameOf) },
         ...require && { require },
         ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
-        ...await this.#here(id),
+        ...await this.#here(id, isPassive),
       })),
     );
   }
@@ -403,7 +403,7 @@ export class MeshVolumes implements MeshPart {
     return this.#open.get(id);
   }
 
-  async #here(id: OperationId): Promise<Pick<VolumeStatus, "here">> {
+  async #here(id: OperationId, isPassive: boolean): Promise<Pick<VolumeStatus, "here">> {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return {};
     const copy = this.#open.get(id);
@@ -412,7 +412,7 @@ export class MeshVolumes implements MeshPart {
     return {
       here: {
         ...{ name: own.name, at: this.#host.placesOf(own.name) },
-        ...await copy?.status() ?? { copies: [] },
+        ...await copy?.status(isPassive) ?? { copies: [] },
         ...hasLocalFiles && { hasLocalFiles },
         ...own.isPaused && { isPaused: true },
         ...own.isReceiveOnly && { isReceiveOnly: true },

@@ -4,6 +4,7 @@ import {
   ControlLine,
   memberStatus,
   meshFiles,
+  type MeshStatus,
   meshStatus,
   RecentMessages,
   runCommand,
@@ -71,6 +72,7 @@ export class NodeMesh {
   #mesh: RunningMesh | undefined;
   #volumes: MeshVolumes | undefined;
   #attested: AttestedMembers | undefined;
+  #status: ((isPassive: boolean) => Promise<MeshStatus>) | undefined;
   #wasCopied = false;
   #admin: RemoteAdmin | undefined;
   #upnp: OptionalPortMapping | undefined;
@@ -91,6 +93,11 @@ export class NodeMesh {
 
   get volumes(): MeshVolumes | undefined {
     return this.#volumes;
+  }
+
+  /** The status without dialling any member. */
+  passiveStatus(): Promise<MeshStatus> | undefined {
+    return this.#status?.(true);
   }
 
   /** Serves `/mesh` at once, and dials the other members in the background. */
@@ -258,6 +265,8 @@ export class NodeMesh {
   async #serve(mesh: RunningMesh): Promise<void> {
     const { namespace, owned, call, policies } = this.#node;
     const { exports, agreed } = this.#parts;
+    await mesh.lastSeen.start();
+    mesh.use(mesh.lastSeen);
     await agreed.enter(mesh);
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
@@ -273,17 +282,18 @@ export class NodeMesh {
     mesh.use({ close: policies.changed.subscribe(() => volumes.changed()) });
     mesh.use({ close: this.#parts.volumes.volumes.leaving.subscribe((name) => volumes.removed(name)) });
     const upnp = new OptionalPortMapping(mesh, (reason) => onTrouble("mesh", reason));
+    const status = async (isPassive: boolean): Promise<MeshStatus> => ({
+      ...meshStatus(mesh, await volumes.status(isPassive)),
+      ...this.#isCopy && { isCopy: true },
+      ...volumes.shares.waiting.length > 0 && { waitingShares: volumes.shares.waiting },
+      ...upnp.mapping && { upnp: upnp.mapping },
+      ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
+      ...attested.unmet.length > 0 && { unattested: attested.unmet },
+      ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
+    });
     const files = ctl(
       meshFiles({
-        status: async () => ({
-          ...meshStatus(mesh, await volumes.status()),
-          ...this.#isCopy && { isCopy: true },
-          ...volumes.shares.waiting.length > 0 && { waitingShares: volumes.shares.waiting },
-          ...upnp.mapping && { upnp: upnp.mapping },
-          ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
-          ...attested.unmet.length > 0 && { unattested: attested.unmet },
-          ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
-        }),
+        status: () => status(false),
         voters: async () => (await agreed.load()).voters,
         allowed: () => allowedNodes(this.#node.config, mesh.kept.members),
         dag: () => agreed.loaded?.blocks ?? [],
@@ -307,6 +317,7 @@ export class NodeMesh {
     this.#mesh = mesh;
     this.#wasCopied = MeshFolder.of(this.#node.home).copiedAs !== undefined;
     this.#volumes = volumes;
+    this.#status = status;
     this.#upnp = upnp;
     this.#attested = attested;
     mesh.use(upnp);
@@ -347,6 +358,7 @@ export class NodeMesh {
     this.#mesh =
       this.#volumes =
       this.#attested =
+      this.#status =
       this.#upnp =
         undefined;
   }

@@ -54,6 +54,8 @@ export const mesh = declareService({
       vaults,
       /** Filled in by the service `folders`. */
       folders,
+      /** As `/mesh/status.json`, but it asks only the members that are connected already. */
+      passiveStatus: async () => await nodeMesh.value?.passiveStatus(),
       copyOf: (volume: string) => nodeMesh.value?.volumes?.copyOf(volume),
       catchUp: async (volume: string, signal: AbortSignal) =>
         await nodeMesh.value?.volumes?.copyOf(volume)?.catchUp(signal) ?? [],
@@ -103,7 +105,7 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
     const [before, after] = [now, next].map((settings) => JSON.stringify(settings[name]));
     if (before === after) return [];
     const text = after === undefined ? `set ${name} to its default` : `set ${name} to ${after}`;
-    const effect = isInMesh && !["bytesPerSecond", "upnp", "tpm"].includes(name)
+    const effect = isInMesh && !["bytesPerSecond", "limitLan", "limitBuckets", "upnp", "tpm"].includes(name)
       ? "; other nodes connect again"
       : "";
     return [{ key: "mesh", action: "change", text: text + effect }];

@@ -49,7 +49,7 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
     "vault",
     AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]),
   );
-  return new RemoteStore(stream, () => mesh.bytesPerSecond);
+  return new RemoteStore(stream, () => mesh.bytesPerSecondTo(place.node));
 }
 
 /** The share by which this node has the local volume of that name. */

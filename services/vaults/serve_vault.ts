@@ -26,7 +26,7 @@ export class VaultServer {
         // An admin also clears up after a volume that is no longer shared.
         if (share === undefined) return member.role === "admin" ? "write" : undefined;
         return accessTo(share, member) ?? (member.role === "admin" ? "read" : undefined);
-      }, () => mesh.bytesPerSecond);
+      }, () => mesh.bytesPerSecondTo(key));
     } finally {
       this.#streams.delete(duplex);
     }

@@ -79,10 +79,17 @@ export class Survey {
     );
   }
 
-  /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
-  async run(): Promise<void> {
-    const { holders } = this.#options;
-    const keys = holders.sources().filter((key) => holders.dials.waitedMs(key) < SURVEY_MS);
+  /**
+   * Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late.
+   * `isPassive`: asks only the peers that have an open stream.
+   */
+  async run(isPassive = false): Promise<void> {
+    const { holders, met } = this.#options;
+    const keys = holders.sources().filter((key) =>
+      isPassive
+        ? met.find(key)?.connections.at(-1)?.isGone === false
+        : holders.dials.waitedMs(key) < SURVEY_MS
+    );
     await Promise.all([
       within(SURVEY_MS, this.own.count()),
       this.#lookAtFolders(),

@@ -103,6 +103,10 @@ const mesh = z.strictObject({
   tpm: z.string().max(4096).startsWith("/", "must be the path of a TPM, as /dev/tpmrm0").optional(),
   /** Limits the sync traffic of each connection to a peer. Below the minimum, messages would time out. */
   bytesPerSecond: rate(z.number().int().min(50_000, "must be at least 50000")).optional(),
+  /** False exempts machines in the local network from that limit. */
+  limitLan: z.boolean().optional(),
+  /** True applies that limit to all uploads to buckets together. */
+  limitBuckets: z.boolean().optional(),
 });
 
 /** The keys that the node's core reads, or commands without a node. Every other key has its schema in its service. */
