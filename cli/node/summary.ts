@@ -11,10 +11,13 @@ import type { Where, WhereAndJson } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 
 const MARKS = { ok: " ", working: "~", unknown: "?", attention: "!" };
+const WARNING_MARK = "*";
 /** `--check` gives changes that are on their way this long, so that a passing scan raises no alarm. */
 const SETTLE_MS = 3000;
 const LOOK_MS = 250;
 const keyOf = ({ kind, name }: Line): string => `${kind} ${name}`;
+/** Nodes up to 0.2.0 send only `awaySince`. */
+const isAway = (line: Line): boolean => line.isAway ?? line.awaySince !== undefined;
 
 /** Prints the verdict of `lux9 status`, and the lines behind it. */
 export async function summary(
@@ -64,7 +67,13 @@ function printLine(line: Line): void {
     awaySince && `not seen since ${momentText(awaySince)}`,
     succeeded && (level !== "ok" || kind === "vault") && `last success ${momentText(succeeded)}`,
   ];
-  print(visible(`${MARKS[level]} ${keyOf(line)}: ${[text, ...times].filter(Boolean).join("; ")}`));
+  print(
+    visible(
+      `${line.isWarning ? WARNING_MARK : MARKS[level]} ${keyOf(line)}: ${
+        [text, ...times].filter(Boolean).join("; ")
+      }`,
+    ),
+  );
   if (command) print(visible(`    ${command}`));
 }
 
@@ -94,10 +103,11 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
     for (const line of copies) if (line.level === "ok" || line.isSent) done.add(keyOf(line));
     const busy = copies.filter((line) =>
       (line.level === "working" || line.isPending) && !done.has(keyOf(line)) ||
-      line.awaySince && isVaultBehind(line.name)
+      isAway(line) && isVaultBehind(line.name)
     );
-    for (const { name, text, progress, awaySince } of busy) {
-      if (!awaySince) states.add(JSON.stringify([name, text, progress]));
+    for (const line of busy) {
+      const { name, text, progress } = line;
+      if (!isAway(line)) states.add(JSON.stringify([name, text, progress]));
       else if (!awaited.has(name)) {
         awaited.add(name);
         note(`Waiting up to ${STALL_MS / 1000} s for ${visible(name)}, which is away`);

@@ -15,6 +15,8 @@ export interface AdviceFiles {
   advice(call: Call): Promise<Advice>;
   /** The number of findings by the facts that are at hand: it opens no volume, and waits for nothing. */
   count(call: Call): Promise<number>;
+  /** For monitoring, which runs unasked and so must dial nobody. The caller checks the access. */
+  passive(): Promise<{ health: Health; advice: Advice }>;
   text(call: Call): Promise<string>;
   command(line: string, call: Call): Promise<void>;
 }
@@ -34,6 +36,11 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
     health(call) {
       if (!call.user.isObserver) checkAccess(call);
       return measure("thorough");
+    },
+    async passive() {
+      const muted = await mutes.read();
+      const health = await measure("passive");
+      return { health, advice: await asObserver(node, (tree) => observe(tree, muted, health)) };
     },
     async count(call) {
       checkAccess(call);

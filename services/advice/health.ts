@@ -11,6 +11,7 @@ export interface Health {
   /** The servers that have crashed, and were not stopped since. */
   readonly crashes: readonly Crashes[];
   readonly certificates: readonly CertificateHealth[];
+  readonly metadata?: readonly MetadataHealth[];
   readonly mesh?: MeshHealth;
   /** The installed translators of which other members have another version. */
   readonly translators?: readonly VersionDifference[];
@@ -57,6 +58,8 @@ export interface VolumeHealth {
   readonly historyBytes?: number;
   /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */
   readonly otherCopies: number;
+  /** The other members that hold it, and its vaults, whether they count or not. */
+  readonly keptBy?: readonly string[];
   /** The folders, copies and vaults that do not have all changes, and this volume if it is on demand. */
   readonly gaps: readonly Gap[];
   /** Its name in the mesh, and the other members that may subscribe to it. */
@@ -86,6 +89,24 @@ export interface CertificateHealth {
   readonly files: { readonly cert: string; readonly key: string };
 }
 
+/** A signed repository that this node publishes, or takes updates from. */
+export interface MetadataHealth {
+  readonly kind: "release" | "registry";
+  readonly expiresMs: number;
+  /** The root expires first, so renewing the signatures does not help. */
+  readonly isRoot: boolean;
+  /** The node that signs it, if that is another one. */
+  readonly publisher?: string;
+}
+
+export interface QuorumHealth {
+  readonly needed: number;
+  /** The voters that this node does not reach. */
+  readonly missing: readonly string[];
+  readonly isLost: boolean;
+  readonly needsReset: boolean;
+}
+
 export interface TokenHealth {
   readonly id: string;
   readonly name?: string;
@@ -98,6 +119,10 @@ export interface MeshHealth {
   readonly role: string;
   /** The other members that can hold files. */
   readonly others: readonly { readonly name: string; readonly role: string }[];
-  /** Absent until the mesh uses `/agreed`. */
+  readonly isPaused?: boolean;
+  /** The members of any role that are away, each with the time since which this node has not seen it. */
+  readonly away?: readonly { readonly name: string; readonly sinceMs: number }[];
+  /** These two are absent until the mesh uses `/agreed`. */
+  readonly quorum?: QuorumHealth;
   readonly voters?: readonly string[];
 }

@@ -20,8 +20,10 @@ import { certificatesOf } from "./certificates_of.ts";
 import { isShort } from "./checks/disk_filling.ts";
 import { type DiskSample, withSample } from "./disk_samples.ts";
 import { lossPerDay } from "./disk_trend.ts";
-import type { Crashes, DiskHealth, Health, MeshHealth, TokenHealth } from "./health.ts";
+import type { Crashes, DiskHealth, Health, MeshHealth, QuorumHealth, TokenHealth } from "./health.ts";
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
+import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import { metadataOf } from "./metadata_of.ts";
 
 /** The parts of a node that are measured. */
 export interface Gauged {
@@ -46,7 +48,8 @@ export interface Gauged {
   hasLocalFiles(volume: string): Promise<boolean>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
-  voters(): readonly string[] | undefined;
+  voters(): VotersStatus | undefined;
+  takesUpdates(): boolean;
   translatorDifferences(isQuick: boolean): Promise<VersionDifference[]>;
   isServer(child: object): boolean;
   httpListeners(): readonly string[];
@@ -59,14 +62,17 @@ const LAG_MS = 1000;
 /** How long a quick one waits for the folders. */
 const QUICK_MS = 100;
 
-/** Returns the function that measures a node. A quick measurement leaves out the volumes that would take time. */
-export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Promise<Health> {
+/**
+ * Returns the function that measures a node. A quick measurement leaves out the volumes that would take time. A passive one
+ * covers all volumes, but asks no other node and no vault.
+ */
+export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "quick") => Promise<Health> {
   const gauges = new WeakMap<GaugedStore, VolumeGauge>();
   return async (effort) => {
     const isQuick = effort === "quick";
     const { home } = node;
     const [disk, mesh] = [diskOf(node), node.mesh()];
-    const allVaults = await node.vaults(isQuick);
+    const allVaults = await node.vaults(effort !== "thorough");
     const volumes = await Promise.all(
       node.volumes().map(async ({ name, at, isOpen, store: open }) => {
         if (isQuick && !isOpen) return [];
@@ -117,6 +123,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           gaps,
+          keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
           otherCopies: facts.otherCopies + good.length,
         }];
       }),
@@ -125,7 +132,8 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
       ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
       certificates: await certificatesOf(node.httpListeners()),
       ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
-      ...mesh && { translators: await node.translatorDifferences(isQuick) },
+      ...mesh && effort !== "passive" && { translators: await node.translatorDifferences(isQuick) },
+      metadata: await metadataOf(home, node.takesUpdates(), mesh && otherPublisher(mesh)),
       tokens: tokensOf(node),
       hasUnappliedEdits: node.hasUnappliedEdits(),
       unseenNotes: node.unseenNotes(),
@@ -157,13 +165,34 @@ function crashesOf({ isServer }: Gauged): Crashes[] {
   });
 }
 
-function meshOf({ kept }: RunningMesh, voters: readonly string[] | undefined): MeshHealth {
+function meshOf(
+  { kept, peers, lastSeen, isPaused }: RunningMesh,
+  voters: VotersStatus | undefined,
+): MeshHealth {
+  const present = new Set(peers.filter(({ way }) => way !== "away").map(({ key }) => key));
   const others = kept.members.filter(({ key, role }) => key !== kept.key && role !== "relay");
   return {
     ...{ node: kept.self!.name, role: kept.self!.role },
     others: others.map(({ name, role }) => ({ name, role })),
-    ...voters && { voters },
+    isPaused,
+    away: kept.members.flatMap(({ key, name }) => {
+      const seen = lastSeen.of(key);
+      return seen && !present.has(key) ? [{ name, sinceMs: seen.timeMs }] : [];
+    }),
+    ...voters && { voters: voters.voters.map(({ name }) => name), quorum: quorumOf(voters) },
   };
+}
+
+function quorumOf({ voters, quorum, needsReset = false }: VotersStatus): QuorumHealth {
+  const missing = voters.filter(({ isReached }) => !isReached).map(({ name }) => name);
+  const isShort = missing.length > 0 && voters.length - missing.length < quorum;
+  return { needed: quorum, missing, needsReset, isLost: needsReset || isShort };
+}
+
+/** The member that shares the volume of releases, unless that is this node. */
+function otherPublisher(mesh: RunningMesh): string | undefined {
+  const sharer = mesh.kept.membership.volumes.values().find(({ name }) => name === "releases")?.sharer;
+  return sharer === undefined || sharer === mesh.kept.key ? undefined : mesh.nameOf(sharer);
 }
 
 function tokensOf({ home, owner }: Gauged): TokenHealth[] {

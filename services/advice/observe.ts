@@ -8,6 +8,10 @@ import type { Check, Problem, Sources } from "./checks/check.ts";
 import { crashLoop } from "./checks/crash_loop.ts";
 import { diskFilling } from "./checks/disk_filling.ts";
 import { loneVoter } from "./checks/lone_voter.ts";
+import { lostQuorum } from "./checks/lost_quorum.ts";
+import { metadataExpiring } from "./checks/metadata_expiring.ts";
+import { nodeUnseen } from "./checks/node_unseen.ts";
+import { unsetClock } from "./checks/unset_clock.ts";
 import { notSynced } from "./checks/not_synced.ts";
 import { oldConflicts } from "./checks/old_conflicts.ts";
 import { onlyCopy } from "./checks/only_copy.ts";
@@ -20,10 +24,14 @@ import { unseenNotes } from "./checks/unseen_notes.ts";
 /** Findings of one severity are shown in this order. */
 export const CHECKS: readonly Check[] = [
   diskFilling,
+  lostQuorum,
   crashLoop,
   certificateExpiring,
   notSynced,
   onlyCopy,
+  nodeUnseen,
+  metadataExpiring,
+  unsetClock,
   loneVoter,
   oldConflicts,
   repeatedRefusal,
@@ -57,12 +65,14 @@ export async function observe(
 }
 
 function findingOf({ name, rule, sources }: Check, problem: Problem): Finding {
-  const { subject, isUrgent, summary, evidence, remedy } = problem;
+  const { subject, isUrgent, summary, evidence, remedy, isHarmless, explains } = problem;
   return {
     id: subject === undefined ? name : `${name}:${subject}`,
     check: name,
     severity: isUrgent ? "urgent" : "warning",
     ...{ summary, evidence, rule, sources },
+    ...isHarmless && { isHarmless },
+    ...explains?.length && { explains },
     remedy: { ...remedy, command: remedy.argv.map(shellWord).join(" ") },
   };
 }

@@ -1,6 +1,6 @@
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
-import { type DiskSample, SAMPLE_MS, withSample } from "./disk_samples.ts";
+import { type DiskSample, SAMPLE_MS, storedSamples, withSample } from "./disk_samples.ts";
 import type { adviceFiles } from "./mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { agreed } from "../agreed/service.ts";
@@ -12,28 +12,34 @@ import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { translators } from "../translators/service.ts";
+import { exists, replaceFile } from "../../os/mod.ts";
+import { log } from "../log/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** A disk with more room is reported only for its trend. */
 const ROOMY_BYTES = 1e9;
+const CHANGE_BYTES_MIN = 1e6;
 
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
-  needs: { volumes, mesh, agreed, servers, vaults, folders, publishers, translators },
+  needs: { log, volumes, mesh, agreed, servers, vaults, folders, publishers, translators },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
     "advice.count": { kind: "control" },
     "health.json": { kind: "control" },
   },
-  home: ["advice.muted"],
-  start(
+  home: ["advice.muted", "advice.disk"],
+  async start(
     node,
-    { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers, translators },
+    { log, volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers, translators },
   ) {
+    const samplesFile = `${node.home}/advice.disk`;
+    const onTrouble = (thrown: unknown) => log.failure("advice", "/advice", thrown);
     let samples: readonly DiskSample[] = [];
+    if (exists(samplesFile)) samples = await storedSamples(samplesFile, Date.now()).catch(onTrouble) ?? [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
         samples = withSample(samples, { timeMs, freeBytes: roomAt(node.home).free });
@@ -42,14 +48,23 @@ export const advice = declareService({
       }
     }
     sampleDisk();
-    const timer = setInterval(() => sampleDisk(), SAMPLE_MS);
+    const timer = setInterval(() => {
+      sampleDisk();
+      // A disk that nobody writes to has no trend, and may sleep.
+      const changedBytes = Math.abs((samples.at(-1)?.freeBytes ?? 0) - (samples.at(-2)?.freeBytes ?? 0));
+      if (changedBytes >= CHANGE_BYTES_MIN) {
+        replaceFile(samplesFile, JSON.stringify(samples)).catch(onTrouble);
+      }
+    }, SAMPLE_MS);
     Deno.unrefTimer(Number(timer));
 
     const httpListeners = () => [...node.config.http ?? [], ...node.launch?.http ?? []];
+    const voters = () => agreed.loaded?.links && agreed.loaded.voters;
     const hasUnappliedEdits = () => node.configuration.status().isEdited;
     /** The observer takes some megabytes, so a mere count does not load it into a node where nothing has happened. */
     const isIdle = () =>
       volumes.opened().length === 0 && !hasUnappliedEdits() && roomAt(node.home).free >= ROOMY_BYTES &&
+      !voters()?.trouble && !mesh.running?.peers.some(({ way }) => way === "away") &&
       translators.computed.unseenNotes().length === 0 &&
       !httpListeners().some((listener) => listener.includes(",cert=")) &&
       [...children.values()].every(({ crashTimesMs }) => crashTimesMs.length === 0);
@@ -76,7 +91,8 @@ export const advice = declareService({
           translatorDifferences: publishers.differences,
           unseenNotes: translators.computed.unseenNotes,
           mesh: () => mesh.running,
-          voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
+          voters,
+          takesUpdates: () => "update" in node.config,
           ...{ httpListeners, hasUnappliedEdits },
         })
       );
@@ -84,6 +100,7 @@ export const advice = declareService({
     const hidden = { isListed: false, mode: 0o400 };
     return {
       sampleDisk,
+      passive: async () => await (await files()).passive(),
       files: {
         advice: {
           ...{ ...hidden, mode: 0o600 },

@@ -76,7 +76,7 @@ export class VolumeGauge {
     return this.#counts = { names, contentBytes };
   }
 
-  #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "gaps" | "shared"> {
+  #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "gaps" | "shared" | "keptBy"> {
     const id = this.store.index.meta("volume");
     const shared = mesh?.membership.volumes.values().find(({ volume, holders }) =>
       volume === id && holders.has(mesh.key)
@@ -123,6 +123,7 @@ export class VolumeGauge {
           };
         }),
       ),
+      keptBy: members.filter(({ key }) => shared.holders.has(key)).map(({ name }) => name),
       shared: { name: shared.name, candidates: candidates.map(({ name }) => name) },
     };
   }

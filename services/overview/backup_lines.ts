@@ -25,6 +25,7 @@ export function backupLines(facts: Facts): Line[] {
       const holds = inside.length > 0 ? `; it holds ${inside.map(({ folder }) => folder).join(", ")}` : "";
       return {
         ...line(name, state + holds),
+        ...finding && { finding: finding.id },
         level: finding ? "attention" : "ok",
         // A share would publish the volume, and take a further step on another node.
         command: finding && finding.remedy.argv[1] !== "share"

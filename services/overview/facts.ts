@@ -13,11 +13,13 @@ export interface Facts {
   /** The volumes of the home that are not mounted, and the served folders of the machine. */
   readonly unmounted?: readonly string[];
   readonly served?: readonly string[];
-  /** The fields of `/status.json` that name listeners and mounts which wait for an address, a disk or a server. */
+  /** The fields of `/status.json` that name listeners and mounts which wait for an address, a disk or a server, and other troubles. */
   readonly status?: {
     readonly listenWaiting?: string;
     readonly httpWaiting?: string;
     readonly mountWaiting?: string;
+    readonly update?: string;
+    readonly notifyTrouble?: string;
   };
   readonly health?: Health;
   readonly advice?: Advice;

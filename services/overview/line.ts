@@ -31,7 +31,14 @@ export interface Line {
   readonly command?: string;
   /** When it was last confirmed to have all changes. */
   readonly succeeded?: string;
-  /** Since when a node is away. */
+  /** The id of the observer's finding that this line shows. */
+  readonly finding?: string;
+  /** A problem that puts neither data nor the quorum at risk. Its level is `ok`, so it does not fail `status --check`. */
+  readonly isWarning?: boolean;
+  /** Another line reports the cause of this one. */
+  readonly isConsequence?: boolean;
+  readonly isAway?: boolean;
+  /** The last contact with a node that is away, if it is known. */
   readonly awaySince?: string;
   /** A node has all of this node's changes, although its own state may be unknown. */
   readonly isSent?: boolean;
@@ -62,4 +69,8 @@ export function levelBehind(gap: Gap): Level {
 
 export function commandOf(...words: string[]): string {
   return ["lux9", ...words].map(shellWord).join(" ");
+}
+
+export function vaultLineName({ volume, vault }: { volume: string; vault: string }): string {
+  return `${volume} in ${vault}`;
 }

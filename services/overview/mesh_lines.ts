@@ -121,7 +121,7 @@ function nodeLine(
     ].filter(Boolean).join("; "),
     ...level !== "ok" && { command },
     ...level === "working" && { progress: { bytes } },
-    ...way === "away" && { awaySince: since },
+    ...way === "away" && { isAway: true, awaySince: since },
     isSent: copies.every(({ level, isSent }) => level === "ok" || isSent),
     isPending: mesh.state === "running" && copies.some(({ here, isPending }) => isPending && !here.isPaused),
   };

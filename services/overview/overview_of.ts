@@ -5,9 +5,19 @@ import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import { backupLines, remedyText } from "./backup_lines.ts";
 import type { Facts } from "./facts.ts";
-import { commandOf, type Level, levelBehind, levelOf, type Line, type Overview, worst } from "./line.ts";
+import {
+  commandOf,
+  type Level,
+  levelBehind,
+  levelOf,
+  type Line,
+  type Overview,
+  vaultLineName,
+  worst,
+} from "./line.ts";
 import { meshLines } from "./mesh_lines.ts";
 import { cacheLines } from "./cache_lines.ts";
+import { withoutConsequences } from "./problems.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
@@ -55,12 +65,12 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       ? {
         ...line,
         level: "unknown",
-        text: line.awaySince ? "away" : "reports no problem",
+        text: line.isAway ? "away" : "reports no problem",
         succeeded: undefined,
       }
       : { ...line, succeeded: line.succeeded ?? facts.succeeded?.get(line.name) }
   );
-  const lines = [
+  const all = [
     ...stages,
     ...backups,
     ...links.map(({ id, path, expires }): Line => (
@@ -73,15 +83,32 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       }
     )),
     ...waitingLines(facts),
+    ...warningLines(facts),
     ...findingLines(facts, backups),
     ...facts.failures,
     ...facts.isOutdated ? [OUTDATED] : [],
   ];
+  const lines = withoutConsequences(all, facts);
   const level = worst(lines.map(({ level }) => level));
   const verdict = level === "ok" && stages.length === 0
     ? "Nothing is synced or backed up yet"
     : verdictOf(level, lines, facts);
-  return { level, verdict, lines };
+  const warnings = lines.filter(({ isWarning }) => isWarning).length;
+  return { level, verdict: warnings > 0 ? `${verdict} (${counted(warnings, "warning")})` : verdict, lines };
+}
+
+function warningLines({ status, advice }: Facts): Line[] {
+  const lines: Line[] = [];
+  const warning = { kind: "check", level: "ok", isWarning: true } as const;
+  const isUpdateExplained = [...advice?.findings ?? [], ...advice?.muted ?? []].some(({ id, severity }) =>
+    id === "lost-quorum" || id === "unapplied-edits" ||
+    id === "metadata-expiring:release" && severity === "urgent"
+  );
+  if (status?.update && !isUpdateExplained) lines.push({ ...warning, name: "update", text: status.update });
+  if (status?.notifyTrouble) {
+    lines.push({ ...warning, name: "notify", text: status.notifyTrouble, command: "lux9 notify test" });
+  }
+  return lines;
 }
 
 /** A laptop is often away from its network, and no data is at risk then. So these lines do not fail `status --check`. */
@@ -102,7 +129,7 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }
   if (level === "working") return "Changes are on their way";
   if (level === "unknown") return "Not everything is confirmed";
   if (level === "attention") {
-    const count = lines.filter((line) => line.level === level).length;
+    const count = lines.filter((line) => line.level === level && !line.isConsequence).length;
     const single = bare.filter((line) => line.level === level);
     const verdict = `${counted(count, "thing")} ${count === 1 ? "needs" : "need"} attention`;
     return single.length === 0
@@ -112,7 +139,7 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }
       } not backed up`;
   }
   // A node that is away may have changes of its own.
-  const all = lines.some(({ awaySince }) => awaySince) ? "All is sent" : "All is in sync";
+  const all = lines.some(({ isAway }) => isAway) ? "All is sent" : "All is in sync";
   if (bare.length > 0) return `${all}, but this node makes no backup of ${namesOf(bare)}`;
   if (vaults.length === 0) return `${all}, but this node makes no backup`;
   const hasLocalFiles = health?.volumes.some((volume) => volume.hasLocalFiles);
@@ -180,7 +207,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const isPartial = state === "failed" &&
     mesh?.volumes.some(({ here }) => here?.name === volume && here.missing?.files);
   const line = (level: Level, text: string): Line => ({
-    ...{ kind: "vault", name: `${volume} in ${vault}`, level, text, succeeded: isPartial ? undefined : time },
+    ...{ kind: "vault", name: vaultLineName(row), level, text, succeeded: isPartial ? undefined : time },
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });
@@ -241,7 +268,15 @@ function findingLines({ volumes = [], health, advice }: Facts, backups: readonly
       check !== "not-synced" && check !== "old-conflicts" && check !== "unseen-notes" &&
       !backups.some(({ name }) => id === `only-copy:${name}`)
     ).map((finding): Line => (
-      { kind: "advice", name: finding.check, level, text: finding.summary, command: remedyText(finding) }
+      {
+        kind: "advice",
+        name: finding.check,
+        finding: finding.id,
+        level: finding.isHarmless ? "ok" : level,
+        text: finding.summary,
+        command: remedyText(finding),
+        ...finding.isHarmless && { isWarning: true },
+      }
     )) ?? [],
     ...advice?.unchecked.map(({ check, reason }): Line => (
       { kind: "check", name: check, level: "unknown", text: reason, command: "lux9 advise" }

@@ -23,6 +23,10 @@ export interface Finding {
   /** The files of the tree that the evidence is from. */
   readonly sources: readonly string[];
   readonly remedy: Remedy;
+  /** Neither data nor the quorum is at risk, so it does not fail `status --check`. */
+  readonly isHarmless?: boolean;
+  /** The ids of findings that follow from this one. `status` and notifications report only the cause. */
+  readonly explains?: readonly string[];
 }
 
 /** The one command of a finding. The observer never runs it. */

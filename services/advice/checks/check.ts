@@ -16,7 +16,7 @@ export interface Sources {
   readonly nowMs: number;
 }
 
-export interface Problem extends Pick<Finding, "summary" | "evidence"> {
+export interface Problem extends Pick<Finding, "summary" | "evidence" | "isHarmless" | "explains"> {
   /** The part of the id after the check's name; one line. */
   readonly subject?: string;
   readonly isUrgent?: boolean;

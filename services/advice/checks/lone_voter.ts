@@ -6,6 +6,8 @@ export const loneVoter: Check = {
   sources: ["/health.json"],
   find({ health: { mesh } }) {
     if (mesh?.voters?.length !== 1 || mesh.others.length === 0) return [];
+    // Without a quorum no voter can be added, and `lost-quorum` has the remedy.
+    if (mesh.quorum?.isLost) return [];
     const [voter] = mesh.voters;
     const members = [{ name: mesh.node, role: mesh.role }, ...mesh.others];
     const able = members.filter(({ name, role }) => name !== voter && ["admin", "member"].includes(role));

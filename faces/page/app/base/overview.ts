@@ -7,6 +7,7 @@ export interface Line {
   readonly text: string;
   readonly command?: string;
   readonly succeeded?: string;
+  readonly isWarning?: boolean;
   readonly awaySince?: string;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
   readonly folder?: {

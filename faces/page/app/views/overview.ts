@@ -79,7 +79,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
     div(
       "grow",
       h("strong", {}, visible(name)),
-      hasTag && [" ", span(`tag ${level}`, TAGS[level])],
+      hasTag && [" ", line.isWarning ? span("tag unknown", "warning") : span(`tag ${level}`, TAGS[level])],
       h("p", {}, visible(text)),
       progress &&
         h("progress", {

@@ -1,0 +1,56 @@
+/** The problems among the lines of `lux9 status`, one for each cause. Notifications and metrics have no checks of their own. */
+import type { Facts } from "./facts.ts";
+import { type Line, vaultLineName } from "./line.ts";
+
+export interface Problem {
+  /** It stays the same while the problem lasts, although the text may change. */
+  readonly id: string;
+  readonly text: string;
+  readonly command?: string;
+  /** It does not fail `status --check`. */
+  readonly isWarning: boolean;
+}
+
+export interface Problems {
+  readonly present: readonly Problem[];
+  /** Whether a problem that is not present is known to have ended. A vault that tries again has not recovered yet. */
+  hasEnded(id: string): boolean;
+}
+
+export function problemsOf(lines: readonly Line[], { advice, failures }: Facts): Problems {
+  const shown = lines.filter((line) => (line.level === "attention" || line.isWarning) && !line.isConsequence);
+  const present = Array.from(Map.groupBy(shown, idOf), ([id, same]): Problem => {
+    const [{ kind, name, command }] = same;
+    const text = same.map((line) => line.text).join("; ");
+    return {
+      id,
+      text: kind === "advice" ? text : `${kind} ${name}: ${text}`,
+      command,
+      isWarning: same.every(({ isWarning }) => isWarning),
+    };
+  });
+  const open = new Set([
+    ...lines.filter(({ level, isWarning }) => level !== "ok" || isWarning).map(idOf),
+    ...advice?.findings.flatMap(({ id, explains = [] }) => [id, ...explains]) ?? [],
+  ]);
+  const isComplete = failures.length === 0 && !advice?.unchecked.length;
+  return { present, hasEnded: (id) => isComplete && !open.has(id) };
+}
+
+/** Leaves out the findings whose cause has a line that needs attention. The list of what is not backed up stays whole. */
+export function withoutConsequences(lines: readonly Line[], { advice, vaults = [] }: Facts): Line[] {
+  const alarms = new Set(lines.filter(({ level, isSent }) => level === "attention" && !isSent).map(idOf));
+  const failing = vaults.filter((row) => alarms.has(`vault:${vaultLineName(row)}`));
+  const consequences = new Set([
+    ...failing.flatMap(({ volume, vault }) => [`only-copy:${volume}`, `node-unseen:${vault}`]),
+    ...advice?.findings.flatMap(({ id, explains = [] }) => alarms.has(id) ? explains : []) ?? [],
+  ]);
+  return lines.flatMap((line) => {
+    if (!consequences.has(idOf(line))) return [line];
+    return line.kind === "backup" ? [{ ...line, isConsequence: true }] : [];
+  });
+}
+
+function idOf({ finding, kind, name }: Line): string {
+  return finding ?? `${kind}:${name}`;
+}
