@@ -1,17 +1,19 @@
 import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { identify } from "@libp2p/identify";
-import type { ConnectionGater, MultiaddrConnection, PeerId } from "@libp2p/interface";
+import type { ConnectionGater, MultiaddrConnection, PeerId, PeerStore } from "@libp2p/interface";
 import { noise } from "@libp2p/noise";
 import { yamux } from "@libp2p/yamux";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import { createPrivateKey } from "node:crypto";
 import { isIP } from "node:net";
+import { reasonOf } from "../../../os/mod.ts";
 import { type Endpoint, type Post, type Settings, WINDOW_BYTES } from "../messages.ts";
 import type { Components } from "./components.ts";
 import { Dialler } from "./dialler.ts";
 import { Gossip } from "./gossip.ts";
+import { GrantedReservations, type RelayStore } from "./granted_reservations.ts";
 import { Links } from "./links.ts";
 import { LocalDiscovery } from "./local_discovery.ts";
 import { addressOf, STREAMS_MAX } from "./peer_connection.ts";
@@ -32,6 +34,8 @@ export class Peer {
   #members = new Set<string>();
   #addresses: Multiaddr[] = [];
   #own!: PeerId;
+  #peerStore!: PeerStore;
+  #granted: GrantedReservations | undefined;
 
   private constructor(readonly post: Post) {}
 
@@ -42,9 +46,21 @@ export class Peer {
   }
 
   allow(members: readonly string[], closedTo: ReadonlyMap<string, readonly string[]>): void {
+    const before = this.#members;
     this.#members = new Set(members);
     this.links.keepOnly(this.#members);
     this.gossip.allow(this.#members, closedTo);
+    if (before.isSubsetOf(this.#members)) return;
+    this.#forgetStrangers().catch((thrown) => this.post({ type: "report", message: reasonOf(thrown) }));
+  }
+
+  /** libp2p keeps a record of every peer that it has met, and each record holds on to a whole pooled buffer. */
+  async #forgetStrangers(): Promise<void> {
+    const isStranger = (peer: PeerId) => !peer.equals(this.#own) && !this.#members.has(keyOf(peer) ?? "");
+    this.#granted?.dropWhere(isStranger);
+    for (const { id } of await this.#peerStore.all()) {
+      if (isStranger(id)) await this.#peerStore.delete(id);
+    }
   }
 
   announce(endpoints: readonly Endpoint[]): void {
@@ -114,6 +130,9 @@ export class Peer {
       },
     });
     this.#own = libp2p.peerId;
+    this.#peerStore = libp2p.peerStore;
+    const relay = libp2p.services.relay as unknown as { reservationStore: RelayStore } | undefined;
+    this.#granted = relay && new GrantedReservations(relay.reservationStore);
     this.gossip = await Gossip.start(components, this.post);
     this.links = await Links.start(libp2p, settings, this.gossip, this.post);
     this.dialler = new Dialler(components, this.links);
