@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { Serial } from "../../lib/async/serial.ts";
 import { NineError, replaceFile, unless } from "../../os/mod.ts";
-import type { S3 } from "./bucket/mod.ts";
+import type { BandwidthSettings, S3, UploadLimit } from "./bucket/mod.ts";
 import { BUCKET, type BucketSettings, type VaultStore } from "./store/mod.ts";
 
 const load = (): Promise<typeof import("./bucket/mod.ts")> => import(import.meta.resolve("./bucket/mod.ts"));
@@ -24,11 +24,15 @@ export type BucketPlace = Pick<BucketSettings, "bucket">;
 /** The buckets that a home knows, by their `s3://` names. Their keys are in one file of the home, and nowhere else. */
 export class Buckets {
   readonly #open = new Map<string, S3>();
+  #limit: UploadLimit | undefined;
   readonly #saving = new Serial();
   /** Resolves when the leases of the closed stores are given back. */
   released: Promise<unknown> = Promise.resolve();
 
-  constructor(readonly file: string) {}
+  constructor(
+    readonly file: string,
+    readonly bandwidth: () => BandwidthSettings | undefined = () => undefined,
+  ) {}
 
   /** Since the node's start. */
   requestsOf({ bucket }: BucketPlace): number {
@@ -69,11 +73,21 @@ export class Buckets {
     ];
   }
 
+  async #uploadLimit(): Promise<UploadLimit> {
+    const { UploadLimit } = await load();
+    return this.#limit ??= new UploadLimit(this.bandwidth);
+  }
+
   async #client({ bucket }: BucketPlace): Promise<S3> {
-    const [{ S3 }, all] = await Promise.all([load(), this.#read(), this.released]);
+    const [{ S3 }, all, limit] = await Promise.all([
+      load(),
+      this.#read(),
+      this.#uploadLimit(),
+      this.released,
+    ]);
     return this.#open.getOrInsertComputed(bucket, () => {
       const settings = all.find((one) => one.bucket === bucket);
-      if (settings) return new S3(settings);
+      if (settings) return new S3(settings, undefined, limit);
       throw new NineError(
         "EACCES",
         `The keys of ${bucket} are missing in this home: run lux9 vault add again`,
@@ -113,7 +127,7 @@ export class Buckets {
     });
     if (error) throw new NineError("EINVAL", `The bucket cannot be used: ${error.issues[0].message}`);
     const { S3, hasConditionalWrites } = await load();
-    const s3 = new S3(settings);
+    const s3 = new S3(settings, undefined, await this.#uploadLimit());
     await s3.list("lux9-", signal, { folders: true });
     if (use === "add" && await hasConditionalWrites(s3, signal)) settings.isSingleWriter = undefined;
     else if (use === "add" && !settings.isSingleWriter) {

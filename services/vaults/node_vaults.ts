@@ -113,14 +113,16 @@ export class NodeVaults implements VaultParts {
     return this.backups.active.map((backup) => this.aliases.rowOf(backup));
   }
 
-  /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. */
-  report(): Promise<VaultRow[]> {
+  /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. `isPassive`: it dials nobody. */
+  report(isPassive = false): Promise<VaultRow[]> {
     return Promise.all(this.backups.active.map(async (backup) => {
       const [folders] = await Promise.all([
         this.host.foldersOf(backup.file.volume),
         within(
           LOOK_MS,
-          backup.look().then(() => unless(["EINTR"], this.aliases.survey())).catch(this.host.onTrouble),
+          backup.look().then(() => isPassive ? undefined : unless(["EINTR"], this.aliases.survey())).catch(
+            this.host.onTrouble,
+          ),
         ),
       ]);
       const sending = folders.filter(({ direction }) => direction !== "receive-only");

@@ -37,7 +37,7 @@ export const vaults = declareService({
         folder,
         onTrouble,
         volumes: volumeHost(node, needs.volumes),
-        buckets: new Buckets(`${folder}/buckets`),
+        buckets: new Buckets(`${folder}/buckets`, () => node.config.mesh),
         spare: new SpareWorker(),
         isAttested: needs.mesh.isAttested,
 
@@ -108,7 +108,7 @@ export const vaults = declareService({
       /** Empty while nothing of vaults is loaded. */
       rows: () => loaded.value?.rows() ?? [],
       /** The rows after a look at the disks. */
-      report: async () => await loaded.value?.report() ?? [],
+      report: async (isPassive?: boolean) => await loaded.value?.report(isPassive) ?? [],
       files: {
         vaults: file(async (vaults) =>
           (await vaults.report()).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")

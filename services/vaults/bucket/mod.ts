@@ -7,3 +7,4 @@ export { BucketStore } from "./bucket_store.ts";
 export { deleteProbes, hasConditionalWrites, isSameBucket } from "./probe.ts";
 export { S3 } from "./s3.ts";
 export { deleteVersions, earlierHeads } from "./versions.ts";
+export { type BandwidthSettings, UploadLimit } from "./upload_limit.ts";

@@ -18,6 +18,7 @@ import {
   XML_BYTES_MAX,
 } from "./replies.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import type { UploadLimit } from "./upload_limit.ts";
 
 const TRIES = 6;
 const RETRY = { firstMs: 200, lastMs: 5000 };
@@ -73,7 +74,11 @@ export class S3 {
   #sendsMd5 = false;
   #uploadBytesPerMs = UPLOAD_BYTES_PER_MS.first;
 
-  constructor(readonly settings: BucketSettings, readonly silentMs = SILENT_MS) {
+  constructor(
+    readonly settings: BucketSettings,
+    readonly silentMs = SILENT_MS,
+    readonly limit?: UploadLimit,
+  ) {
     const { endpoint, region, isVirtualHost } = settings;
     const [bucket, ...names] = settings.bucket.slice("s3://".length).split("/");
     this.#base = isVirtualHost ? endpoint.replace("://", `://${bucket}.`) : `${endpoint}/${bucket}`;
@@ -230,6 +235,7 @@ export class S3 {
       await this.#sign(request),
       request.body as Uint8Array<ArrayBuffer> | undefined,
     ];
+    const limit = body?.length && await this.limit?.covers(url) ? this.limit : undefined;
     const uploadMs = (body?.length ?? 0) / this.#uploadBytesPerMs;
     const silent = new AbortController();
     using timer = setTimeout(() => {
@@ -245,7 +251,7 @@ export class S3 {
     const response = await fetch(url, {
       method,
       headers,
-      body,
+      body: body && limit ? limit.paced(body, signal, () => timer.refresh()) : body,
       signal,
       redirect: "manual",
       client: await client,
