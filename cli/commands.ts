@@ -107,6 +107,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   debugging: [
     ["doctor", "check this machine and the node", "./node/doctor.ts"],
     ["advise", "show what needs attention, and the command for it", "./advice/advise.ts"],
+    ["notify", "test the notifications about problems", "./advice/notify.ts"],
     ["why", "show the reasons for errors on a path", "./files/why.ts"],
     ["top", "watch nodes, transfers, servers and events live", "./top/top.ts"],
     ["ps", "list services and Workers, and why they last died", "./node/ps.ts"],

@@ -33,6 +33,7 @@ export { vaults as "360" } from "./vaults/service.ts";
 export { publishers as "365" } from "./publishers/service.ts";
 export { advice as "370" } from "./advice/service.ts";
 export { overview as "380" } from "./overview/service.ts";
+export { notify as "390" } from "./notify/service.ts";
 // These stay last: clients must find the whole tree.
 export { listeners as "980" } from "./listeners/service.ts";
 export { http as "990" } from "./http/service.ts";

@@ -83,7 +83,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   try {
     const ctlFile = control(services, context);
     const top = ctl(() => Object.assign({ ctl: ctlFile }, ...services.all.map(({ files }) => files)), owned);
-    await namespace.mount(top as Server, "/", call, { label: "ctl", create: false });
+    await namespace.mount(givingWay(top as Server, context), "/", call, { label: "ctl", create: false });
     await services.start(context);
     await configuration.start();
   } catch (thrown) {
@@ -92,6 +92,23 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   }
   const server = services.get(listeners).engine.server as Server;
   return { server, policies, services, onError: (report) => services.onError(report), close };
+}
+
+/**
+ * Hides a control file that is declared with `givesWay` while another member of the root's union has its name.
+ * The node's own requests never find it, so that mounts are planned as if it were not there.
+ */
+function givingWay(top: Server, { declared, namespace, call: own }: ServiceContext): Server {
+  async function walkIfFree(dir: object, name: string, call: Call): Promise<object> {
+    const isHidden = call === own || await namespace.walkPath(`/${name}`, own).then(() => true, () => false);
+    if (isHidden) throw new NineError("ENOENT", `No ${name} in /`);
+    return await top.walk(dir, name, call);
+  }
+  return {
+    ...top,
+    walk: (dir, name, call) =>
+      declared.paths.get(name)?.givesWay ? walkIfFree(dir, name, call) : top.walk(dir, name, call),
+  };
 }
 
 /** `/ctl`: hands each line to the service that has its first word. */

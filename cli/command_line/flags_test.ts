@@ -29,7 +29,7 @@ const KEEPERS = Object.values({
   "they start, stop or hasten work":
     `up, down, open, forward, exec, compute, folder pause, folder resume, folder scan,
     vault sync, vault upgrade, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
-    update pause, update resume, image run`,
+    update pause, update resume, image run, notify test`,
   "they replace only their own output": "translator build, translator dev, image build",
   "they change access, and keep all files":
     "mesh role, home encrypt, home lock, home unlock, home passphrase",

@@ -37,6 +37,8 @@ export interface FaceNode {
   readonly parts: PartNotes;
   /** False for a removed user, whose tokens and links do not work. */
   hasUser(name: string | undefined): boolean;
+  /** Resolves when the node has answered a new client. */
+  ping(): Promise<void>;
   /** Of the listeners that serve other machines. */
   outerUrls(): readonly string[];
 }

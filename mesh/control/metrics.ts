@@ -1,9 +1,7 @@
+import { gauge, metric } from "../../lib/text/prometheus.ts";
 import type { MeshStatus } from "./status.ts";
 
-type Labels = Readonly<Record<string, string>>;
-type Samples = readonly (readonly [Labels, number])[];
-
-/** The text format of Prometheus: https://prometheus.io/docs/instrumenting/exposition_formats/ */
+/** The contents of `/mesh/metrics`. */
 export function metricsText({ mesh, node, members, volumes }: MeshStatus): string {
   const others = members.filter(({ way }) => way !== "self");
   const copies = volumes.flatMap(({ name, here }) =>
@@ -38,7 +36,9 @@ export function metricsText({ mesh, node, members, volumes }: MeshStatus): strin
     gauge(
       "lux9_mesh_volume_equal",
       "1 if the copy here and that of the member are the same.",
-      copies.map(({ volume, node, state }) => [{ volume, peer: node }, state === "equal" ? 1 : 0]),
+      copies.filter(({ state }) => state !== "unchecked").map((
+        { volume, node, state },
+      ) => [{ volume, peer: node }, state === "equal" ? 1 : 0]),
     ),
     gauge(
       "lux9_mesh_volume_paused",
@@ -57,23 +57,4 @@ export function metricsText({ mesh, node, members, volumes }: MeshStatus): strin
       flows.map(([labels, { bytesPerSecond }]) => [labels, bytesPerSecond]),
     ),
   ].join("");
-}
-
-function gauge(name: string, help: string, samples: Samples): string {
-  return metric("gauge", name, help, samples);
-}
-
-function metric(type: "gauge" | "counter", name: string, help: string, samples: Samples): string {
-  if (samples.length === 0) return "";
-  const lines = samples.map(([labels, value]) => `${name}{${labelsText(labels)}} ${value}\n`);
-  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
-}
-
-function labelsText(labels: Labels): string {
-  return Object.entries(labels).map(([name, value]) => `${name}="${escapeLabel(value)}"`).join(",");
-}
-
-/** Names are text: a quote or a newline in one would begin another sample. */
-function escapeLabel(value: string): string {
-  return value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }

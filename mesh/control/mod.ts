@@ -6,5 +6,6 @@
 export { runCommand, signerOf } from "./commands.ts";
 export { ControlLine } from "./control_line.ts";
 export { meshFiles } from "./mesh_files.ts";
+export { metricsText } from "./metrics.ts";
 export { RecentMessages } from "./recent_messages.ts";
 export { type MemberStatus, memberStatus, type MeshStatus, meshStatus } from "./status.ts";

@@ -100,8 +100,11 @@ export class Configuration {
     return this.#target.isStopped ? plan() : this.#enqueue(plan, "apply");
   }
 
-  /** Applies a text, or else `lux9.yaml`. With `trialMs` it goes back after that time, unless `confirm` is called. */
-  apply(candidate?: Candidate, trialMs?: number): Promise<Outcome> {
+  /**
+   * Applies a text, or else `lux9.yaml`. With `trialMs` it goes back after that time, unless `confirm` is called.
+   * Here and in `rollback`, `check` throws if the caller may not make that change.
+   */
+  apply(candidate?: Candidate, trialMs?: number, check?: (next: Config) => void): Promise<Outcome> {
     return this.#enqueue(async () => {
       const { current, trial } = this.generations.index;
       if (trial !== undefined && trialMs === undefined) {
@@ -111,6 +114,7 @@ export class Configuration {
         );
       }
       const config = this.#completed(candidate);
+      check?.(config);
       if (candidate && textOf(config).trim() === "") {
         throw new NineError(
           "EINVAL",
@@ -159,7 +163,7 @@ export class Configuration {
   }
 
   /** Applies an earlier generation: by default the one before this one, or before the trial. */
-  rollback(number?: number): Promise<Outcome> {
+  rollback(number?: number, check?: (next: Config) => void): Promise<Outcome> {
     return this.#enqueue(async () => {
       const { generations } = this;
       const { current, trial } = generations.index;
@@ -168,6 +172,7 @@ export class Configuration {
       const returnsTo = number ?? trial?.back ?? (isBehindFile ? current : generations.find(current)?.parent);
       if (returnsTo === undefined) throw new NineError("ENOENT", "There is no earlier generation");
       const config = this.parse(generations.required(returnsTo), generations.fileOf(returnsTo));
+      check?.(config);
       const step = { config, reason: `rollback to ${returnsTo}`, file: textOf(config), returnsTo };
       return await this.#steps.verified(step).catch(async (thrown) => {
         if (returnsTo !== trial?.back) throw thrown;

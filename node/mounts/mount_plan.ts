@@ -199,8 +199,10 @@ export class MountPlan {
     [this.#serverPlaces, this.waiting] = [this.#servers.places(config), waiting];
     // A folder that is mounted at / may have such a name, as `dev`. It is the user's while the part is off.
     const found: string[] = [];
-    for (const [name, { isPart }] of paths.declared) {
-      if (!isPart || [...parts.values()].some(({ part }) => isBelow({ at: part }, name))) continue;
+    for (const [name, { isPart, givesWay }] of paths.declared) {
+      if (!isPart && !givesWay || [...parts.values()].some(({ part }) => isBelow({ at: part }, name))) {
+        continue;
+      }
       if (await draft.walkPath(`/${name}`, call).then(() => true, () => false)) found.push(name);
     }
     namespace.merge(this.#planned, draft, call);

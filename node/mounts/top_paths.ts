@@ -11,6 +11,8 @@ export interface TopPath {
   readonly openTo?: readonly ("peers" | "translators")[];
   /** The declaration holds whatever `lux9.yaml` mounts there. Never for a new name, which users may have taken. */
   readonly isReserved?: boolean;
+  /** A control file with a common name, which yields to that name in a folder that is mounted at `/`. */
+  readonly givesWay?: boolean;
   /** It shows other files of the tree, so a policy's `allow` holds here as it does for these. */
   readonly isView?: boolean;
   /** Declared servers show a part of the machine here. Only `allow` opens it to others than the owner. */

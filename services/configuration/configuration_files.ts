@@ -7,6 +7,7 @@ import { isOwnerByName } from "../../node/users/mod.ts";
 import { answerRequest, parseRequest, type Request } from "./requests.ts";
 import { changeLines, generationLines, listGenerations } from "./descriptions.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
+import { checkNotifyChange, shownTo } from "./notify_guard.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();
@@ -24,9 +25,10 @@ interface Pending {
  * writes. The last write does the work. Reading the same open file gives the answer as JSON, or the reason of a failure.
  */
 export function configurationFiles(
-  { configuration, owned, audit }: ServiceContext,
+  context: ServiceContext,
 ): FileServer<object> {
-  const file = (text: () => string | Promise<string>): CtlFile => ({ mode: 0o400, text });
+  const { configuration, owned, audit } = context;
+  const file = (text: CtlFile["text"]): CtlFile => ({ mode: 0o400, text });
   function twins<T>(name: string, value: () => T | Promise<T>, text: (value: T) => string) {
     return {
       [name]: file(async () => text(await value())),
@@ -37,7 +39,7 @@ export function configurationFiles(
   const { generations } = configuration;
   const files = ctl({
     ctl: { mode: 0o600, answer: () => "" },
-    "running.yaml": file(() => configuration.text),
+    "running.yaml": file((call) => shownTo(call, configuration.text)),
     ...twins("status", () => configuration.status(), (status) => statusText({ ...status })),
     // An invalid lux9.yaml must not stop programs that read every file of the tree.
     ...twins(
@@ -49,9 +51,9 @@ export function configurationFiles(
     texts: () =>
       Object.fromEntries(generations.index.generations.map(({ number }) => [
         `${number}.yaml`,
-        file(() => {
+        file((call) => {
           const contents = generations.required(number);
-          return typeof contents === "string" ? contents : yamlText(contents);
+          return shownTo(call, typeof contents === "string" ? contents : yamlText(contents));
         }),
       ])),
   }, owned);
@@ -59,7 +61,7 @@ export function configurationFiles(
   const pending = new WeakMap<object, Pending>();
 
   /** Returns the answer once the request is complete. */
-  async function take(handle: object, data: Uint8Array, { user }: Call): Promise<string> {
+  async function take(handle: object, data: Uint8Array, call: Call): Promise<string> {
     let now = pending.get(handle);
     pending.delete(handle);
     if (now === undefined) {
@@ -87,9 +89,14 @@ export function configurationFiles(
       pending.set(handle, now);
       return "";
     }
-    const answer = await answerRequest(configuration, request, contents);
+    const answer = await answerRequest(
+      configuration,
+      request,
+      contents,
+      (next) => checkNotifyChange(call, context.config, next),
+    );
     if (request.verb !== "plan") {
-      audit.recordCommand(user.name, line, "/configuration/ctl");
+      audit.recordCommand(call.user.name, line, "/configuration/ctl");
     }
     return jsonText(answer);
   }

@@ -3,6 +3,7 @@ import { parseDurationIn } from "../../lib/amounts.ts";
 import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import {
+  type Config,
   CONFIG_BYTES_MAX,
   type Configuration,
   type ConfigurationStatus,
@@ -58,8 +59,9 @@ export async function answerRequest(
   configuration: Configuration,
   request: Request,
   contents?: Uint8Array,
+  check?: (next: Config) => void,
 ): Promise<Answer> {
-  const outcome = await outcomeOf(configuration, request, contents);
+  const outcome = await outcomeOf(configuration, request, contents, check);
   return {
     ...configuration.status(),
     changes: [],
@@ -73,6 +75,7 @@ function outcomeOf(
   configuration: Configuration,
   request: Request,
   contents?: Uint8Array,
+  check?: (next: Config) => void,
 ): Promise<Outcome | undefined> {
   switch (request.verb) {
     case "plan":
@@ -81,11 +84,12 @@ function outcomeOf(
       return configuration.apply(
         contents && { contents, name: request.name },
         request.trialSec && request.trialSec * 1000,
+        check,
       );
     case "confirm":
       return configuration.confirm();
     case "rollback":
-      return configuration.rollback(request.generation);
+      return configuration.rollback(request.generation, check);
     case "serve":
       return serve(configuration, request.folder, request.at);
   }

@@ -46,6 +46,12 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     const tree = await Tree.dial({ net: "unix", path: socket }, options);
     return new Files(tree, parts.journalOf(grant, () => tree.client.end !== undefined));
   }
+  async function ping(): Promise<void> {
+    await using _tree = await Tree.dial({ net: "unix", path: socket }, {
+      uname: delegatedUname({}),
+      principals,
+    });
+  }
   const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, PATIENCE_MS));
   sweep();
   const callers = new Callers(new Tokens(folder), owner.name, connect, isUser);
@@ -54,7 +60,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   const outerUrls = () => listeners.flatMap(({ outerUrl }) => outerUrl ?? []);
   const gate = new Gate(
     FACES,
-    { version, home, folder, parts, hasUser: isUser, outerUrls },
+    { version, home, folder, parts, hasUser: isUser, outerUrls, ping },
     callers,
     visitors,
   );

@@ -4,4 +4,5 @@
  * @module
  */
 export type { Line, Overview } from "./line.ts";
+export type { Problem, Problems } from "./problems.ts";
 export { readOverview } from "./read_overview.ts";

@@ -9,6 +9,8 @@ import type { Overview } from "./line.ts";
 import type { Facts } from "./facts.ts";
 import { overviewOf } from "./overview_of.ts";
 import { reportReader } from "./read_overview.ts";
+import { nodeMetrics } from "./metrics.ts";
+import { type Problems, problemsOf } from "./problems.ts";
 
 interface Host {
   readonly home: string;
@@ -16,12 +18,16 @@ interface Host {
   serve(duplex: Duplex, who: Listener): void;
   isInMesh(): boolean;
   places(): Pick<Facts, "volumes" | "unmounted" | "served">;
-  vaults(): Promise<Facts["vaults"]>;
+  vaults(isPassive?: boolean): Promise<Facts["vaults"]>;
+  passiveMesh(): Promise<Facts["mesh"]>;
+  passiveAdvice(): Promise<Pick<Facts, "health" | "advice">>;
 }
 
-/** The contents of `/overview.json`, and the lines of `/overview.ctl`. The caller checks the access. */
+/** The contents of `/overview.json` and `/metrics`, and the lines of `/overview.ctl`. The caller checks the access. */
 export class NodeOverview {
   #succeeded = new Map<string, string | undefined>();
+
+  #metrics: Promise<string> | undefined;
 
   constructor(readonly host: Host) {}
 
@@ -48,6 +54,42 @@ export class NodeOverview {
         ) => [one.name, one.succeeded]),
       );
       return overview;
+    });
+  }
+
+  /** Scrapes that overlap share one measurement. */
+  metrics(): Promise<string> {
+    return this.#metrics ??= this.#passiveFacts()
+      .then((facts) => nodeMetrics(facts, problemsOf(overviewOf(facts).lines, facts).present))
+      .finally(() => this.#metrics = undefined);
+  }
+
+  /** `known` are the ids of earlier problems. Members are dialled only if one of those is about a member that is there. */
+  async problems(known: readonly string[]): Promise<Problems> {
+    let facts = await this.#passiveFacts();
+    if (facts.mesh?.members.some(({ name, way }) => way !== "away" && known.includes(`node:${name}`))) {
+      facts = {
+        ...facts,
+        mesh: JSON.parse(await this.#asOwner((tree) => tree.readText("/mesh/status.json"))),
+      };
+    }
+    return problemsOf(overviewOf(facts).lines, facts);
+  }
+
+  /** The facts that this node has without dialling a member or a bucket. */
+  #passiveFacts(): Promise<Facts> {
+    const { host } = this;
+    return this.#asOwner(async (tree): Promise<Facts> => {
+      const { read, failures } = reportReader(tree);
+      return {
+        ...host.places(),
+        folders: await read("/folders.json"),
+        mesh: await read("/mesh/status.json", host.passiveMesh),
+        vaults: await read("/vaults.json", () => host.vaults(true)),
+        ...await read("/health.json", host.passiveAdvice),
+        status: await read("/status.json"),
+        failures,
+      };
     });
   }
 

@@ -23,17 +23,24 @@ export async function readOverview(tree: Tree): Promise<Overview> {
   });
 }
 
+interface ReportReader {
+  /** `get` has the report by another way than reading its file. */
+  read<T>(path: string, get?: () => Promise<T>): Promise<T | undefined>;
+  readonly failures: Line[];
+}
+
 /** A report that fails becomes a line, so that it neither hides the others nor passes for good news. */
-export function reportReader(
-  tree: Tree,
-): { read<T>(path: string): Promise<T | undefined>; failures: Line[] } {
+export function reportReader(tree: Tree): ReportReader {
   const failures: Line[] = [];
   return {
     failures,
-    read: (path) =>
-      unless(["ENOENT"], tree.readText(path).then(JSON.parse)).catch((thrown) => {
+    async read(path, get) {
+      try {
+        return get ? await get() : await unless(["ENOENT"], tree.readText(path).then(JSON.parse));
+      } catch (thrown) {
         const text = `cannot be read: ${reasonOf(thrown)}`;
         failures.push({ kind: "check", name: path, level: "attention", text, command: "lux9 doctor" });
-      }),
+      }
+    },
   };
 }

@@ -6,25 +6,29 @@ import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { mesh } from "../mesh/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { volumes } from "../volumes/service.ts";
+import { advice } from "../advice/service.ts";
 
 const load = (): Promise<typeof import("./node_overview.ts")> =>
   import(import.meta.resolve("./node_overview.ts"));
 const loadRoutes = (): Promise<typeof import("./routes.ts")> => import(import.meta.resolve("./routes.ts"));
 
-/** `/overview.json`: the verdict of `lux9 status` and of the page. Nothing is loaded or measured until it is read. */
+/** `/overview.json`: the verdict of `lux9 status` and of the page, and `/metrics`. Nothing is loaded or measured until one is read. */
 export const overview = declareService({
   name: "overview",
-  needs: { volumes, mesh, vaults },
+  needs: { volumes, mesh, vaults, advice },
   paths: {
+    metrics: { kind: "control", givesWay: true },
     "overview.json": { kind: "control" },
     "overview.ctl": { kind: "control" },
     "routes.json": { kind: "control" },
   },
   streams: { routes: /^$/ },
-  start(node, { volumes: { volumes }, mesh, vaults }) {
+  start(node, { volumes: { volumes }, mesh, vaults, advice }) {
     const loaded = new AtFirstUse(async () =>
       new (await load()).NodeOverview({
         ...{ home: node.home, owner: node.call.user, serve: node.serve, vaults: vaults.report },
+        passiveMesh: mesh.passiveStatus,
+        passiveAdvice: advice.passive,
         isInMesh: () => mesh.running !== undefined,
         places: () => ({
           volumes: volumes.names().filter((name) => volumes.served().includes(name)),
@@ -37,14 +41,32 @@ export const overview = declareService({
       requireUnscopedOwner(call);
       return loaded.get();
     }
+    /** These files name folders and problems of the whole node, so a wide scope such as `/:read` is not enough. */
+    function forMonitor(call: Call, path: string): ReturnType<typeof loaded.get> {
+      const { standing, scopes } = call.user;
+      const isNamed = standing === "owner" && scopes?.some((scope) => scope.path === path);
+      if (!isNamed) {
+        requireUnscopedOwner(call, `read ${path}, or a token of the owner with the scope ${path}:read`);
+      }
+      return loaded.get();
+    }
     mesh.accept("routes", async (duplex, { role }) => {
       if (role === "relay") return duplex.close();
       await (await loadRoutes()).sendRoutes(duplex, mesh.running);
     });
     const hidden = { isListed: false, mode: 0o400 };
     return {
+      problems: async (known: readonly string[]) => await (await loaded.get()).problems(known),
+      status: () =>
+        node.paths.taken.includes("metrics")
+          ? { metrics: "not served, as your own files are mounted at /metrics" }
+          : {},
       files: {
-        "overview.json": { ...hidden, text: async (call) => jsonText(await (await forOwner(call)).read()) },
+        metrics: { ...hidden, text: async (call) => await (await forMonitor(call, "/metrics")).metrics() },
+        "overview.json": {
+          ...hidden,
+          text: async (call) => jsonText(await (await forMonitor(call, "/overview.json")).read()),
+        },
         "overview.ctl": {
           ...{ ...hidden, mode: 0o200 },
           command: async (line, call) => await (await forOwner(call)).command(line),

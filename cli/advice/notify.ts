@@ -1,0 +1,35 @@
+import { ask } from "../../faces/client/control/mod.ts";
+import { unless } from "../../os/mod.ts";
+import type { TestResult } from "../../services/notify/settings.ts";
+import type { Command } from "../command_line/command.ts";
+import { subcommand } from "../command_line/subcommands.ts";
+import { Exit } from "../exit.ts";
+import { print, printJson, visible, warn } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+
+export function define(command: Command): void {
+  command.details(`
+With notify: in lux9.yaml, the node runs a command or posts to a URL when a
+problem has lasted a while, and again when it ends.
+
+Examples:
+  lux9 notify test`);
+  withWhere(subcommand(command, "test", "have the node send a test message and a heartbeat"))
+    .option("--json", "as JSON")
+    .details("\nExamples:\n  lux9 notify test")
+    .action(test);
+}
+
+async function test({ json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  if (!await unless(["ENOENT"], tree.stat("/notify.ctl"))) {
+    throw new Exit("failed", "The node runs a version without notifications: upgrade and restart it");
+  }
+  const results: TestResult[] = JSON.parse(await ask(tree, ["test"], "/notify.ctl"));
+  if (json) printJson(results);
+  else for (const { key, error } of results) print(visible(`${key}: ${error ?? "sent"}`));
+  // An owner who has just corrected a URL would otherwise believe that the new one was tried.
+  const { configuration } = JSON.parse(await tree.readText("/status.json"));
+  if (configuration) warn(configuration);
+  if (results.some(({ error }) => error !== undefined)) throw new Exit("failed", "");
+}

@@ -1,0 +1,94 @@
+/** The two ways out. Their errors go to logs, so they quote neither a URL nor a command: both may hold secrets. */
+import { onAbort } from "../../lib/async/or_aborted.ts";
+import { within } from "../../lib/async/pause.ts";
+import { trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import type { Message } from "./message.ts";
+
+const TIMEOUT_SEC = 30;
+const OUTPUT_LENGTH_MAX = 500;
+/** A command may leave a child behind that keeps its standard error open. */
+const OUTPUT_MS = 500;
+/** The errors of `fetch` quote the URL, so only these phrases are passed on. */
+const CAUSES =
+  /connection (refused|reset|closed)|network is unreachable|no route to host|dns error|invalid peer certificate|timed out/i;
+
+/** Posts a message, or without one sends a heartbeat by GET. Deno sends a user and password in the URL as Basic authentication. */
+export async function request(url: string, message: Message | undefined, stop: AbortSignal): Promise<void> {
+  const timeout = AbortSignal.timeout(TIMEOUT_SEC * 1000);
+  trustNoAuthority();
+  const response = await webFetch(url, {
+    ...message &&
+      {
+        method: "POST",
+        body: message.body,
+        headers: { "title": message.title, "lux9-event": message.event },
+      },
+    // Following a redirect would turn the POST into a GET, and a page for signing in would pass for success.
+    redirect: "manual",
+    signal: AbortSignal.any([stop, timeout]),
+  }).catch((thrown) => {
+    if (timeout.aborted) {
+      throw new NineError("ETIMEDOUT", `The server did not answer within ${TIMEOUT_SEC} s`);
+    }
+    const [cause] = CAUSES.exec(reasonOf(thrown.cause ?? thrown)) ?? [];
+    throw new NineError(
+      "EHOSTUNREACH",
+      `The server cannot be reached${cause ? `: ${cause.toLowerCase()}` : ""}`,
+    );
+  });
+  // The status is all that counts, also if the body breaks off.
+  await Promise.allSettled([response.body?.cancel()]);
+  if (response.ok) return;
+  const hint = response.status < 400 ? ": write the URL that it redirects to" : "";
+  throw new NineError("EIO", `The server answered with status ${response.status}${hint}`);
+}
+
+/** `output` is the end of the command's standard error, which only the owner's test shows. */
+export class CommandFailure extends NineError {
+  constructor(message: string, readonly output: string) {
+    super("EIO", message);
+  }
+}
+
+/** The message is in variables and on the standard input, and never part of the line that the shell reads. */
+export async function runCommand(
+  line: string,
+  message: Message,
+  cwd: string,
+  stop: AbortSignal,
+): Promise<void> {
+  stop.throwIfAborted();
+  const child = new Deno.Command("/bin/sh", {
+    args: ["-c", line],
+    cwd,
+    env: { LUX9_EVENT: message.event, LUX9_TITLE: message.title, LUX9_MESSAGE: message.body },
+    stdin: "piped",
+    stdout: "null",
+    stderr: "piped",
+    // In a process group of its own, so that a command that hangs ends with all its children.
+    detached: true,
+  }).spawn();
+  const timeout = AbortSignal.timeout(TIMEOUT_SEC * 1000);
+  using _listener = onAbort(AbortSignal.any([stop, timeout]), () => {
+    try {
+      Deno.kill(-child.pid, "SIGKILL");
+    } catch { /* All have ended. */ }
+  });
+  let output = "";
+  const sink = new WritableStream<string>({
+    write: (text) => void (output = (output + text).slice(-OUTPUT_LENGTH_MAX)),
+  });
+  const ended = new AbortController();
+  // A command need not read its input, so a broken pipe is no failure.
+  const pipes = Promise.allSettled([
+    new Blob([message.body]).stream().pipeTo(child.stdin),
+    child.stderr.pipeThrough(new TextDecoderStream()).pipeTo(sink, { signal: ended.signal }),
+  ]);
+  const { code } = await child.status;
+  await within(OUTPUT_MS, pipes);
+  ended.abort();
+  if (code === 0) return;
+  const how = timeout.aborted ? `did not end within ${TIMEOUT_SEC} s` : `ended with exit code ${code}`;
+  throw new CommandFailure(`The command ${how}`, output.trim());
+}

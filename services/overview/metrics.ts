@@ -1,0 +1,115 @@
+import { folderGap } from "../../lib/stages/mod.ts";
+import { gauge, type Samples } from "../../lib/text/prometheus.ts";
+import type { Health } from "../advice/mod.ts";
+import type { FolderRow } from "../folders/settings.ts";
+import type { VaultRow } from "../vaults/mod.ts";
+import type { Facts } from "./facts.ts";
+import type { Problem } from "./problems.ts";
+
+/** A node that is in no mesh loads nothing of one. */
+const loadMesh = (): Promise<typeof import("../../mesh/control/mod.ts")> =>
+  import(import.meta.resolve("../../mesh/control/mod.ts"));
+
+/** The contents of `/metrics`. */
+export async function nodeMetrics(facts: Facts, problems: readonly Problem[]): Promise<string> {
+  const { folders = [], vaults = [], health, mesh } = facts;
+  return [
+    ...problemMetrics(problems),
+    ...folderMetrics(folders),
+    ...vaultMetrics(vaults),
+    ...health ? [...storageMetrics(health), ...memberMetrics(health)] : [],
+    mesh ? (await loadMesh()).metricsText(mesh) : "",
+  ].join("");
+}
+
+function problemMetrics(problems: readonly Problem[]): string[] {
+  const severityOf = ({ isWarning }: Problem) => isWarning ? "warning" : "critical";
+  return [
+    gauge(
+      "lux9_problems",
+      "The number of problems. Critical ones fail lux9 status --check.",
+      ["critical", "warning"].map((
+        severity,
+      ) => [{ severity }, problems.filter((one) => severityOf(one) === severity).length]),
+    ),
+    gauge(
+      "lux9_problem",
+      "1 for each problem that lux9 status shows.",
+      problems.map((one) => [{ id: one.id, severity: severityOf(one) }, 1]),
+    ),
+  ];
+}
+
+function folderMetrics(rows: readonly FolderRow[]): string[] {
+  const each = (value: (row: FolderRow) => number): Samples =>
+    rows.map((row) => [{ folder: row.folder }, value(row)]);
+  return [
+    gauge(
+      "lux9_folder_synced",
+      "1 if the folder and its path in the tree are in sync.",
+      each((row) => folderGap(row) ? 0 : 1),
+    ),
+    gauge("lux9_folder_files", "Files that are in sync.", each(({ files }) => files)),
+    gauge("lux9_folder_bytes", "The size of the files that are in sync.", each(({ bytes }) => bytes)),
+    gauge("lux9_folder_failed_files", "Files that could not be synced.", each(({ failures }) => failures)),
+  ];
+}
+
+function vaultMetrics(rows: readonly VaultRow[]): string[] {
+  const each = (value: (row: VaultRow) => number | boolean): Samples =>
+    rows.map((row) => [{ volume: row.volume, vault: row.vault }, Number(value(row))]);
+  return [
+    gauge(
+      "lux9_vault_up",
+      "0 if the vault is away, or its last update failed.",
+      each(({ state }) => state !== "away" && state !== "failed"),
+    ),
+    gauge(
+      "lux9_vault_behind",
+      "1 if the vault lacks changes.",
+      each(({ hasChanges, time, gaps }) => hasChanges || time === undefined || gaps !== undefined),
+    ),
+    gauge(
+      "lux9_vault_last_backup_timestamp_seconds",
+      "The time of the vault's state; 0 before its first backup is complete.",
+      each(({ time }) => time ? Date.parse(time) / 1000 : 0),
+    ),
+  ];
+}
+
+function storageMetrics({ disk, volumes, metadata = [] }: Health): string[] {
+  const each = (field: "contentBytes" | "otherCopies" | "conflicts"): Samples =>
+    volumes.map((one) => [{ volume: one.name }, one[field]]);
+  return [
+    gauge("lux9_disk_size_bytes", "The size of the home's disk.", [[{}, disk.bytes]]),
+    gauge("lux9_disk_free_bytes", "Its free space, without the reserve of volumes.", [[{}, disk.freeBytes]]),
+    gauge("lux9_volume_bytes", "The contents of the volume on this node.", each("contentBytes")),
+    gauge("lux9_volume_other_copies", "Vaults and other nodes that count as a copy.", each("otherCopies")),
+    gauge("lux9_volume_conflicts", "Conflict files.", each("conflicts")),
+    gauge(
+      "lux9_metadata_expiry_timestamp_seconds",
+      "When the signed metadata of releases or a registry expires.",
+      metadata.map(({ kind, expiresMs }) => [{ kind }, expiresMs / 1000]),
+    ),
+  ];
+}
+
+function memberMetrics({ mesh }: Health): string[] {
+  const { away = [], quorum, voters = [] } = mesh ?? {};
+  const lastSeen = gauge(
+    "lux9_mesh_peer_last_seen_timestamp_seconds",
+    "Since when a member that is away has not been seen.",
+    away.map(({ name, sinceMs }) => [{ peer: name }, sinceMs / 1000]),
+  );
+  if (!quorum) return [lastSeen];
+  return [
+    lastSeen,
+    gauge("lux9_quorum_up", "1 if this node reaches enough voters.", [[{}, quorum.isLost ? 0 : 1]]),
+    gauge("lux9_quorum_voters", "The number of voters.", [[{}, voters.length]]),
+    gauge("lux9_quorum_voters_needed", "The voters that a decision takes.", [[{}, quorum.needed]]),
+    gauge("lux9_quorum_voters_reached", "The voters in reach.", [[
+      {},
+      voters.length - quorum.missing.length,
+    ]]),
+  ];
+}
