@@ -2,15 +2,18 @@ import { refuse } from "../command_line/dry_run.ts";
 import type { Where } from "../reach.ts";
 import { meshStatusOf } from "./order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
+import { findMember } from "../../lib/text/mesh_names.ts";
 
 /** For a dry run of an admin's command: fails if one of `nodes` is no member, or if this node may not give it. */
 export async function checkAdmin(
   where: Where,
   nodes: readonly string[],
   hasRecoveryKey = false,
+  takesRemoved = hasRecoveryKey,
 ): Promise<void> {
-  const { members, role } = await withMesh(where, meshStatusOf);
-  const unknown = nodes.find((node) => !members.some(({ name }) => name === node));
-  if (unknown !== undefined) refuse(`The mesh has no node ${unknown}: see lux9 mesh peers`);
+  const { members, role, removed = [] } = await withMesh(where, meshStatusOf);
+  for (const node of nodes) {
+    if (!takesRemoved || !removed.some(({ name }) => name === node)) findMember(members, node);
+  }
   if (role !== "admin" && !hasRecoveryKey) refuse(`This node is a ${role}: run the command on an admin`);
 }

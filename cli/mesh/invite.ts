@@ -12,16 +12,22 @@ import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 import { announceLosses } from "../announce_losses.ts";
+import { cancelInvitation, listInvitations } from "./open_invitations.ts";
+import { warnAfterRevocation, warnOfLostQuorum } from "./revocation_warnings.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";
   expires: number;
   uses: number;
   replace?: string;
+  only?: string;
+  list?: boolean;
+  cancel?: string;
   json?: boolean;
 }
 
 const HOUR_SEC = 3600;
+const TERMS = ["role", "expires", "uses", "replace", "only"];
 
 export function define(command: Command): void {
   withWhere(command)
@@ -38,6 +44,9 @@ export function define(command: Command): void {
     )
     .option("--uses <count>", "how many nodes may join by it", numberWithin(1, USES_MAX), 1)
     .option("--replace <node>", "remove this node, and give its name to the new one")
+    .option("--only <volume>", "admit a guest, who gets this shared volume and nothing else")
+    .addOption(new Option("--list", "show the open invitations").conflicts([...TERMS, "cancel"]))
+    .addOption(new Option("--cancel <id>", "end an open invitation").conflicts(TERMS))
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
@@ -46,29 +55,43 @@ nobody else reads. An admin may invite and remove nodes; a member changes and
 shares volumes; a reader only reads; a relay connects others and gets no files.
 A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 
+A member or reader can subscribe to every volume that is shared without --with.
+For another person, use --only; with --role reader, that guest cannot write.
+--only and --cancel need every member upgraded, and from then on the mesh
+refuses older versions.
+
 Examples:
   lux9 invite
   lux9 invite --role reader --expires 7d --uses 3
   lux9 invite --replace beta
+  lux9 invite --only photos
+  lux9 invite --list
   lux9 invite | ssh gamma lux9 join -`)
     .action(invite);
 }
 
-async function invite({ role, expires, uses, replace, json, ...where }: Options): Promise<void> {
+async function invite(
+  { role, expires, uses, replace, only, list, cancel, json, ...where }: Options,
+): Promise<void> {
   dryRunNeeds("--replace", replace !== undefined, where);
+  if (list) return await withMesh(where, (tree) => listInvitations(tree, json));
+  if (cancel !== undefined) return await withMesh(where, (tree) => cancelInvitation(tree, cancel, json));
   if (where.dryRun) {
-    await checkAdmin(where, [replace!]);
+    await checkAdmin(where, [replace!], false, true);
+    await withMesh(where, (tree) => warnOfLostQuorum(tree, replace!));
     await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", replace!] }));
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(where, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);
+    if (replace !== undefined) await warnOfLostQuorum(tree, replace);
     const line = await withVaultWarnings(
       tree,
       replace === undefined ? undefined : ["revoke", replace],
-      () => createInvitation(tree, inviter, { role, until, uses, replace }),
+      () => createInvitation(tree, inviter, { role, until, uses, replace, only }),
     );
+    if (replace !== undefined) await warnAfterRevocation(tree, replace, { isReplaced: true });
     if (forward !== undefined) {
       note(
         `No node has a public address. To join from another network, ${forwardAdvice(forward)}${
@@ -78,8 +101,16 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     }
     return line;
   });
+  if (only !== undefined) {
+    note(
+      `The guest gets the volume ${only} with its history, and no other files. ` +
+        "The names and addresses of all nodes, and the names of all shares, stay visible to it",
+    );
+  }
   if (role === "vault") note("When it has joined, lux9 vault add VOLUME NODE stores a volume there");
-  if (json) return printJson({ invitation: line, role, uses, expires: new Date(until * 1000).toISOString() });
+  if (json) {
+    return printJson({ invitation: line, role, only, uses, expires: new Date(until * 1000).toISOString() });
+  }
   if (!Deno.stdout.isTerminal()) return print(line);
   const { renderUnicodeCompact } = await import("uqr");
   // Capital letters make a smaller picture, and mean the same.

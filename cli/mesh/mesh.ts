@@ -8,6 +8,7 @@ import { defineNetcheck } from "./subcommands/netcheck.ts";
 import { definePause, defineResume } from "./subcommands/pause.ts";
 import { definePeers } from "./subcommands/peers.ts";
 import { definePing } from "./subcommands/ping.ts";
+import { defineRename } from "./subcommands/rename.ts";
 import { defineRevoke } from "./subcommands/revoke.ts";
 import { defineRole } from "./subcommands/role.ts";
 import { defineStatus } from "./subcommands/status.ts";
@@ -25,6 +26,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["pause", "disconnect from the other nodes, or hold one volume", definePause],
   ["resume", "connect again after a pause", defineResume],
   ["revoke", "remove a node from the mesh", defineRevoke],
+  ["rename", "give a node another name", defineRename],
   ["role", "change what a node may do", defineRole],
   ["voters", "list or change the nodes that make /agreed final", defineVoters],
   ["dag", "show the blocks that order /agreed", defineDag],

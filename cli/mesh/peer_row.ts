@@ -15,5 +15,5 @@ export function peerRow(member: MemberStatus): string[] {
       latencyMs === undefined ? undefined : `${latencyMs.toFixed(1)} ms`,
     ]
       .filter((part) => part !== undefined).join(", ");
-  return [name, role, how, trouble ?? ""].map(visible);
+  return [name, member.only ? `${role} of ${member.only}` : role, how, trouble ?? ""].map(visible);
 }

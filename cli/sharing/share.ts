@@ -28,11 +28,13 @@ import { keepLocal, localOption } from "../volumes/local_globs.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { volumeNameOf } from "../folders/default_place.ts";
+import { findMember, findShare } from "../../lib/text/mesh_names.ts";
 
 interface Options extends Where {
   with?: string;
   readOnly?: boolean;
   require?: string;
+  owner?: string;
   as?: string;
   inPlace?: boolean;
   sync?: boolean;
@@ -46,6 +48,17 @@ export function define(command: Command): void {
     .option("--with <nodes>", "only with these nodes, as beta,gamma (default: all)")
     .option("--read-only", "the others cannot change it")
     .addOption(requireOption("only with nodes that attest at this level"))
+    .addOption(
+      new Option("--owner <node>", "hand a shared volume over to this node").conflicts([
+        "with",
+        "readOnly",
+        "require",
+        "as",
+        "sync",
+        "inPlace",
+        "local",
+      ]),
+    )
     .option("--as <name>", "the name of the volume that a folder becomes")
     .addOption(new Option("--sync", "keep the folder and the volume in sync").conflicts(["inPlace", "local"]))
     .option("--send-only", "with --sync: nothing is written to the folder")
@@ -61,6 +74,7 @@ lux9 unshare --restore makes it a plain folder again.
 Examples:
   lux9 share notes
   lux9 share notes --with beta,gamma --read-only
+  lux9 share notes --owner beta
   lux9 share ~/Documents --sync
   lux9 share ~/Documents --in-place
   lux9 share ~/code --local node_modules --local /target`)
@@ -69,6 +83,9 @@ Examples:
 
 async function share(what: string, options: Options): Promise<void> {
   if (options.sendOnly && !options.sync) throw new Exit("usage", "--send-only is for a folder with --sync");
+  if (options.owner !== undefined) {
+    return await withMesh(options, (tree) => handOver(tree, what, options.owner!));
+  }
   if (options.sync) return await withMesh(options, (tree) => shareSynced(tree, realFolder(what), options));
   if (options.inPlace) return await shareAsPlacement(realFolder(what), options);
   await withMesh(options, async (tree) => {
@@ -80,6 +97,23 @@ async function share(what: string, options: Options): Promise<void> {
     if (!isFolder) await keepLocal(tree, (await volumeOf(tree, name)).name, options.local);
     await shareVolume(tree, name, options);
   });
+}
+
+async function handOver(tree: Tree, typed: string, owner: string): Promise<void> {
+  const { volumes, members } = await meshStatusOf(tree);
+  const { name, sharer, isReadOnly, holders } = findShare(volumes, typed);
+  await orderMesh(tree, ["share", typed, `owner=${owner}`]);
+  print(
+    visible(
+      `${owner} owns the shared volume ${name}${isReadOnly ? ", and only that node can change it" : ""}`,
+    ),
+  );
+  if (!holders.includes(owner)) note(`${owner} has no copy yet: run lux9 subscribe ${name} there`);
+  if (isReadOnly && sharer !== owner && members.some((one) => one.name === sharer)) {
+    warn(
+      `Changes that ${sharer} has not sent yet stay on that node. To get them, hand the volume back until it is in sync`,
+    );
+  }
 }
 
 /** After an interruption, the same command goes on where it was. */
@@ -150,17 +184,13 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
 async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
   const { members } = await meshStatusOf(tree);
   const role = members.find(({ way }) => way === "self")?.role;
-  if (role === "reader" || role === "relay" || role === "vault") {
+  if (role !== undefined && role !== "admin" && role !== "member") {
     throw new Exit(
       "failed",
       `This node is a ${role} and cannot share: lux9 mesh role on an admin changes that`,
     );
   }
-  const names = members.map(({ name }) => name);
-  const stranger = nodes?.split(",").find((node) => !names.includes(node));
-  if (stranger !== undefined) {
-    throw new Exit("failed", `The mesh has no node ${visible(stranger)}; it has ${names.join(", ")}`);
-  }
+  for (const node of nodes?.split(",") ?? []) findMember(members, node);
 }
 
 /** A second volume of the same name would never exchange with the first. */

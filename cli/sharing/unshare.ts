@@ -11,6 +11,7 @@ import { type Where, withWhere } from "../reach.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { announceLosses } from "../announce_losses.ts";
+import { exactName, findShare } from "../../lib/text/mesh_names.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -28,7 +29,8 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
     throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
   }
   await withMesh(where, async (tree) => {
-    let name = volume;
+    const { volumes } = await meshStatusOf(tree);
+    let name = restore ? volume : findShare(volumes, volume).name;
     if (restore) {
       const home = homeOf(where.home);
       const { placement, shared } = await placementToRestore(tree, home, volume);
@@ -46,7 +48,7 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
       await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));
       return would([`stop sharing the volume ${name}; all copies stay`]);
     }
-    await orderMesh(tree, ["unshare", name]);
+    await orderMesh(tree, ["unshare", before ? exactName(volumes, before) : name]);
     print(`The volume ${visible(name)} is not shared any more`);
     warnOfMissing(before, `share it again, and run lux9 subscribe ${name} --contents whole`);
   });

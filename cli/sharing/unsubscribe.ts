@@ -9,6 +9,7 @@ import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { announceLosses } from "../announce_losses.ts";
+import { exactName, findShare } from "../../lib/text/mesh_names.ts";
 
 interface Options extends Where {
   drop?: boolean;
@@ -40,7 +41,8 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
   }
   await withMesh(where, async (tree) => {
     const home = where.addr === undefined ? homeOf(where.home) : undefined;
-    let name = volume;
+    const { volumes } = await meshStatusOf(tree);
+    let name = restore ? volume : findShare(volumes, volume).name;
     const options = drop ? ["drop"] : [];
     if (restore) {
       const { placement, shared } = await placementToRestore(tree, home!, volume);
@@ -61,7 +63,7 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
         ...shown ? [`remove the folder ${shown.folder}`] : [],
       ]);
     }
-    const words = ["unsubscribe", name, ...options];
+    const words = ["unsubscribe", shared ? exactName(volumes, shared) : name, ...options];
     if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the copy permanently");
     else await orderMesh(tree, words);
     print(`The copy of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);

@@ -36,7 +36,7 @@ export class Links {
   ) {
     this.#topics = new Topics({
       gossip: mesh.gossip,
-      admits: (key) => isKeeper(mesh.kept.membership.members.get(key)),
+      admits: (key) => isKeeper(mesh.kept.membership.members.get(key)) && mesh.versions.admits(key) !== false,
       hear: (from, read) => this.#hear(from, read),
     });
     const renew = () => this.renew();
@@ -53,7 +53,7 @@ export class Links {
     const { kept, talks } = mesh;
     const takesPart = isKeeper(kept.self);
     const keepers = takesPart ? kept.members.filter(isKeeper).map(({ key }) => key) : [];
-    const others = new Set(keepers.filter((key) => key !== kept.key));
+    const others = new Set(keepers.filter((key) => key !== kept.key && mesh.versions.admits(key) !== false));
     this.#voters = replica.final.ledger.voters;
     const placement = placementOf({
       own: kept.key,

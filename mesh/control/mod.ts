@@ -3,7 +3,8 @@
  *
  * @module
  */
-export { runCommand, signerOf } from "./commands.ts";
+export { runCommand } from "./commands.ts";
+export { signerOf } from "./member_commands.ts";
 export { ControlLine } from "./control_line.ts";
 export { meshFiles } from "./mesh_files.ts";
 export { metricsText } from "./metrics.ts";

@@ -1,19 +1,32 @@
 import { parseAddress } from "../../9p/mod.ts";
-import type { AttestationLevel, Key, Member } from "../member/mod.ts";
+import {
+  type AttestationLevel,
+  type Invitation,
+  type Key,
+  type Member,
+  type Membership,
+  whyClosed,
+} from "../member/mod.ts";
 import { isOpen, isYggdrasil, type Peer } from "../net/mod.ts";
 import type { VotersStatus } from "../agreed/mod.ts";
 import type { Mapping } from "../port_mapping/mod.ts";
 import type { VolumeStatus } from "../volumes/mod.ts";
 import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
 
-/** A role as users name it. To the rules of membership, a vault is a relay. */
-export type ShownRole = Member["role"] | "vault";
+/** A role as users name it. To the rules of membership, a vault and a guest are relays. */
+export type ShownRole = Member["role"] | "vault" | "guest";
 
 /** A member as this node sees it. */
 export interface MemberStatus {
   readonly name: string;
   readonly key: Key;
   readonly role: ShownRole;
+  /** The names that it had before it was renamed. */
+  readonly formerNames?: readonly string[];
+  /** The shared volume of a guest. */
+  readonly only?: string;
+  /** It is refused, because its version does not know the mesh's rules. */
+  readonly isOutdated?: boolean;
   /** How it is reached. */
   readonly way: "self" | Peer["way"];
   /** Other members report that it is there, and this node has found no direct route. `way` is `relayed`. */
@@ -51,10 +64,22 @@ export interface MeshStatus {
   readonly upnp?: Mapping;
   readonly members: readonly MemberStatus[];
   /** Former members, with their last roles (`relay` for a vault); absent if there are none. */
-  readonly removed?: readonly Pick<MemberStatus, "name" | "role">[];
+  readonly removed?: readonly (Pick<MemberStatus, "name" | "role" | "formerNames"> & {
+    /** Whoever has its key can undo the removal, until the recovery key confirms that. */
+    readonly isReversible?: boolean;
+    /** A member that it revoked, and that undid this by revoking it in turn. */
+    readonly overruledBy?: string;
+  })[];
+  /** Names in lux9.yaml or a policy that were written for another key than has them now. `holder` still has those rights. */
+  readonly reusedNames?: readonly { readonly name: string; readonly holder?: string }[];
   /** The invitations by which a node can still join; absent if there are none. `expires` is in seconds since 1970. */
   readonly invitations?: readonly {
-    readonly role: Member["role"];
+    readonly id: string;
+    /** The node that made it. */
+    readonly by: string;
+    readonly role: Member["role"] | "guest";
+    readonly only?: string;
+    readonly replaces?: string;
     readonly usesLeft: number;
     readonly expires: number;
   }[];
@@ -84,13 +109,19 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   const { id, name } = kept.membership;
   const self = kept.self!;
   const yggdrasil = mesh.addresses.find(isInYggdrasil);
-  const removed = [...kept.membership.members.values()].filter((member) => member.removed)
-    .map((member) => ({ name: member.name, role: shownRole(member) }));
-  const invitations = [...kept.membership.invitations.values()]
-    .filter(({ isVoid, expires, joined, uses }) =>
-      !isVoid && expires >= Date.now() / 1000 && joined.length < uses
-    )
-    .map(({ role, expires, joined, uses }) => ({ role, usesLeft: uses - joined.length, expires }));
+  const removed = removedMembers(mesh);
+  const invitations = openInvitations(kept.membership).map((invitation) => {
+    const { by, role, only, replaces, expires, joined, uses } = invitation;
+    return {
+      role: only ? "guest" as const : role,
+      usesLeft: uses - joined.length,
+      expires,
+      id: invitationId(invitation),
+      by: mesh.nameOf(by),
+      ...guestVolume(kept.membership, invitation),
+      ...replaces !== undefined && { replaces },
+    };
+  });
   return {
     mesh: name,
     id,
@@ -110,16 +141,51 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   };
 }
 
+export function openInvitations(membership: Membership): Invitation[] {
+  return [...membership.invitations.values()].filter((one) => !whyClosed(one, membership, Date.now() / 1000));
+}
+
+/** What users type to cancel an invitation. It is no secret. */
+export function invitationId({ id }: Invitation): string {
+  return id.slice(0, 10);
+}
+
+function guestVolume({ volumes }: Membership, { only }: Pick<Member, "only">): Pick<MemberStatus, "only"> {
+  const volume = only && volumes.get(only.share);
+  return volume ? { only: volume.name } : {};
+}
+
+function removedMembers(mesh: RunningMesh): Required<MeshStatus>["removed"] {
+  const { members, refused } = mesh.kept.membership;
+  const overruled = new Set<Key>();
+  for (const { id, author, body } of refused.size > 0 ? mesh.kept.operations : []) {
+    if (body.kind === "remove" && refused.has(id) && members.get(author)?.removed?.by === body.member) {
+      overruled.add(author);
+    }
+  }
+  return [...members.values()].filter(({ removed }) => removed).map((member) => ({
+    name: member.name,
+    role: shownRole(member),
+    ...member.formerNames && { formerNames: member.formerNames },
+    ...member.removed!.isReversible && { isReversible: true },
+    ...overruled.has(member.key) && { overruledBy: mesh.nameOf(member.removed!.by) },
+  }));
+}
+
 export function memberStatus(mesh: RunningMesh): MemberStatus[] {
   const { twins, listenTrouble } = mesh;
   const peers = new Map(mesh.peers.map((peer) => [peer.key, peer]));
   return mesh.kept.members.map((member) => {
     const { key, name, isForked } = member;
     const role = shownRole(member);
+    const extras = {
+      ...member.formerNames && { formerNames: member.formerNames },
+      ...guestVolume(mesh.kept.membership, member),
+    };
     const forked = isForked || twins.has(key) ? forkedText(name) : undefined;
     if (key === mesh.kept.key) {
       const trouble = forked ?? listenTrouble;
-      return { name, key, role, way: "self", ...trouble !== undefined && { trouble } };
+      return { name, key, role, way: "self", ...extras, ...trouble !== undefined && { trouble } };
     }
     const { way = "away", address, latencyMs, reason, isUnchecked, isNeighbour } = peers.get(key) ??
       {};
@@ -130,7 +196,12 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
     const trouble = forked ??
       (way === "away" ? reason && mesh.withNames(reason) : about && versionTrouble(about));
     return {
-      ...{ name, key, role, way },
+      name,
+      key,
+      role,
+      way,
+      ...extras,
+      ...mesh.versions.admits(key) === false && { isOutdated: true },
       ...forked !== undefined && { isKeyShared: true },
       ...isUnchecked && { isUnchecked },
       ...isNeighbour && { isNeighbour },
@@ -143,8 +214,8 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
   });
 }
 
-function shownRole({ role, isVault }: Member): ShownRole {
-  return isVault ? "vault" : role;
+function shownRole({ role, isVault, only }: Member): ShownRole {
+  return only ? "guest" : isVault ? "vault" : role;
 }
 
 function forwardOf({ addresses, entrances }: RunningMesh): Pick<MeshStatus, "forward"> {

@@ -12,7 +12,7 @@ const COUNTS = z.array(
   .max(COUNTS_MAX);
 
 /** The fields of each kind of operation. Fields of later versions are ignored, but stay in the operation's bytes. */
-export const BODIES = {
+const FIRST_BODIES = {
   /** The first operation of a mesh. Its id is the mesh's. */
   found: z.object({
     /** The mesh's name. */
@@ -34,6 +34,10 @@ export const BODIES = {
     uses: z.int().min(1).max(1024),
     /** The joining node gets this name, even if another member has it. */
     replaces: NAME.optional(),
+    /** The member that had that name for the inviter. Another partition may have given the same name to another key. */
+    predecessor: addedLater(KEY),
+    /** Makes a relay a guest of one shared volume. Whatever does not know guests gives it nothing, as to any relay. */
+    only: addedLater(z.object({ share: OPERATION_ID, mayWrite: z.boolean() })),
   }),
   /** Admits a node. Signed by the member that the node connected to. */
   admit: z.object({
@@ -67,7 +71,12 @@ export const BODIES = {
   /** A member removes itself. */
   leave: z.object({ counts: COUNTS }),
   /** An admin gives a member a name, even if another member has it. */
-  rename: z.object({ member: KEY, name: NAME }),
+  rename: z.object({
+    member: KEY,
+    name: NAME,
+    /** The name that it gives up, which stays reserved. Absent if the operation only keeps a name from changing. */
+    former: addedLater(NAME),
+  }),
   /** An admin pins a member's TPM, or removes the pin. */
   tpm: z.object({ member: KEY, tpm: TPM_PIN.optional() }),
   /** Claims keys that sign records in volumes for the operation's author. They lose their rights when it does. */
@@ -91,6 +100,8 @@ export const BODIES = {
     isReadOnly: z.boolean(),
     /** Holders exchange it only with the sharer, and with members that attest at this level. */
     require: z.enum(["self-reported", "tpm"]).optional(),
+    /** The share has ended, and only occupies its name. `with` is empty, so that earlier releases exchange nothing either. */
+    isEnded: addedLater(z.literal(true)),
   }),
   unshare: z.object({
     /** The first `share` of the volume. */
@@ -116,6 +127,32 @@ export const BODIES = {
   /** Has no effect. It only joins heads, if there are more than one operation can name. */
   merge: z.object({}),
 };
+
+/**
+ * The kinds of rule set 2. Earlier releases store them as unknown operations, from any member. So every member may sign them
+ * here too, and the rules ignore those whose author lacks the right.
+ */
+export const LATER_BODIES = {
+  /** An admin ends an invitation. Nodes that have joined by it stay. */
+  cancel: z.object({ invitation: OPERATION_ID }),
+  /** An admin makes another member the owner of a shared volume. */
+  "hand-over": z.object({ share: OPERATION_ID, member: KEY }),
+  /** `share` and `unshare` by such an owner, for which the first rules demand an admin. */
+  "owner-share": FIRST_BODIES.share,
+  "owner-unshare": FIRST_BODIES.unshare,
+  /** `copy` and `volume-keys` by a guest, which the first rules do not allow a relay. */
+  "guest-copy": FIRST_BODIES.copy,
+  "guest-keys": FIRST_BODIES["volume-keys"],
+};
+
+export const BODIES = { ...FIRST_BODIES, ...LATER_BODIES };
+
+/** A field that earlier releases ignore. All nodes must accept the same operations, so a malformed value counts as absent. */
+function addedLater<Schema extends z.ZodType>(
+  schema: Schema,
+): z.ZodOptional<z.ZodCatch<z.ZodOptional<Schema>>> {
+  return schema.optional().catch(undefined).optional();
+}
 
 type Kind = keyof typeof BODIES;
 type Frozen<T> = T extends Uint8Array ? T : { readonly [Field in keyof T]: Frozen<T[Field]> };

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { SIGNATURE_BYTES } from "../../lib/signing/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
-import { BODIES, type Body } from "./bodies.ts";
+import { BODIES, type Body, LATER_BODIES } from "./bodies.ts";
 import { check, KEY, OPERATION_ID, pack, TIME, TPM_PIN, unpack } from "./fields.ts";
 import { isSignedBy, type Signer } from "./key.ts";
 import type { Operation, OperationId } from "./types.ts";
@@ -111,7 +111,8 @@ function readBody(kind: string, fields: Record<string, unknown>): Body {
   const schema: z.ZodType<object> = BODIES[kind as keyof typeof BODIES];
   // Earlier releases ignore the parts for attestation, and all nodes must accept the same operations. So a malformed pin
   // is no pin, and an unknown level is the strictest one.
-  if (kind === "tpm" && !schema.safeParse(fields).success) return { kind: "unknown", name: kind };
+  const isLater = kind === "tpm" || Object.hasOwn(LATER_BODIES, kind);
+  if (isLater && !schema.safeParse(fields).success) return { kind: "unknown", name: kind };
   if (kind === "admit" && !TPM_PIN.safeParse(fields.tpm).success) delete fields.tpm;
   if (kind === "share" && "require" in fields && fields.require !== "self-reported") fields.require = "tpm";
   // They ignore `isVault` too.

@@ -5,7 +5,8 @@ import { checkName, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TPM_PIN, unpack } 
 import { NineError } from "../../os/mod.ts";
 import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
-import type { Key, Membership, TpmPin } from "./types.ts";
+import type { Invitation, Key, Membership, TpmPin } from "./types.ts";
+import { RULE_SET } from "./rules/membership.ts";
 
 /** The request of a joining node. */
 const REQUEST = z.object({
@@ -14,6 +15,8 @@ const REQUEST = z.object({
   name: NAME,
   proof: SIGNATURE,
   tpm: TPM_PIN.optional(),
+  /** The highest rule set that it knows. */
+  rules: z.int().default(1),
 });
 const REQUEST_BYTES_MAX = 1024;
 const AGAIN = "ask for a new one: lux9 invite makes it";
@@ -33,7 +36,7 @@ export function joinRequest(
   checkName(name, "node");
   const signer = invitationSigner(secret);
   const proof = signer.sign(joinStatement(mesh, key, name));
-  return pack(z.encode(REQUEST, { mesh, invitation: signer.key, name, proof, tpm }));
+  return pack(z.encode(REQUEST, { mesh, invitation: signer.key, name, proof, tpm, rules: RULE_SET }));
 }
 
 /**
@@ -48,7 +51,11 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
       `A request to join has ${request.length} bytes; the limit is ${REQUEST_BYTES_MAX}`,
     );
   }
-  const { mesh, invitation: invitationKey, name, proof, tpm } = unpack(REQUEST, request, "A request to join");
+  const { mesh, invitation: invitationKey, name, proof, tpm, rules } = unpack(
+    REQUEST,
+    request,
+    "A request to join",
+  );
   const invitation = [...membership.invitations.values()].find((one) => one.key === invitationKey);
   const refusal = mesh !== membership.id
     ? "The invitation is for another mesh"
@@ -56,15 +63,31 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
     ? `Nobody here knows this invitation: try again when this node has met the one that made it, or ${AGAIN}`
     : !isSignedBy(invitationKey, joinStatement(mesh, key, name), proof)
     ? "The request is not signed by the invitation's key"
-    : invitation.isVoid
-    ? `Whoever made this invitation is no admin any more: ${AGAIN}`
-    : invitation.expires < now
-    ? `This invitation has expired: ${AGAIN}`
-    : invitation.joined.length >= invitation.uses
-    ? `This invitation was for ${invitation.uses}, and has been used: ${AGAIN}`
-    : undefined;
+    : rules < membership.ruleSet
+    ? "This mesh uses rules that this version of lux9 does not know, such as guests or renamed nodes: upgrade it, and join again"
+    : whyClosed(invitation, membership, now)?.concat(`: ${AGAIN}`);
   if (refusal !== undefined || invitation === undefined) throw new NineError("EACCES", refusal ?? "");
   return { kind: "admit", invitation: invitation.id, key, name, proof, ...tpm && { tpm } };
+}
+
+/** The highest rule set that the sender of a join request knows. */
+export function ruleSetOfRequest(request: Uint8Array): number {
+  return unpack(REQUEST, request, "A request to join").rules;
+}
+
+/** Why no further node can join by an invitation; undefined while it is open. */
+export function whyClosed(invitation: Invitation, { members }: Membership, now: number): string | undefined {
+  const { isVoid, isCancelled, expires, joined, uses, replaces, predecessor } = invitation;
+  if (isVoid) return "Whoever made this invitation is no admin any more";
+  if (isCancelled) return "This invitation was cancelled";
+  if (expires < now) return "This invitation has expired";
+  if (joined.length >= uses) return `This invitation was for ${uses}, and has been used`;
+  const holder = members.values().find(({ name, formerNames }) =>
+    replaces && (name === replaces || formerNames?.includes(replaces))
+  );
+  if (holder && (!holder.removed || holder.key !== (predecessor ?? holder.key))) {
+    return `This invitation replaces ${replaces}, and another node has taken that place`;
+  }
 }
 
 /** The key pair that an invitation's secret stands for. The mesh knows only its public `key`. */

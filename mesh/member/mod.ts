@@ -8,7 +8,7 @@
 export type { Body } from "./bodies.ts";
 export type { Received } from "./operation_sync.ts";
 export { checkName } from "./fields.ts";
-export { admit, invitationSigner, invite, joinRequest } from "./invitation.ts";
+export { admit, invitationSigner, invite, joinRequest, ruleSetOfRequest, whyClosed } from "./invitation.ts";
 export { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";
 export { isSignedBy, newSecretKey, type Signer, signerOf, volumeKeyStatement } from "./key.ts";
 export { Operations } from "./operations.ts";
@@ -17,6 +17,7 @@ export { accessTo } from "./rules/shared_volumes.ts";
 export type {
   AttestationLevel,
   Count,
+  Invitation,
   Key,
   Member,
   Membership,
@@ -26,3 +27,7 @@ export type {
   SharedVolume,
   TpmPin,
 } from "./types.ts";
+export { bindNames, type NameBindings, rightHolders } from "./name_bindings.ts";
+export { lineOf } from "./rules/members.ts";
+export { RULE_SET } from "./rules/membership.ts";
+export { admitting, renaming, shareName, unsharing } from "./stable_names.ts";

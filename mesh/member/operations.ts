@@ -70,6 +70,7 @@ export class Operations implements Iterable<Operation> {
       }
       return [this.#sign({ number: 1, time, seen: [], body }, signer)];
     }
+    body = this.#inKindOf(signer.key, body);
     const authority = this.#authorityOf(signer.key, body);
     const written: Operation[] = [];
     const next = (body: Body, seen: readonly Entry[]) => {
@@ -140,6 +141,21 @@ export class Operations implements Iterable<Operation> {
     return { key, name, role, since, isForked: false, removed: { by, time, counts: new Map() } };
   }
 
+  /**
+   * The removal that `self` confirms with the recovery key, for `last`. It is the one in force, or one of `self` that the member
+   * has undone. Another node's undone removal is never chosen: it may be a thief's, and confirming it would annul all that the
+   * member has done since.
+   */
+  removalToConfirm(member: Key, self: Key): OperationId | undefined {
+    const own = this.#history.entries.find((entry) => {
+      const { author, body } = entry.operation;
+      return author === self && body.kind === "remove" && body.member === member &&
+        !this.#decisions.counts(entry);
+    });
+    const isRemoved = this.membership.members.get(member)?.removed !== undefined;
+    return (own ?? (isRemoved ? this.#decisions.removalOf(member) : undefined))?.operation.id;
+  }
+
   /** Takes another member's message. Throws EPROTO for an invalid one. */
   receive(message: Uint8Array): Received {
     return this.#exchange.receive(message);
@@ -195,19 +211,43 @@ export class Operations implements Iterable<Operation> {
         `This node is no member of ${this.membership.name}: ask an admin for an invitation`,
       );
     }
-    const needs = neededRole(body, key, (id) => this.#history.get(id));
+    const needs = this.#needsAdmin(key, body)
+      ? ROLES.indexOf("admin")
+      : neededRole(body, key, (id) => this.#history.get(id));
     if (best.rank < needs) {
       const admins = [...this.membership.members.values()].filter(({ role, removed }) =>
         role === "admin" && !removed
       );
       throw new NineError(
         "EACCES",
-        `That needs the role ${ROLES[needs]}, and this node is a ${ROLES[best.rank]}: do it on ${
+        `That needs the role ${ROLES[needs]}, and this node is a ${
+          this.membership.members.get(key)?.only ? "guest" : ROLES[best.rank]
+        }: do it on ${
           admins.map(({ name }) => name).slice(0, 5).join(" or ") || "a node that has it"
         }. If the admins are lost, lux9 mesh role NODE admin --recovery makes a new one`,
       );
     }
     return best.grant.operation.id;
+  }
+
+  /** Guests, and members that were handed a share, write kinds of their own: see `LATER_BODIES`. */
+  #inKindOf(key: Key, body: Body): Body {
+    const author = () => this.membership.members.get(key);
+    if (body.kind === "copy" && author()?.only) return { ...body, kind: "guest-copy" };
+    if (body.kind === "volume-keys" && author()?.only) return { ...body, kind: "guest-keys" };
+    if (this.#handedOwner(body) !== key || author()?.role !== "member") return body;
+    return { ...body, kind: `owner-${body.kind}` } as Body;
+  }
+
+  /** Whether the rules would accept this operation from a lower role than admin, but ignore it. */
+  #needsAdmin(key: Key, body: Body): boolean {
+    return body.kind === "cancel" || body.kind === "hand-over" || (this.#handedOwner(body) ?? key) !== key;
+  }
+
+  /** The owner of the share that an operation changes, if that share was handed over. */
+  #handedOwner(body: Body): Key | undefined {
+    const share = body.kind === "share" ? body.changes : body.kind === "unshare" ? body.share : undefined;
+    return share === undefined ? undefined : this.membership.handedOwners.get(share);
   }
 
   /** Fills in `instead`. Throws ENOENT if the operation concerns a key that was never admitted. */

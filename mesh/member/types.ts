@@ -55,11 +55,21 @@ export interface Membership {
   readonly recovery: Key;
   /** Every node that was ever admitted, the most senior first. Names are unique. */
   readonly members: ReadonlyMap<Key, Member>;
+  /** The name that each member asked for or was given, in the order in which names are assigned. */
+  readonly wishes: ReadonlyMap<Key, string>;
+  /** For each member that was replaced, the one that joined in its place. */
+  readonly successors: ReadonlyMap<Key, Key>;
+  /** 2 once an admin has used a rule that releases up to 0.2.0 do not know. Otherwise 1. */
+  readonly ruleSet: number;
   readonly invitations: ReadonlyMap<OperationId, Invitation>;
   /** The member that owns each volume key. */
   readonly volumeKeys: ReadonlyMap<Key, Key>;
   /** By the id of the operation that first shared each. Names are unique. */
   readonly volumes: ReadonlyMap<OperationId, SharedVolume>;
+  /** The owner of each share that was handed over, also if it is not shared at present. */
+  readonly handedOwners: ReadonlyMap<OperationId, Key>;
+  /** As `wishes`, for the names of shares, including ended ones that still occupy a name. */
+  readonly shareWishes: ReadonlyMap<OperationId, string>;
   /** The version vector of the records that count, for authors who may no longer write. */
   readonly counts: ReadonlyMap<string, number>;
   /** The highest era that counts; undefined where none was begun. */
@@ -77,6 +87,10 @@ export interface Member {
   readonly role: Role;
   /** It is a relay that also stores encrypted volumes. */
   readonly isVault?: true;
+  /** It is a guest: a relay that also has one shared volume. */
+  readonly only?: GuestTerms;
+  /** The names that it had before `lux9 mesh rename`. */
+  readonly formerNames?: readonly string[];
   /** Seconds since 1970, by the clock of the member that admitted it. */
   readonly since: number;
   /** The invitation it came with; absent for the founder. */
@@ -89,7 +103,11 @@ export interface Member {
   readonly removed?: Removed;
 }
 
+export type GuestTerms = NonNullable<BodyOf<"invite">["only"]>;
+
 export interface Removed {
+  /** Its key is senior to the remover's, and could still undo the removal. */
+  readonly isReversible?: true;
   /** The remover; the member itself if it has left. */
   readonly by: Key;
   /** Seconds since 1970, by the clock of `by`. */
@@ -106,6 +124,10 @@ export interface Invitation {
   readonly expires: number;
   readonly uses: number;
   readonly replaces?: string;
+  readonly predecessor?: Key;
+  readonly isVault?: true;
+  readonly only?: GuestTerms;
+  readonly isCancelled?: true;
   /** The nodes that joined by it. Concurrent joins at different members all succeed, so there can be more than `uses`. */
   readonly joined: readonly Key[];
   /** Its author is no admin any more, so nobody can join by it. */
@@ -118,7 +140,7 @@ export interface SharedVolume {
   /** The volume's own id. */
   readonly volume: string;
   readonly name: string;
-  /** The member that shared it, or the one that has replaced that member. */
+  /** Its owner: the member that shared it or was handed it, or the one that has replaced that member. */
   readonly sharer: Key;
   /** The members that may have it; absent for all. */
   readonly with?: ReadonlySet<Key>;

@@ -4,7 +4,6 @@ import { until } from "../../tests/slowness.ts";
 import type { Peer } from "../net/mod.ts";
 import { twoMembers } from "./_members.ts";
 import { type Carrier, HeldStreams } from "./held_streams.ts";
-import { MEMBER_PROTOCOL } from "./member_protocol.ts";
 import { MemberStreams } from "./member_streams.ts";
 
 /** Two members, the lower key first. `seen` is how each sees the other. */
@@ -21,7 +20,7 @@ function pair() {
       kept,
       gossip: { subscribe: () => () => {}, publish() {} },
       isLegacy: () => false,
-      about: () => ({ protocol: MEMBER_PROTOCOL, version: "1", addresses: [] }),
+      about: () => ({ protocol: 1, version: "1", addresses: [] }),
       onAbout() {},
       onTrouble() {},
     })

@@ -1,4 +1,11 @@
-import { admit, type InvitationLine, joinRequest, type TpmPin } from "../member/mod.ts";
+import {
+  admit,
+  admitting,
+  type InvitationLine,
+  joinRequest,
+  ruleSetOfRequest,
+  type TpmPin,
+} from "../member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Net, PeerStream } from "../net/mod.ts";
@@ -72,6 +79,7 @@ export async function serveJoin(
   { key, duplex }: PeerStream,
   kept: StoredMembership,
   borrowPolicy?: string,
+  onAdmitted?: (ruleSet: number) => void,
 ): Promise<void> {
   const stream = new FrameStream(duplex, REQUEST_BYTES_MAX);
   try {
@@ -86,7 +94,11 @@ export async function serveJoin(
       if (borrowPolicy !== undefined && !isIn(kept, key) && admission()) {
         await checkKnowsBorrow(stream, borrowPolicy);
       }
-      if (!isIn(kept, key)) kept.write(admission());
+      if (!isIn(kept, key)) {
+        // The inviter is an admin. Another member can admit too, but not assign names.
+        kept.writeAll(kept.self!.role === "admin" ? admitting(kept.membership, admission()) : [admission()]);
+        onAdmitted?.(ruleSetOfRequest(payload));
+      }
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.EACCES) {
         await stream.send(JOIN.refused, new TextEncoder().encode(reasonOf(thrown)));

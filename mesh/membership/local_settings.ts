@@ -9,6 +9,8 @@ const schema = z.object({
   isPaused: z.boolean().default(false),
   /** The last known addresses of each member, by key, for dialling after a restart. */
   addresses: z.record(key, z.array(address).max(32)).default({}),
+  /** The highest rule set that each member was ready for when it was last seen, by key. */
+  ruleSets: z.record(key, z.int()).optional(),
   /** This node's subscriptions, by the id of the share. */
   copies: z.record(
     z.string().max(64),

@@ -13,23 +13,25 @@ export const MEMBER = {
   agreed: 5,
 } as const;
 
-/** Raised for a change that older versions cannot follow. */
-export const MEMBER_PROTOCOL = 1;
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 /**
- * Rules and messages that this version knows beyond `MEMBER_PROTOCOL`. A node uses one only with members that name it, so versions mix without a
+ * Rules and messages that this version knows beyond the first protocol. A node uses one only with members that name it, so versions mix without a
  * new protocol number.
  */
-export const ABILITIES = ["attest", "vault", "resume", "claims", "points"] as const;
+export const ABILITIES = ["attest", "vault", "resume", "claims", "points", "rules2", "settled"] as const;
 
-/** While an update is on trial, the version before it may come back, so no vault may get the format with restore points. */
+/**
+ * While an update is on trial, the version before it may come back. So no vault may get the format with restore points, and the
+ * mesh must not begin to use new rules.
+ */
 export function presentAbilities(): string[] {
   const isOnTrial = !!Deno.env.get("LUX9_HELD_FORMAT");
-  return ABILITIES.filter((ability) => ability !== "points" || !isOnTrial);
+  return ABILITIES.filter((ability) => !isOnTrial || ability !== "points" && ability !== "settled");
 }
 
 export const aboutSchema = z.object({
+  /** The rule set that the sender's mesh uses. An older node that reads a higher one tells its owner to upgrade. */
   protocol: z.number().int().min(1),
   /** The version of lux9. */
   version: z.string().max(64),

@@ -1,6 +1,6 @@
 import type { Duplex } from "../../9p/mod.ts";
 import { NineError, reasonOf } from "../../9p/mod.ts";
-import type { Key, Operation } from "../member/mod.ts";
+import { type Key, type Operation, RULE_SET } from "../member/mod.ts";
 import { onAbort, orAborted } from "../../lib/async/or_aborted.ts";
 import { TimeBudget } from "../../lib/time/time_budget.ts";
 import type { Gossip } from "../net/mod.ts";
@@ -8,7 +8,7 @@ import { Subscribers } from "../../os/mod.ts";
 import { type Frame, FrameStream } from "./frame_stream.ts";
 import { OperationGossip } from "./operation_gossip.ts";
 import type { StoredMembership } from "./stored_membership.ts";
-import { type About, aboutSchema, MEMBER, MEMBER_PROTOCOL, MESSAGE_BYTES_MAX } from "./member_protocol.ts";
+import { type About, aboutSchema, MEMBER, MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
 /** The delay before heads are sent after operations were received, which come in bursts. */
 const COMPARE_MS = 200;
@@ -27,6 +27,8 @@ export interface MemberStreamsOptions {
   /** This node's `About`. */
   about(): About;
   onAbout(key: Key, about: About): void;
+  /** Whether a member is refused for its version. Only operations pass, since a revocation must not wait for an upgrade. */
+  isOutdated?(key: Key): boolean;
   /** Called when a member's message was refused. */
   onTrouble(key: Key, reason: string): void;
   /** Called when the stream to a member has begun or ended. */
@@ -89,7 +91,8 @@ export class MemberStreams {
         if (added.length > 0 && added.length <= WRITTEN_MAX && this.#options.isLegacy(key)) {
           this.#gossip.publish(added.filter(({ author }) => author === key));
         }
-      } else if (kind === MEMBER.ping) send(MEMBER.pong, payload.slice(0, PING_BYTES));
+      } else if (payload.length > 0 && this.#options.isOutdated?.(key)) return;
+      else if (kind === MEMBER.ping) send(MEMBER.pong, payload.slice(0, PING_BYTES));
       else if (kind === MEMBER.pong) this.#pings.get(payload.toHex())?.end(true);
       // Other kinds come from a later version, and are ignored.
     };
@@ -199,7 +202,6 @@ function parseAbout(payload: Uint8Array): About {
 export function versionTrouble(
   { protocol, version }: Pick<About, "protocol" | "version">,
 ): string | undefined {
-  if (protocol === MEMBER_PROTOCOL) return undefined;
-  const which = protocol > MEMBER_PROTOCOL ? "this node" : "that node";
-  return `It runs lux9 ${version}, which speaks another protocol: update ${which}`;
+  if (protocol <= RULE_SET) return undefined;
+  return `It runs lux9 ${version}, which speaks another protocol: update this node`;
 }

@@ -5,7 +5,7 @@ import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";
 import { twoMembers } from "./_members.ts";
 import type { StoredMembership } from "./stored_membership.ts";
-import { MEMBER, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { MEMBER } from "./member_protocol.ts";
 import { MemberStreams } from "./member_streams.ts";
 
 interface Node {
@@ -22,7 +22,7 @@ function node(kept: StoredMembership): Node {
     kept,
     gossip: { subscribe: () => () => {}, publish() {} },
     isLegacy: () => false,
-    about: () => ({ protocol: MEMBER_PROTOCOL, version: "1.2.3", addresses: [] }),
+    about: () => ({ protocol: 1, version: "1.2.3", addresses: [] }),
     onAbout: (key, { version }) => void versions.set(key, version),
     onTrouble: (_, reason) => void troubles.push(reason),
   });

@@ -2,7 +2,8 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { newSecretKey, type Operation } from "../member/mod.ts";
+import { z } from "zod";
+import { type NameBindings, newSecretKey, type Operation } from "../member/mod.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
@@ -20,8 +21,13 @@ const PLACE = "place";
 /** When each member was last there. */
 const SEEN = "seen.json";
 
-/** The first line of the operations file, with its format's version. */
-const HEADER = "lux9 mesh operations 1\n";
+/** The keys behind the names in lux9.yaml. Like that file, it stays when the node leaves its mesh. */
+const NAMES = "names.json";
+const BINDINGS = z.array(z.tuple([z.string(), z.string()]));
+
+/** The first line of the operations file, by the mesh's rule set. A release that does not know the rules refuses the file. */
+const HEADERS = ["lux9 mesh operations 1\n", "lux9 mesh operations 2\n"];
+const HEADER_BYTES = HEADERS[0].length;
 const SUM_BYTES = 32;
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -109,8 +115,8 @@ export class MeshFolder {
   operations(): StoredOperations {
     const file = this.#read(OPERATIONS);
     if (file === undefined) return { operations: [] };
-    const text = new TextDecoder().decode(file.subarray(0, HEADER.length));
-    if (text !== HEADER) {
+    const text = new TextDecoder().decode(file.subarray(0, HEADER_BYTES));
+    if (!HEADERS.includes(text)) {
       throw new NineError(
         "EINVAL",
         `${
@@ -119,9 +125,9 @@ export class MeshFolder {
       );
     }
     const end = file.byteLength - SUM_BYTES;
-    const isWhole = end >= HEADER.length &&
+    const isWhole = end >= HEADER_BYTES &&
       Buffer.compare(sumOf(file.subarray(0, end)), file.subarray(end)) === 0;
-    const operations = [...framesIn(file.subarray(HEADER.length, Math.max(end, HEADER.length)))];
+    const operations = [...framesIn(file.subarray(HEADER_BYTES, Math.max(end, HEADER_BYTES)))];
     if (isWhole) return { operations };
     return {
       operations,
@@ -130,9 +136,9 @@ export class MeshFolder {
   }
 
   /** Replaces the stored operations by these, and blocks until they are on disk. */
-  save(operations: Iterable<Operation>): void {
+  save(operations: Iterable<Operation>, ruleSet = 1): void {
     this.#kept++;
-    const bytes = fileOf(operations);
+    const bytes = fileOf(operations, ruleSet);
     const write = () => this.#write(OPERATIONS, bytes);
     try {
       write();
@@ -142,13 +148,13 @@ export class MeshFolder {
   }
 
   /** `save` without blocking, for operations that peers have too. It gives way to a `save` that came meanwhile. */
-  async saveLater(operations: Iterable<Operation>): Promise<void> {
+  async saveLater(operations: Iterable<Operation>, ruleSet = 1): Promise<void> {
     const kept = this.#kept;
     const next = `${OPERATIONS}.later`;
     const file = this.#disk.open(next, { create: true });
     try {
       file.truncate(0);
-      file.pwrite(fileOf(operations), 0);
+      file.pwrite(fileOf(operations, ruleSet), 0);
       await file.sync();
     } finally {
       file.close();
@@ -166,6 +172,16 @@ export class MeshFolder {
 
   saveSettings(settings: LocalSettings): void {
     this.#write(SETTINGS, new TextEncoder().encode(`${JSON.stringify(settings, null, 2)}\n`));
+  }
+
+  /** Throws if the file is damaged. */
+  nameBindings(): NameBindings {
+    const file = this.#read(NAMES);
+    return new Map(file && BINDINGS.parse(JSON.parse(new TextDecoder().decode(file))));
+  }
+
+  saveNameBindings(bindings: NameBindings): void {
+    this.#write(NAMES, Buffer.from(JSON.stringify([...bindings])));
   }
 
   /** Takes the home out of its mesh. The key is deleted too: in another mesh the node has a new identity. */
@@ -224,8 +240,8 @@ function machineHash(): string {
   }
 }
 
-function fileOf(operations: Iterable<Operation>): Uint8Array {
-  const parts: Uint8Array[] = [Buffer.from(HEADER)];
+function fileOf(operations: Iterable<Operation>, ruleSet: number): Uint8Array {
+  const parts: Uint8Array[] = [Buffer.from(HEADERS[ruleSet - 1])];
   for (const { bytes } of operations) {
     const length = Buffer.alloc(4);
     length.writeUInt32LE(bytes.byteLength);

@@ -12,7 +12,7 @@ import {
   Topics,
 } from "../net/mod.ts";
 import { ResumableStreams } from "../resumable/mod.ts";
-import { within } from "../../lib/async/pause.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
@@ -20,10 +20,11 @@ import type { StoredMembership } from "./stored_membership.ts";
 import { LastSeen } from "./last_seen.ts";
 import { isOnLan } from "../../lib/io/lan.ts";
 import type { LocalSettings } from "./local_settings.ts";
-import { type About, aboutSchema, MEMBER_PROTOCOL, presentAbilities } from "./member_protocol.ts";
+import { type About, aboutSchema, presentAbilities } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
+import { OUTDATED, VersionGate } from "./version_gate.ts";
 
 /** The default port for connections of members. */
 const MESH_PORT = 5641;
@@ -34,6 +35,10 @@ const KEY_DIGITS = 8;
 /** The interval at which this node asks a member why it is refused. */
 const ASK_MS = 10_000;
 const LOOK_MS = 1000;
+
+/** How long a stream waits to learn its member's version, in a mesh that uses new rules. */
+const VERSION_MS = 10_000;
+const VERSION_LOOK_MS = 50;
 
 /** How long a status waits for the check of routes, which goes on after that. */
 const CHECK_MS = 500;
@@ -101,6 +106,7 @@ export interface MeshEvent {
 export class RunningMesh {
   readonly kept: StoredMembership;
   readonly lastSeen: LastSeen;
+  readonly versions: VersionGate;
   readonly #topics = new Topics();
   readonly gossip: Gossip = this.#topics;
   readonly #options: RunningMeshOptions;
@@ -124,6 +130,9 @@ export class RunningMesh {
   readonly #announced = new Map<Key, readonly string[]>();
   /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
+  /** The name of each of them and the verdict on its version, as of the last `#renew`. */
+  #standings = new Map<Key, { readonly name: string; readonly isAdmitted: boolean | undefined }>();
+  #announcedVersion = "";
   #isClosed = false;
   /** Keeps the connections open until the others have received this node's `leave`. */
   #isLeaving = false;
@@ -140,7 +149,14 @@ export class RunningMesh {
     this.#config = options.config ?? {};
     this.#settings = options.folder.settings();
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
+    this.versions = new VersionGate({
+      kept,
+      about: (key) => this.about(key),
+      remembered: () => this.#settings.ruleSets ?? {},
+      remember: (ruleSets) => this.#remember({ ruleSets }),
+    });
     this.#streams = new MemberStreams({
+      isOutdated: (key) => this.versions.admits(key) === false,
       kept,
       gossip: this.gossip,
       isLegacy: (key) => this.peer(key)?.isLegacy === true,
@@ -153,7 +169,7 @@ export class RunningMesh {
     this.#held = new HeldStreams({
       own: kept.key,
       streams: this.#streams,
-      peers: () => this.peers,
+      peers: () => this.#net?.peers() ?? [],
       connect: (key, carrier, signal) =>
         this.#connectPlain(key, "member", signal, { overLibp2p: carrier === "libp2p" }),
     });
@@ -195,12 +211,19 @@ export class RunningMesh {
 
   /** The other members and how each is reached; empty while paused. */
   get peers(): readonly Peer[] {
-    return this.#net?.peers() ?? [];
+    return this.#net?.peers().map((peer) => this.#asAdmitted(peer)) ?? [];
   }
 
   /** Another member, as in `peers`. */
   peer(key: Key): Peer | undefined {
-    return this.#net?.peer(key);
+    const peer = this.#net?.peer(key);
+    return peer && this.#asAdmitted(peer);
+  }
+
+  /** A member with an older version stays linked, so that its upgrade is noticed. For all parts of the node it is away. */
+  #asAdmitted(peer: Peer): Peer {
+    if (this.#standings.get(peer.key)?.isAdmitted !== false) return peer;
+    return { ...peer, way: "away", isNeighbour: false, isUnchecked: undefined, reason: OUTDATED };
   }
 
   /** Tries a direct route to the members that are `isUnchecked`, so that `peers` can say more of them. */
@@ -293,10 +316,26 @@ export class RunningMesh {
   }
 
   /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
-  connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
+  async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
+    if (kind !== "join" && !this.versions.admits(key)) await this.#checkVersion(key, signal);
     const about = this.about(key);
     const isOlder = this.peer(key)?.isLegacy || about && !about.abilities?.includes("resume");
     return isOlder ? this.#connectPlain(key, kind, signal) : this.#resumable.open(key, kind, signal);
+  }
+
+  /** Throws unless the member knows the mesh's rules. Its version arrives a moment after its first connection. */
+  async #checkVersion(key: Key, signal?: AbortSignal): Promise<void> {
+    const untilMs = performance.now() + VERSION_MS;
+    const isOnline = () => (this.#net?.peer(key)?.way ?? "away") !== "away";
+    while (this.versions.admits(key) === undefined && isOnline() && performance.now() < untilMs) {
+      await pause(VERSION_LOOK_MS, signal);
+      signal?.throwIfAborted();
+    }
+    const isAdmitted = this.versions.admits(key);
+    // Without a network, the attempt to connect gives the better reason.
+    if (isAdmitted || this.#net === undefined) return;
+    if (isAdmitted === false) throw new NineError("EPROTO", `${this.nameOf(key)}: ${OUTDATED}`);
+    throw new NineError("EHOSTUNREACH", `${this.nameOf(key)} is away: lux9 mesh peers says why`);
   }
 
   async #connectPlain(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
@@ -308,6 +347,7 @@ export class RunningMesh {
   /** The round-trip time to a member, ms. */
   async ping(name: string): Promise<number> {
     const { key } = this.kept.named(name);
+    await this.#checkVersion(key);
     await this.#held.open(key);
     return await this.#streams.ping(key, name);
   }
@@ -365,6 +405,7 @@ export class RunningMesh {
         if (stream) this.#take(stream);
       },
       about: this.#version(),
+      isOutdated: (key) => this.versions.admits(key) === false,
       onPeer: (peer) => this.#moved(peer),
       onNeighbours: () => this.#neighboursChanged(),
       onRestart: (peer) => {
@@ -383,11 +424,24 @@ export class RunningMesh {
     this.#topics.attach(net.gossip);
     this.#asking = setInterval(() => {
       this.#saveAddresses();
+      this.#followVersions();
       void this.#askWhyRefused();
     }, LOOK_MS);
     const port = net.chosenPort;
     if (port !== undefined && port !== this.#settings.port) this.#remember({ port });
     for (const [key, addresses] of Object.entries(this.#settings.addresses)) net.learn(key, addresses);
+  }
+
+  /** Announces a change of this node's abilities, and acts on those of other members. */
+  #followVersions(): void {
+    if (this.kept.self === undefined) return;
+    const version = JSON.stringify(this.#version());
+    if (version !== this.#announcedVersion) this.#net?.aboutChanged();
+    this.#announcedVersion = version;
+    if (this.versions.ruleSet === 1) return this.versions.noteVersions();
+    if (this.#standings.entries().some(([key, { isAdmitted }]) => isAdmitted !== this.versions.admits(key))) {
+      this.#renew();
+    }
   }
 
   /** A member that refuses this node may lack the operation that admitted it, or know of its removal. */
@@ -422,18 +476,20 @@ export class RunningMesh {
       if (!this.#isClosed) this.#options.onTrouble(this.nameOf(key), reasonOf(thrown));
     };
     if (kind === "join") {
-      return void serveJoin(stream, this.kept, this.#options.borrowPolicy?.()).catch(failed);
+      const onAdmitted = (ruleSet: number) => this.versions.note([[key, ruleSet]]);
+      return void serveJoin(stream, this.kept, this.#options.borrowPolicy?.(), onAdmitted).catch(failed);
     }
     const member = this.#member(key);
     if (member === undefined) return duplex.close();
     if (kind === "member") return void this.#streams.talk(key, duplex).catch(failed);
     const delays = this.#parts.flatMap((part) => part.delay?.(stream) ?? []);
+    if (!this.versions.admits(key)) delays.push(this.#checkVersion(key).catch(failed));
     if (delays.length > 0) Promise.all(delays).then(() => this.#offer(stream)).catch(failed);
     else this.#offer(stream);
   }
 
   #offer(stream: PeerStream): void {
-    const member = this.#isClosed ? undefined : this.#member(stream.key);
+    const member = this.#isClosed || !this.versions.admits(stream.key) ? undefined : this.#member(stream.key);
     if (!member || !this.#parts.some((part) => part.take?.(stream, member))) stream.duplex.close();
   }
 
@@ -445,6 +501,8 @@ export class RunningMesh {
     this.#held.renew();
     if (way === "away") {
       this.#streams.end(key);
+      // It may come back with an older version.
+      if (this.versions.ruleSet > 1 && this.versions.admits(key)) this.#abouts.delete(key);
       for (const part of this.#parts) part.lost?.(member);
       return;
     }
@@ -460,6 +518,7 @@ export class RunningMesh {
 
   #heard(key: Key, about: About): void {
     this.#abouts.set(key, about);
+    if (this.versions.ruleSet > 1) this.#followVersions();
     this.#net?.learn(key, about.addresses);
     this.#announced.set(key, about.addresses);
     // A node that has only just joined may be killed before the next interval, and must find its way back.
@@ -492,8 +551,11 @@ export class RunningMesh {
   }
 
   #version(): Omit<About, "addresses"> {
+    const { versions } = this;
     return {
-      protocol: MEMBER_PROTOCOL,
+      get protocol() {
+        return versions.ruleSet;
+      },
       version: this.#options.version,
       // Read for each announcement, since a trial ends without a restart.
       get abilities() {
@@ -510,12 +572,36 @@ export class RunningMesh {
     this.#net?.allow(self.removed ? [] : others.map(({ key }) => key));
     this.#held.renew();
     this.#tellOfMembers(self.removed ? [] : others);
-    this.#resumable.allow(this.#known);
+    const { cut, upgraded } = this.#renewStandings(others);
+    this.#resumable.allow(this.#known.difference(cut));
+    for (const key of cut) this.#net?.closeStreams(key);
+    for (const member of upgraded) for (const part of this.#parts) part.met?.(member);
     for (const part of this.#parts) part.changed?.();
     if (self.removed && this.#net !== undefined) {
       this.#options.onTrouble("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);
       // The node keeps listening: a concurrent operation may annul the removal, and a member would then say so.
     }
+  }
+
+  /** The streams of the members in `cut` must end: a session acts under the name and the version with which it began. */
+  #renewStandings(others: readonly Member[]): { cut: Set<Key>; upgraded: Member[] } {
+    const before = this.#standings;
+    this.#standings = new Map(
+      others.map(({ key, name }) => [key, { name, isAdmitted: this.versions.admits(key) }]),
+    );
+    const cut = new Set<Key>();
+    for (const [key, { name, isAdmitted }] of this.#standings) {
+      const former = before.get(key);
+      const isNewlyRefused = isAdmitted === false && former?.isAdmitted !== false;
+      if (isNewlyRefused) this.#options.onTrouble(name, OUTDATED);
+      if (isNewlyRefused || former && former.name !== name) cut.add(key);
+    }
+    return {
+      cut,
+      upgraded: others.filter(({ key }) =>
+        before.get(key)?.isAdmitted === false && this.versions.admits(key)
+      ),
+    };
   }
 
   #tellOfMembers(others: readonly Member[]): void {

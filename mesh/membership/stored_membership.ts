@@ -13,6 +13,7 @@ import {
   signerOf,
 } from "../member/mod.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
+import { findMember } from "../../lib/text/mesh_names.ts";
 
 /** Operations from peers are saved after this delay, in one batch. */
 const SAVE_MS = 500;
@@ -79,17 +80,19 @@ export class StoredMembership {
 
   /** Finds a member by name. Throws ENOENT with the names that exist. */
   named(name: string): Member {
-    const found = this.members.find((one) => one.name === name);
-    if (found !== undefined) return found;
-    const names = this.members.map(({ name }) => name).join(", ");
-    throw new NineError("ENOENT", `The mesh has no member ${JSON.stringify(name)}; it has ${names}`);
+    return findMember(this.members, name);
   }
 
   /** Signs and adds an operation, by default with this node's key. Throws EACCES if the signer may not. */
   write(body: Body, signer: Signer = this.#signer): void {
-    const written = this.operations.write(body, signer, Math.floor(Date.now() / 1000));
+    this.writeAll([body], signer);
+  }
+
+  /** Writes operations that belong together: they are saved and announced at once. */
+  writeAll(bodies: readonly Body[], signer: Signer = this.#signer): void {
+    const now = Math.floor(Date.now() / 1000);
     // A node that lost an operation in a crash and signed another in its place would look like a fork.
-    this.#unsaved.push(...written);
+    for (const body of bodies) this.#unsaved.push(...this.operations.write(body, signer, now));
     try {
       this.save();
     } catch (thrown) {
@@ -126,7 +129,7 @@ export class StoredMembership {
 
   /** Saves all operations durably. Does nothing before the node is admitted, as the home is in no mesh until then. */
   save(): void {
-    if (this.self !== undefined) this.#folder.save(this.operations);
+    if (this.self !== undefined) this.#folder.save(this.operations, this.membership.ruleSet);
     if (this.#unsaved.length > 0) this.added.emit(this.#unsaved.splice(0), true);
   }
 
@@ -150,7 +153,7 @@ export class StoredMembership {
     const save = () =>
       this.#unsaved.length > 0
         ? this.save()
-        : this.#folder.saveLater(this.operations).catch(() => this.save());
+        : this.#folder.saveLater(this.operations, this.membership.ruleSet).catch(() => this.save());
     return this.#writing = this.#writing.then(save).catch((thrown) => {
       this.saveFailed.emit(reasonOf(thrown));
       if (!this.#isClosed) this.#saveSoon(RETRY_MS);

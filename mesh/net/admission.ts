@@ -10,7 +10,7 @@ import type { Requests } from "./requests.ts";
 import type { Routes } from "./routes.ts";
 import type { Key, Kind, NetOptions, NetReport, PeerStream } from "./types.ts";
 
-export interface AdmissionOptions extends Pick<NetOptions, "streams"> {
+export interface AdmissionOptions extends Pick<NetOptions, "streams" | "isOutdated"> {
   readonly relays: boolean;
   readonly contacts: ReadonlyMap<Key, Contact>;
   readonly callBacks: CallBacks;
@@ -34,6 +34,9 @@ const BACK = "back ";
 const JOIN = "join ";
 const JOINS = "joins ";
 
+/** The kinds by which nodes find each other and exchange the membership. They carry no files. */
+const OF_EVERY_VERSION = /^(?:member|records|hold|libp2p|try|call|check|back .*)$/;
+
 /** Decides which key may open which kind of stream, and dispatches the streams. The other end's key is already proven. */
 export class Admission {
   /** The streams of joining nodes, which need not be members. */
@@ -51,6 +54,7 @@ export class Admission {
     }
     const contact = contacts.get(key);
     if (!contact) return "no member";
+    if (!OF_EVERY_VERSION.test(kind) && this.options.isOutdated?.(key)) return "another version";
     if (!isKnownKind(kind, streams) || (kind === "libp2p" && !relays)) return "no such kind";
     if (kind.startsWith(BACK) && !callBacks.isAwaited(key, kind.slice(BACK.length))) return "no such kind";
     if (contact.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";

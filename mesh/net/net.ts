@@ -175,6 +175,7 @@ export class Net implements AsyncDisposable {
       contacts: members.contacts,
       routes: this.#routes,
       streams: options.streams,
+      isOutdated: options.isOutdated,
       onStream: (stream) => options.onStream(stream),
     });
     this.#checks = new WayChecks(members.contacts, probe);
@@ -249,6 +250,16 @@ export class Net implements AsyncDisposable {
     this.#p2p.allow(allowed);
     if (!hasChanged || this.#presence.members.edges.size > 0) return;
     this.#askedBeat = allowed.size < ASK_MEMBERS ? -Infinity : this.#beats - ASK_BEATS + FIRST_ASK_BEATS;
+  }
+
+  /** Ends the open streams with a member, which may open new ones. */
+  closeStreams(key: Key): void {
+    this.#contacts.get(key)?.streams.close();
+  }
+
+  /** Tells the other members that `NetOptions.about` has changed. */
+  aboutChanged(): void {
+    this.#presence.changed();
   }
 
   /** The members that are allowed, without this node. */

@@ -41,6 +41,8 @@ export interface NetOptions {
   readonly members?: number;
   /** A small value that JSON can hold. Other members read it with `Net.about`. */
   readonly about?: unknown;
+  /** Whether a member is refused for its version. It keeps only the streams that tell versions and carry revocations. */
+  isOutdated?(key: Key): boolean;
   /** The kinds that members may open besides the mesh's own: each word with the form of its argument. */
   readonly streams?: ReadonlyMap<string, RegExp>;
   /** Takes incoming streams: those of members, and those of the kind `join`. */

@@ -82,6 +82,6 @@ export class HeadsGossip implements Disposable {
 
   #takesPart(key: Key): boolean {
     const member = this.#options.mesh.kept.membership.members.get(key);
-    return member !== undefined && !member.removed && member.role !== "relay";
+    return member !== undefined && !member.removed && (member.role !== "relay" || member.only !== undefined);
   }
 }

@@ -8,6 +8,8 @@ import {
   type Member,
   type OperationId,
   type SharedVolume,
+  shareName,
+  unsharing,
   volumeKeyStatement,
 } from "../member/mod.ts";
 import type { PeerStream } from "../net/mod.ts";
@@ -25,6 +27,7 @@ import type { CopyStatus, VolumeStatus } from "./status.ts";
 import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 import { slowdown } from "../../lib/time/slowdown.ts";
+import { findShare } from "../../lib/text/mesh_names.ts";
 
 const GATHER_MS_PER_MEMBER = 40;
 const GATHER_MS_MIN = 1000;
@@ -93,9 +96,21 @@ export class MeshVolumes implements MeshPart {
     const others = nodes?.map((node) => kept.named(node).key);
     if (require) checkAllEnforce(this.#mesh, others);
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
+    const guest = kept.members.find(({ key, only }) =>
+      only && only.share !== before && others?.includes(key)
+    );
+    if (guest) {
+      throw new NineError(
+        "EINVAL",
+        `${guest.name} is a guest of another volume: leave it out, or make it a full member with lux9 mesh role`,
+      );
+    }
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     kept.write({
-      ...{ kind: "share", volume, name, isReadOnly },
+      kind: "share",
+      volume,
+      name: shareName(kept.membership, name, before),
+      isReadOnly,
       ...others !== undefined && { with: others },
       ...require && { require },
       ...before !== undefined && { changes: before },
@@ -109,7 +124,35 @@ export class MeshVolumes implements MeshPart {
 
   /** The replicas stay, but are no longer synchronized. */
   unshare(name: string): void {
-    this.#mesh.kept.write({ kind: "unshare", share: this.#named(name).id });
+    this.#mesh.kept.write(unsharing(this.#mesh.kept.membership, this.#named(name)));
+  }
+
+  /** Makes another member the owner of a share, which keeps its name and terms. */
+  handOver(name: string, node: string): void {
+    const { kept, versions } = this.#mesh;
+    const share = this.find(name);
+    const { key, role } = kept.named(node);
+    if (role !== "admin" && role !== "member") {
+      throw new NineError(
+        "EINVAL",
+        `Only a member or an admin can own a share, and ${node} is neither: see lux9 mesh role`,
+      );
+    }
+    if (key === share.sharer) return;
+    versions.checkAllUpgraded("Handing over a share");
+    kept.write({ kind: "hand-over", share: share.id, member: key });
+  }
+
+  /** The share that a user means by this name, which may be that of its replica here. */
+  find(typed: string): SharedVolume {
+    const { kept: { membership: { volumes } }, settings: { copies } } = this.#mesh;
+    const shares = [...volumes.values()].map(({ id, name, sharer }) => ({
+      id,
+      name,
+      sharer: this.#mesh.nameOf(sharer),
+      here: copies[id],
+    }));
+    return volumes.get(findShare(shares, typed).id)!;
   }
 
   /** Starts the first copy, and does not wait for it. `merge` is the new name of a local volume that is in the way. */
@@ -120,6 +163,12 @@ export class MeshVolumes implements MeshPart {
       throw new NineError("EEXIST", `This node has ${shared.name} already, as its volume ${own.name}`);
     }
     if (this.#accessTo(shared.id) === undefined) {
+      if ((this.#mesh.kept.self!.only?.share ?? shared.id) !== shared.id) {
+        throw new NineError(
+          "EACCES",
+          `${shared.name} is not shared with this node, which is a guest of another volume: see lux9 mesh status`,
+        );
+      }
       const { name, removed } = this.#mesh.kept.membership.members.get(shared.sharer)!;
       const sharer = removed ? "an admin that has a copy" : name;
       throw new NineError(
@@ -272,7 +321,8 @@ export class MeshVolumes implements MeshPart {
   status(isPassive = false): Promise<VolumeStatus[]> {
     const { members, volumes } = this.#mesh.kept.membership;
     const nameOf = (key: Key) => members.get(key)?.name ?? key;
-    const getsFiles = (key: Key) => !members.get(key)?.removed && members.get(key)?.role !== "relay";
+    const getsFiles = (key: Key) =>
+      !members.get(key)?.removed && (members.get(key)?.role !== "relay" || members.get(key)?.only);
     return Promise.all(
       [...volumes.values()].map(async (
         { id, volume, name, sharer, with: others, isReadOnly, require, holders },

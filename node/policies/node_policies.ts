@@ -5,6 +5,8 @@ import { may, Policy, type Roles, type Rule, type Subject } from "../../policies
 import type { PolicyFile } from "../../policies/text/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { volumeStore } from "./origins.ts";
+import type { Config } from "../config/mod.ts";
+import { configByHolders, nodesIn, presentNames, type RightHolders, ruleByHolders } from "./right_holders.ts";
 
 /** Policy files by name. */
 export type PolicyFiles = ReadonlyMap<string, PolicyFile>;
@@ -24,6 +26,10 @@ export class NodePolicies {
   readonly written = new Subscribers<[rules: readonly Rule[]]>();
   /** A refusal that no request reports. */
   readonly refused = new Subscribers<[user: string, path: string, reason: string]>();
+  /** A written name stands for another member than before, so `inForce` gives another result. */
+  readonly holdersChanged = new Subscribers();
+  #holders: RightHolders = new Map();
+  #configs = new WeakMap<Config, Config>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
   #granted: readonly Rule[] = [];
@@ -58,7 +64,9 @@ export class NodePolicies {
   /** The policy that these files would make. */
   compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed): Policy {
     const rulesOf = (files: PolicyFiles) =>
-      [...files.keys()].sort().flatMap((name) => files.get(name)!.rules);
+      [...files.keys()].sort().flatMap((name) => files.get(name)!.rules).map((rule) =>
+        ruleByHolders(rule, this.#holders)
+      );
     return new Policy(
       [...rulesOf(local), ...rulesOf(agreed), ...this.#granted],
       this.#mesh.roles,
@@ -109,6 +117,29 @@ export class NodePolicies {
     if (roles.size !== before.size || [...roles].some(([node, role]) => before.get(node) !== role)) {
       this.renew();
     }
+  }
+
+  /** The names of nodes as the policy files have them. */
+  get writtenNodes(): string[] {
+    return [...this.#local.values(), ...this.#agreed.values()].flatMap(({ rules }) => rules.flatMap(nodesIn));
+  }
+
+  setHolders(holders: RightHolders): void {
+    if (JSON.stringify([...holders]) === JSON.stringify([...this.#holders])) return;
+    this.#holders = holders;
+    this.#configs = new WeakMap();
+    this.renew();
+    this.holdersChanged.emit();
+  }
+
+  /** The present name of the member that has the rights of a written name. */
+  holderOf(written: string): string | undefined {
+    return presentNames(this.#holders, written)[0];
+  }
+
+  /** The configuration with the members' present names in `export` and `allow`. Every check of those rights reads this. */
+  inForce(config: Config): Config {
+    return this.#configs.getOrInsertComputed(config, () => configByHolders(config, this.#holders));
   }
 
   /** The paths of a volume's root. One that is mounted nowhere goes by `/vol/NAME`. */

@@ -144,7 +144,8 @@ export class JobDesk {
   }
 
   #mayRun(user: string): boolean {
-    const { config: { allow = {} }, users: { owner } } = this.#host.node;
+    const { config, policies, users: { owner } } = this.#host.node;
+    const { allow = {} } = policies.inForce(config);
     const isMember = () => this.#host.mesh()?.kept.members.some(({ name }) => `node:${name}` === user);
     if (user.startsWith("node:") && !isMember()) return false;
     // The gate has admitted a server by its `grants.tree`.

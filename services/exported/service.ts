@@ -1,4 +1,4 @@
-import { type Allow, grantedPaths, KEYS, refusal, rightsOf } from "../../node/config/mod.ts";
+import { type Allow, type Config, grantedPaths, KEYS, refusal, rightsOf } from "../../node/config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../../node/mounts/mod.ts";
@@ -18,10 +18,15 @@ export const exported = declareService({
   name: "exports",
   needs: { translators },
   keys: { export: KEYS.export, allow: KEYS.allow },
-  start({ config, namespace, users, paths }, { translators: { computed } }): ExportService {
+  start({ config, namespace, users, paths, policies }, { translators: { computed } }): ExportService {
     type Node = Parameters<typeof namespace.path>[0];
     const exports = new Exports(config.export ?? [], pathsByNode(config.allow));
-    let { allow } = config;
+    function apply(next: Config): void {
+      config = next;
+      const { export: rules = [], allow } = policies.inForce(next);
+      exports.set(rules, pathsByNode(allow));
+    }
+    policies.holdersChanged.subscribe(() => apply(config));
     return {
       exports,
       verify(next) {
@@ -41,14 +46,11 @@ export const exported = declareService({
           );
         }
         return [
-          ...listChanges("export", grantsOf(exports.all), grantsOf(rules), VERBS),
-          ...listChanges("allow", rightsIn(allow), rightsIn(next.allow), VERBS),
+          ...listChanges("export", grantsOf(config.export ?? []), grantsOf(rules), VERBS),
+          ...listChanges("allow", rightsIn(config.allow), rightsIn(next.allow), VERBS),
         ];
       },
-      apply(config) {
-        ({ allow } = config);
-        exports.set(config.export ?? [], pathsByNode(allow));
-      },
+      apply,
       tree: exportedTree(computed.server, {
         stored: computed.stored,
         isComputed: computed.isComputed,

@@ -32,7 +32,7 @@ const NEVER = new AbortController().signal;
 export class GrantGate {
   readonly server: Server;
   readonly #path: string;
-  readonly #node: Pick<ServiceContext, "config" | "owned">;
+  readonly #node: Pick<ServiceContext, "config" | "owned" | "policies">;
   readonly #waiting = new Set<Use>();
   readonly #open = new Map<unknown, Use>();
   /** Open files that a withdrawal has closed. They stay closed if the grant comes back. */
@@ -40,7 +40,7 @@ export class GrantGate {
   #rights: { readonly of: Allow | undefined; readonly writes: Map<string, boolean> } | undefined;
 
   /** The handles of `inner` must be objects. */
-  constructor(inner: Server, path: string, node: Pick<ServiceContext, "config" | "owned">) {
+  constructor(inner: Server, path: string, node: Pick<ServiceContext, "config" | "owned" | "policies">) {
     this.#path = path;
     this.#node = node;
     this.server = this.#guarded(inner as Required<Server>);
@@ -167,7 +167,7 @@ export class GrantGate {
 
   /** The users who have a grant, and whether each may write. */
   #writesByUser(): Map<string, boolean> {
-    const { allow } = this.#node.config;
+    const { allow } = this.#node.policies.inForce(this.#node.config);
     if (this.#rights === undefined || this.#rights.of !== allow) {
       const writes = Object.entries(allow ?? {}).flatMap(([key, allowance]) =>
         grantedPaths(allowance).filter(({ path }) => path === this.#path)

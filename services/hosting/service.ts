@@ -7,6 +7,8 @@ import { driverServers, netServer } from "./part_servers.ts";
 import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { DEVICES } from "./devices/settings.ts";
 import { listChanges } from "../../node/service/changes.ts";
+import { Serial } from "../../lib/async/serial.ts";
+import { log } from "../log/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -16,6 +18,7 @@ const WITHOUT_LANDLOCK = z.array(z.string().min(1).max(100)).max(1024).optional(
 /** File servers in processes of their own, and `/servers.ctl`, which commands them. The service `mounts` mounts them, also in `/srv`. */
 export const servers = declareService({
   name: "servers",
+  needs: { log },
   // Every server is also below /srv. As a control path, that would keep policies and borrows off all their files.
   paths: {
     srv: { kind: "blocking", isView: true },
@@ -26,7 +29,7 @@ export const servers = declareService({
   keys: { servers: KEYS.servers, devices: DEVICES, withoutLandlock: WITHOUT_LANDLOCK },
   home: ["servers", "secrets"],
   servers: (config) => [...driverServers(config), ...netServer(config)],
-  async start(node) {
+  async start(node, { log }) {
     const ready = new Subscribers();
     let hosted: HostedServers | undefined;
     async function loaded(): Promise<HostedServers> {
@@ -35,11 +38,20 @@ export const servers = declareService({
     }
     const isUsed = (config: Config) =>
       hosted !== undefined || wantedServers(config, node.declared.partServers).size > 0;
-    async function apply(config: Config): Promise<void> {
-      if (!isUsed(config)) return;
-      node.policies.setGranted((await load()).grantRules(config));
-      await (await loaded()).apply(config);
+    let applied: Config = node.config;
+    const applying = new Serial();
+    function apply(config: Config): Promise<void> {
+      applied = config;
+      return applying.run(async () => {
+        if (!isUsed(config)) return;
+        node.policies.setGranted((await load()).grantRules(config));
+        await (await loaded()).apply(node.policies.inForce(config));
+      });
     }
+    // The server of /net has the addresses of each node under its present name.
+    node.policies.holdersChanged.subscribe(() => {
+      if (applied.allow) apply(applied).catch((thrown) => log.failure("allow", "/net", thrown));
+    });
     await apply(node.config);
     return {
       /** A server has begun to serve. */
@@ -79,7 +91,7 @@ export const servers = declareService({
       },
       verify: async (next) => [
         ...listChanges("withoutLandlock", node.config.withoutLandlock ?? [], next.withoutLandlock ?? []),
-        ...isUsed(next) ? await (await loaded()).verify(next) : [],
+        ...isUsed(next) ? await (await loaded()).verify(node.policies.inForce(next)) : [],
       ],
       apply,
       stop: () => hosted?.stop(),

@@ -27,10 +27,11 @@ export function allowedIn(
   return rules.text();
 }
 
-/** The text without a node's rights at a path; undefined if it has none. */
-export function deniedIn(text: string, node: string, path: string): string | undefined {
+/** The text without the rights that these names have at a path; undefined if they have none. */
+export function deniedIn(text: string, names: string | readonly string[], path: string): string | undefined {
   const rules = new EditedList(text, "export");
-  return takeBack(rules, node, path) ? rules.text() : undefined;
+  const found = [names].flat().filter((name) => takeBack(rules, name, path));
+  return found.length > 0 ? rules.text() : undefined;
 }
 
 function takeBack(rules: EditedList, node: string, path: string): boolean {

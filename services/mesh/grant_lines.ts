@@ -18,8 +18,12 @@ export interface AllowedNode extends Allowance {
   readonly paths: readonly Omit<ExportConfig, "to">[];
 }
 
-/** Runs a line `grant` or `withdraw` of `/mesh/ctl`. */
-export async function runGrantLine(line: ControlLine, configuration: Configuration): Promise<void> {
+/** Runs a line `grant` or `withdraw` of `/mesh/ctl`. `written` are the names under which lux9.yaml has the node's rights. */
+export async function runGrantLine(
+  line: ControlLine,
+  configuration: Configuration,
+  written: readonly string[],
+): Promise<void> {
   const node = line.at(0);
   const [net, listen, dev] = ["net", "listen", "dev"].map((kind) => line.list(kind));
   const cpu = line.has("cpu");
@@ -36,9 +40,16 @@ export async function runGrantLine(line: ControlLine, configuration: Configurati
   await configuration.edit(
     `mesh ${isGrant ? "allow" : "deny"} ${node} ${words.join(" ")}`,
     (text) =>
-      isGrant
-        ? grantedIn(text, node, { net, listen, cpu, dev: devices })
-        : withdrawnIn(text, node, { net, listen, cpu, dev }, text === configuration.text),
+      isGrant ? grantedIn(text, written.at(-1)!, { net, listen, cpu, dev: devices }) : written.reduce(
+        (rest, name) =>
+          withdrawnIn(
+            rest,
+            name,
+            { net, listen, cpu, dev },
+            written.length === 1 && text === configuration.text,
+          ),
+        text,
+      ),
   );
 }
 

@@ -41,6 +41,7 @@ import type { ServiceContext } from "../../node/service/declaration.ts";
 import { inNoMesh } from "./mesh_access.ts";
 import { allowedIn, deniedIn } from "./export_edits.ts";
 import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
+import { BoundNames } from "./bound_names.ts";
 
 /** The services that the mesh needs. */
 export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
@@ -73,6 +74,7 @@ export class NodeMesh {
   #volumes: MeshVolumes | undefined;
   #attested: AttestedMembers | undefined;
   #status: ((isPassive: boolean) => Promise<MeshStatus>) | undefined;
+  #names: BoundNames | undefined;
   #wasCopied = false;
   #admin: RemoteAdmin | undefined;
   #upnp: OptionalPortMapping | undefined;
@@ -120,7 +122,9 @@ export class NodeMesh {
     const volumes = this.#volumes;
     if (mesh === undefined || volumes === undefined) throw inNoMesh();
     if (mesh.kept.membership.volumes.size > 0 && mayCutOff(line)) {
-      await this.#parts.guardLastCopy(splitWords(text));
+      const words = splitWords(text);
+      const namesShare = ["pause", "unshare", "unsubscribe"].includes(line.verb) && words.length > 1;
+      await this.#parts.guardLastCopy(namesShare ? words.with(1, volumes.find(words[1]).name) : words);
     }
     switch (line.verb) {
       case "leave":
@@ -138,8 +142,10 @@ export class NodeMesh {
         return await this.#export(mesh, line);
       case "grant":
       case "withdraw":
-        if (line.verb === "grant") mesh.kept.named(line.at(0));
-        return await runGrantLine(line, this.#node.configuration);
+        return await this.#grant(line);
+      case "inherit":
+        this.#names!.inherit(line.at(0));
+        return await this.configure(this.#node.config);
       case "revoke":
       case "role":
       case "invite": {
@@ -168,6 +174,7 @@ export class NodeMesh {
 
   /** Applies the keys `mesh`, `shares` and `subscriptions`. Subscribing goes on in the background. */
   async configure(config: Config): Promise<void> {
+    this.#names?.configure(config);
     this.#volumes?.declared.set(config.subscriptions ?? []);
     this.#volumes?.shares.set(config.shares ?? []);
     this.#attested?.changed();
@@ -270,6 +277,9 @@ export class NodeMesh {
     await agreed.enter(mesh);
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
+    // Before the other parts, so that none of them acts on a changed name with the rights of its former bearer.
+    const names = new BoundNames(this.#node, mesh.kept, (reason) => onTrouble("mesh", reason));
+    mesh.use(names);
     const { servers, computed: { module } } = this.#parts;
     const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onTrouble });
     const { copyFromVault, foldersOf } = this.#parts;
@@ -284,6 +294,7 @@ export class NodeMesh {
     const upnp = new OptionalPortMapping(mesh, (reason) => onTrouble("mesh", reason));
     const status = async (isPassive: boolean): Promise<MeshStatus> => ({
       ...meshStatus(mesh, await volumes.status(isPassive)),
+      ...names.reused.length > 0 && { reusedNames: names.reused },
       ...this.#isCopy && { isCopy: true },
       ...volumes.shares.waiting.length > 0 && { waitingShares: volumes.shares.waiting },
       ...upnp.mapping && { upnp: upnp.mapping },
@@ -295,7 +306,7 @@ export class NodeMesh {
       meshFiles({
         status: () => status(false),
         voters: async () => (await agreed.load()).voters,
-        allowed: () => allowedNodes(this.#node.config, mesh.kept.members),
+        allowed: () => allowedNodes(policies.inForce(this.#node.config), mesh.kept.members),
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
         checkWays: () => mesh.checkWays(),
@@ -319,6 +330,7 @@ export class NodeMesh {
     this.#volumes = volumes;
     this.#status = status;
     this.#upnp = upnp;
+    this.#names = names;
     this.#attested = attested;
     mesh.use(upnp);
     mesh.use(attested);
@@ -360,6 +372,7 @@ export class NodeMesh {
       this.#attested =
       this.#status =
       this.#upnp =
+      this.#names =
         undefined;
   }
 
@@ -373,8 +386,19 @@ export class NodeMesh {
     this.#node.policies.setMesh({ roles: new Map(), shared: [] });
   }
 
+  async #grant(line: ControlLine): Promise<void> {
+    const { config: { allow = {} }, configuration } = this.#node;
+    const node = line.at(0);
+    const names = this.#names!.writtenNames(node);
+    if (line.verb === "grant" || names.length === 0) this.#names!.checkMayGrant(node);
+    const written = names.filter((name) => Object.hasOwn(allow, name));
+    await runGrantLine(line, configuration, written.length > 0 ? written : names.slice(0, 1));
+  }
+
   async #export(mesh: RunningMesh, line: ControlLine): Promise<void> {
     const [node, path] = [line.at(0), line.at(1)];
+    if (line.verb === "allow") this.#names!.checkMayGrant(node);
+    const written = this.#names!.writtenNames(node);
     if (line.verb === "allow" && mesh.kept.named(node).role === "relay") {
       throw new NineError("EINVAL", `${node} is a relay or a vault, which gets no files: see lux9 mesh role`);
     }
@@ -387,11 +411,13 @@ export class NodeMesh {
     const outcome = await this.#node.configuration.edit(
       `mesh ${line.verb} ${node} ${path}`,
       (text) =>
-        line.verb === "deny" ? deniedIn(text, node, path) : allowedIn(text, node, path, {
-          write: line.has("write"),
-          compute: line.has("compute"),
-          require: line.level,
-        }),
+        line.verb === "deny"
+          ? deniedIn(text, written, path)
+          : allowedIn(deniedIn(text, written.slice(1), path) ?? text, node, path, {
+            write: line.has("write"),
+            compute: line.has("compute"),
+            require: line.level,
+          }),
     );
     // So that the export is in force when the command returns, or `/mesh/status` says why not.
     if (line.level) await this.#attested?.pending(mesh.kept.named(node).key);

@@ -96,7 +96,7 @@ export class MeshTranslators {
     if (member.role === "relay") {
       throw new NineError("EINVAL", `${publisher} is a relay or a vault, which publishes nothing`);
     }
-    await this.follower.trust.edit("trust", publisher);
+    await this.follower.trust.edit("trust", this.follower.trust.writtenName(publisher));
     const followed = await this.follower.follow(member);
     const outcomes: Iterable<[string, Outcome]> = followed instanceof Map ? followed : [["", followed]];
     return Array.from(
@@ -107,7 +107,8 @@ export class MeshTranslators {
 
   async #untrust(publisher: string, isDry: boolean): Promise<Delivery[]> {
     const { host, follower } = this;
-    if (!host.trusted().includes(publisher)) {
+    const written = follower.trust.writtenName(publisher);
+    if (!host.trusted().includes(written)) {
       throw new NineError(
         "ENOENT",
         `${publisher} is not trusted; this node takes translators from ${
@@ -116,10 +117,10 @@ export class MeshTranslators {
       );
     }
     const received = async () =>
-      [...await follower.modules.marks()].filter(([, { node }]) => node === publisher);
+      [...await follower.modules.marks()].filter(([, { node }]) => node === publisher || node === written);
     const before = await received();
     if (!isDry) {
-      await follower.trust.edit("untrust", publisher);
+      await follower.trust.edit("untrust", written);
       if ((await received()).length > 0) {
         throw new NineError(
           "EIO",

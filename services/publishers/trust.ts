@@ -27,6 +27,12 @@ export class Trust {
     return [...this.#keys].filter(([, key]) => this.#isRevoked(key)).map(([name]) => name);
   }
 
+  /** The name under which lux9.yaml trusts a member, which may have been renamed since. */
+  writtenName(node: string): string {
+    const member = this.members.find(({ name }) => name === node);
+    return [...this.#keys].find(([, key]) => key === member?.key)?.[0] ?? node;
+  }
+
   has(key: string): boolean {
     return this.host.trusted().some((name) => this.#keys.get(name) === key) && !this.#isRevoked(key);
   }
@@ -41,7 +47,8 @@ export class Trust {
     const members = this.host.mesh()?.kept.members;
     this.#keys = new Map(
       this.host.trusted().flatMap((name) => {
-        const key = this.#keys.get(name) ?? members?.find((one) => one.name === name)?.key;
+        const key = this.#keys.get(name) ??
+          members?.find((one) => one.name === name || one.formerNames?.includes(name))?.key;
         return key === undefined ? [] : [[name, key]];
       }),
     );

@@ -1,3 +1,5 @@
+import { Option } from "commander";
+import { parseDocument } from "yaml";
 import type { Command } from "../../command_line/command.ts";
 import { whereWords } from "../../command_line/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
@@ -16,6 +18,7 @@ import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { deniedIn } from "../../../services/mesh/export_edits.ts";
 
 interface Options extends Where {
+  inherit?: boolean;
   write?: boolean;
   compute?: boolean;
   require?: AllowedNode["paths"][number]["require"];
@@ -36,6 +39,17 @@ export function defineAllow(command: Command): void {
     .option("--listen <host:port>", "it may listen there, for forward --reverse", collect)
     .option("--cpu", "it may run any program on this machine, confined")
     .option("--dev <name>", "it may read this device", collect)
+    .addOption(
+      new Option("--inherit", "it gets the rights of an earlier node with its name").conflicts([
+        "write",
+        "compute",
+        "require",
+        "net",
+        "listen",
+        "cpu",
+        "dev",
+      ]),
+    )
     .details(`
 The other node finds the path at /n/NODE/PATH. It reads there whatever the
 owner of this node reads. No path includes the network, the processor or a
@@ -55,6 +69,12 @@ Examples:
 }
 
 async function allow(node: string, typed: string | undefined, options: Options): Promise<void> {
+  if (options.inherit) {
+    if (typed !== undefined) {
+      throw new Exit("usage", "--inherit passes on all rights of that name, and takes no path");
+    }
+    return await withMesh(options, (tree) => inherit(tree, node));
+  }
   const path = withoutEndSlash(typed);
   const { write, compute, require, net, listen, cpu, dev } = options;
   const grants = grantWords(path, options);
@@ -99,6 +119,13 @@ async function allow(node: string, typed: string | undefined, options: Options):
       } ends its jobs and takes this back`,
     );
   }
+}
+
+async function inherit(tree: Tree, node: string): Promise<void> {
+  await orderMesh(tree, ["inherit", node]);
+  const all: AllowedNode[] = JSON.parse(await readMesh(tree, "allowed.json"));
+  print(visible(`${node} has the rights that lux9.yaml and the policies give to that name`));
+  printLines(all.filter((one) => one.node === node).flatMap(sentences));
 }
 
 export function defineDeny(command: Command): void {
@@ -172,13 +199,19 @@ async function checkDeny(
   path: string | undefined,
   options: Options,
 ): Promise<void> {
-  await meshStatusOf(tree);
+  const { members, reusedNames = [] } = await meshStatusOf(tree);
+  const names = [
+    node,
+    ...members.find(({ name }) => name === node)?.formerNames ?? [],
+    ...reusedNames.filter(({ holder }) => holder === node).map(({ name }) => name),
+  ];
   const text = await tree.readText("/configuration/running.yaml");
   if (path === undefined) {
     const [net, listen, dev] = [options.net, options.listen, options.dev]
       .map((value) => value && (Array.isArray(value) ? value.flatMap((one) => one.split(",")) : []));
-    withdrawnIn(text, node, { net, listen, dev, cpu: options.cpu });
-  } else if (deniedIn(text, node, path) === undefined) {
+    const written = names.find((name) => parseDocument(text).hasIn(["allow", name])) ?? node;
+    withdrawnIn(text, written, { net, listen, dev, cpu: options.cpu });
+  } else if (deniedIn(text, names, path) === undefined) {
     throw new NineError("ENOENT", `${node} has no entry for ${path}: lux9 mesh allowed lists the entries`);
   }
 }
@@ -187,7 +220,7 @@ async function checkDeny(
 async function noteShares(tree: Tree, node: string, path: string): Promise<void> {
   const { members, volumes } = await meshStatusOf(tree);
   const role = members.find(({ name }) => name === node)?.role;
-  if (role === undefined || role === "relay" || role === "vault") return;
+  if (role === undefined || role === "relay" || role === "vault" || role === "guest") return;
   for (const { here, sharer, with: nodes } of volumes) {
     const at = here?.at.find((at) => isWithin(path, at) || isWithin(at, path));
     if (at === undefined || node === sharer || nodes?.includes(node) === false) continue;

@@ -5,6 +5,7 @@ import { withMesh } from "../with_mesh.ts";
 import { note, print, shellWord, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { announceLosses } from "../../announce_losses.ts";
+import { findShare } from "../../../lib/text/mesh_names.ts";
 
 export function definePause(command: Command): void {
   withWhere(command)
@@ -20,7 +21,10 @@ Examples:
     .action(async (volume: string | undefined, where: Where) => {
       const words = volume === undefined ? ["pause"] : ["pause", volume];
       await withMesh(where, async (tree) => {
-        await announceLosses(tree, { kind: "mesh", words });
+        const names = volume === undefined
+          ? []
+          : [findShare((await meshStatusOf(tree)).volumes, volume).name];
+        await announceLosses(tree, { kind: "mesh", words: ["pause", ...names] });
         await orderMesh(tree, words);
       });
       print(

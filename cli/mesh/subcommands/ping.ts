@@ -6,6 +6,7 @@ import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
 import { print, printJsonLine, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
+import { findMember } from "../../../lib/text/mesh_names.ts";
 
 interface Options extends Where {
   count: number;
@@ -28,10 +29,7 @@ async function ping(node: string, { count, json, ...where }: Options): Promise<v
     const { members, state } = await meshStatusOf(tree);
     const unconnected = whyUnconnected({ state });
     if (unconnected) throw new Exit("failed", unconnected);
-    if (!members.some(({ name }) => name === node)) {
-      const names = members.map(({ name }) => name).join(", ");
-      throw new Exit("failed", `The mesh has no node ${visible(node)}; it has ${names}`);
-    }
+    findMember(members, node);
     for (let i = 0; i < count; i++) {
       const latency = (await readMesh(tree, `peers/${node}/latency`)).trim();
       if (json) printJsonLine({ node, latency });

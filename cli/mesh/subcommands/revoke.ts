@@ -1,10 +1,10 @@
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
-import { plural, print, visible, warn } from "../../output.ts";
-import { momentText } from "../../text/field_text.ts";
+import { print, visible } from "../../output.ts";
+import { warnAfterRevocation, warnOfLostQuorum } from "../revocation_warnings.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
@@ -22,7 +22,8 @@ export function defineRevoke(command: Command): void {
     .details(`
 Each node drops its connections on hearing of this. Copies of volumes on it
 cannot be deleted from here. Admins may do this. With the recovery key, every
-node can, and no stolen machine can undo that.
+node can, and no stolen machine can undo that. The revocation of the founder
+is final only with that key, which can also confirm it later.
 
 Its changes that no other node has are lost. So if it is away, this node first
 reads its own vaults, for up to 30 s. After a large upload, or for a vault that
@@ -38,21 +39,17 @@ Examples:
 async function revoke(node: string, { recovery, ...where }: Options): Promise<void> {
   if (where.dryRun) {
     await checkAdmin(where, [node], recovery);
-    await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", node] }));
+    await withMesh(where, async (tree) => {
+      await warnOfLostQuorum(tree, node);
+      await announceLosses(tree, { kind: "mesh", words: ["revoke", node] });
+    });
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);
-  const status = await withMesh(where, async (tree) => {
+  await withMesh(where, async (tree) => {
+    await warnOfLostQuorum(tree, node);
     await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
-    // The removal holds, so a node that cannot answer must not fail the command.
-    return await meshStatusOf(tree).catch(() => undefined);
+    print(`${visible(node)} is removed from the mesh`);
+    await warnAfterRevocation(tree, node);
   });
-  print(`${visible(node)} is removed from the mesh`);
-  for (const { role, usesLeft, expires } of status?.invitations ?? []) {
-    const until = momentText(new Date(expires * 1000).toISOString());
-    const uses = plural(usesLeft, "use");
-    warn(
-      `An invitation as ${role} has ${uses} left until ${until}. If ${node} has it, it can join again: watch lux9 mesh peers`,
-    );
-  }
 }

@@ -11,10 +11,11 @@ import { Word } from "./word.ts";
 const tags = ["mesh"];
 const text = z.string();
 const Role = z.enum(["admin", "member", "reader", "relay", "vault"]);
+const ShownRole = z.enum([...Role.options, "guest"]);
 
 const Member = z.looseObject({
   name: text,
-  role: Role,
+  role: ShownRole,
   way: text.describe("self, away, or how it is reached"),
   latencyMs: z.number().optional(),
   since: text.optional(),
@@ -66,7 +67,7 @@ const SharedVolume = z.looseObject({
 const Mesh = z.looseObject({
   mesh: text,
   node: text,
-  role: Role,
+  role: ShownRole,
   state: z.enum(["running", "paused", "removed"]),
   members: z.array(Member),
   volumes: z.array(SharedVolume),

@@ -25,13 +25,15 @@ interface Terms {
   readonly uses: number;
   /** The node that is removed, and whose name the new one gets. */
   readonly replace?: string;
+  /** The one shared volume that the new node gets, as a guest. */
+  readonly only?: string;
 }
 
 /** Returns the line for `lux9 join`. The node never sees its secret. EBUSY while no node could connect to this one. */
 export async function createInvitation(
   tree: Tree,
   { id, key, state, addresses, listenTrouble, entrances }: Inviter,
-  { role, until, uses, replace }: Terms,
+  { role, until, uses, replace, only }: Terms,
 ): Promise<string> {
   if (addresses.length === 0) {
     const why = state === "paused"
@@ -42,6 +44,7 @@ export async function createInvitation(
   const secret = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
   const terms = [`role=${role}`, `expires=${until}`, `uses=${uses}`];
   if (replace !== undefined) terms.push(`replaces=${replace}`);
+  if (only !== undefined) terms.push(`only=${only}`);
   await order(tree, ["mesh", "invite", invitationSigner(secret).key, ...terms], "/ctl");
   return invitationLine({
     ...{ mesh: id, inviter: key, secret, expires: until },

@@ -35,6 +35,13 @@ const NEEDS: Readonly<Record<Exclude<Body["kind"], "found">, number>> = {
   ...{ copy: READER, leave: RELAY, merge: RELAY, unknown: RELAY },
   // Earlier releases accept it from anybody, as an unknown kind. It has an effect only if an admin wrote it.
   tpm: RELAY,
+  // The same goes for the kinds of rule set 2, each with its own condition.
+  cancel: RELAY,
+  "hand-over": RELAY,
+  "owner-share": RELAY,
+  "owner-unshare": RELAY,
+  "guest-copy": RELAY,
+  "guest-keys": RELAY,
 };
 /** Kinds that speak of their author as a member, so the recovery key cannot sign them. A volume's first share is one too. */
 const OF_MEMBERS: ReadonlySet<Body["kind"]> = new Set(["leave", "volume-keys", "copy", "taken"]);

@@ -64,6 +64,21 @@ export class Decisions {
     return this.changesOf(key).filter((change) => this.#removals.has(change)).sort(compareAge).at(-1);
   }
 
+  /**
+   * Whether a removed member can no longer undo its removal. `grant` first made it an admin. With that it can remove any
+   * junior admin as if it had not heard of its own removal, and that is decided first.
+   */
+  isRemovalFinal(key: Key, grant: Entry): boolean {
+    return this.changesOf(key).some((change) => {
+      const { body } = change.operation;
+      if (body.kind === "role") return false;
+      // A node that leaves deletes its key. A backup may still have it, which matters most for the founder's.
+      if (body.kind === "leave") return grant.generation > 0;
+      const authority = this.#authority(change);
+      return authority === undefined || compareAge(authority, grant) < 0;
+    });
+  }
+
   /** The removals and role changes that keep an operation, or one that it depends on, from counting. */
   causesOf(first: Entry): Entry[] {
     const causes = new Set<Entry>();

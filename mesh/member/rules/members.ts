@@ -2,8 +2,8 @@ import { type Bases, ROLES } from "./bases.ts";
 import type { CountedOperations } from "./counted_operations.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type Entry, type History } from "./history.ts";
-import type { Key, Member, Removed } from "../types.ts";
-import { uniqueNames, type Wish } from "./unique_names.ts";
+import type { Key, Member, Membership, Removed } from "../types.ts";
+import { uniqueNames } from "./unique_names.ts";
 
 /** All nodes that were admitted by operations that count, the most senior first. */
 export function membersOf(
@@ -11,11 +11,13 @@ export function membersOf(
   bases: Bases,
   decisions: Decisions,
   counting: CountedOperations,
-): { readonly members: Map<Key, Member>; readonly counts: Map<string, number> } {
+): Pick<Membership, "members" | "counts" | "wishes"> {
   const grants = grantsOf(history, counting);
   const counts = countsOf(decisions, counting, grants.keys());
-  const names = namesOf(history, counting);
-  const pins = pinsOf(decisions, counting);
+  const wishes = wishesOf(history, counting);
+  const names = uniqueNames(wishes);
+  const renames = Map.groupBy(counting.of("rename"), ({ operation }) => operation.body.member);
+  const pins = pinsOf(counting);
   const members = new Map<Key, Member>();
   for (const [key, ofKey] of grants) {
     const rank = Math.max(...ofKey.map((grant) => decisions.rankNow(key, grant)));
@@ -24,11 +26,17 @@ export function membersOf(
     const formerRank = bases.of(ofKey[ofKey.length - 1]).grants.get(key) ?? 0;
     const tpm = pins.has(key) ? pins.get(key) : body.kind === "admit" ? body.tpm : undefined;
     const grant = ofKey.findLast((each) => decisions.rankNow(key, each) === rank)!;
+    const adminGrant = ofKey.find((each) => bases.of(each).grants.get(key) === ROLES.indexOf("admin"));
+    const formerNames = new Set(renames.get(key)?.flatMap(({ operation }) => operation.body.former ?? []));
+    formerNames.delete(names.get(key)!);
+    const { isVault, only } = relayTerms(history, grant);
     members.set(key, {
       key,
       name: names.get(key) as string,
       role: ROLES[removal ? formerRank : rank],
-      ...ROLES[rank] === "relay" && grantsVault(history, grant) && { isVault: true },
+      ...ROLES[rank] === "relay" && isVault && { isVault },
+      ...only && { only },
+      ...formerNames.size > 0 && { formerNames: [...formerNames] },
       since: time,
       ...body.kind === "admit" ? { invitation: body.invitation } : {},
       isForked: removal === undefined && history.isForked(key),
@@ -36,6 +44,7 @@ export function membersOf(
       ...removal
         ? {
           removed: {
+            ...adminGrant && !decisions.isRemovalFinal(key, adminGrant) && { isReversible: true },
             by: removal.operation.author,
             time: removal.operation.time,
             counts: counts.get(key) as Removed["counts"],
@@ -46,18 +55,23 @@ export function membersOf(
   }
   // A dishonest member may name another member's author, so the highest number wins.
   const all = [...counts.values()].flatMap((ofMember) => [...ofMember]);
-  return { members, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
+  return { members, wishes, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
 }
 
-function grantsVault(history: History, { operation: { body } }: Entry): boolean {
+/** What a grant gives a relay besides relaying. */
+function relayTerms(history: History, { operation: { body } }: Entry): Pick<Member, "isVault" | "only"> {
   const terms = body.kind === "admit" ? history.get(body.invitation)?.operation.body : body;
-  return (terms?.kind === "invite" || terms?.kind === "role") && terms.isVault === true;
+  if (terms?.kind !== "invite" && terms?.kind !== "role") return {};
+  return {
+    isVault: terms.isVault,
+    ...terms.kind === "invite" && terms.role === "relay" && { only: terms.only },
+  };
 }
 
 /** The latest word of an admin on each member's TPM. It replaces the pin of the admission. */
-function pinsOf(decisions: Decisions, counting: CountedOperations): Map<Key, Member["tpm"]> {
+function pinsOf(counting: CountedOperations): Map<Key, Member["tpm"]> {
   return new Map(
-    counting.of("tpm").filter((entry) => decisions.rankOfAuthor(entry) >= ROLES.indexOf("admin"))
+    counting.ofAdmins("tpm")
       .map(({ operation: { author, body: { member, tpm } } }) => [member, tpm && { ...tpm, by: author }]),
   );
 }
@@ -74,13 +88,14 @@ function grantsOf(history: History, counting: CountedOperations): Map<Key, Entry
 
 /**
  * A name belongs to its first holder until an admin assigns it; of several assignments the latest wins. Removed members keep
- * their names, so that nobody can impersonate them.
+ * their names, so that nobody can impersonate them. Every release reads names in this way, so it must not change: stable_names.ts
+ * writes further operations instead.
  */
-function namesOf(history: History, counting: CountedOperations, before?: Entry): Map<Key, string> {
+function wishesOf(history: History, counting: CountedOperations, before?: Entry): Map<Key, string> {
   const [first] = history.entries;
   const isEarlier = (at: Entry) => before === undefined || compareAge(at, before) < 0;
-  const given: (Wish<Key> & { readonly at: Entry })[] = [];
-  const wished: Wish<Key>[] = [];
+  const given: { of: Key; name: string; at: Entry }[] = [];
+  const wished: { of: Key; name: string }[] = [];
   if (first.operation.body.kind === "found") {
     wished.push({ of: first.operation.author, name: first.operation.body.founder });
   }
@@ -94,9 +109,9 @@ function namesOf(history: History, counting: CountedOperations, before?: Entry):
     given.push({ of: at.operation.body.member, name: at.operation.body.name, at });
   }
   given.sort((a, b) => compareAge(b.at, a.at));
-  const last = new Map<Key, Wish<Key>>();
-  for (const wish of [...given, ...wished]) if (!last.has(wish.of)) last.set(wish.of, wish);
-  return uniqueNames(last.values());
+  const wishes = new Map<Key, string>();
+  for (const { of, name } of [...given, ...wished]) wishes.getOrInsert(of, name);
+  return wishes;
 }
 
 /** For each removed member whose name was given away by `invite --replace`: the member that joined by that invitation. */
@@ -110,13 +125,19 @@ export function successorsOf(
     const { key, invitation } = at.operation.body;
     const terms = history.get(invitation)?.operation.body;
     if (terms?.kind !== "invite" || terms.replaces === undefined) continue;
-    for (const [former, name] of namesOf(history, counting, at)) {
-      if (name === terms.replaces && former !== key && members.get(former)?.removed) {
-        successors.set(former, key);
-      }
-    }
+    const former = terms.predecessor ??
+      uniqueNames(wishesOf(history, counting, at)).entries().find(([, name]) => name === terms.replaces)?.[0];
+    if (former !== undefined && former !== key && members.get(former)?.removed) successors.set(former, key);
   }
   return successors;
+}
+
+/** A key, and the keys that have replaced it one after the other. */
+export function lineOf(successors: ReadonlyMap<Key, Key>, key: Key): Key[] {
+  // A set, because a key that was admitted twice could close a cycle.
+  const line = new Set([key]);
+  for (const each of line) line.add(successors.get(each) ?? each);
+  return [...line];
 }
 
 /** For each member, the version vector from its removals and from `taken` operations. */

@@ -5,23 +5,52 @@ import type { Decisions } from "./decisions.ts";
 import { compareAge, type History } from "./history.ts";
 import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
-import type { Invitation, Key, Member, Membership, OperationId } from "../types.ts";
+import {
+  type Invitation,
+  type Key,
+  type Member,
+  type Membership,
+  type Operation,
+  type OperationId,
+} from "../types.ts";
+import { isSignedBy, volumeKeyStatement } from "../key.ts";
+
+/** The highest rule set that this version knows. A rollback reads this line from the other version's source. */
+export const RULE_SET = 2;
+
+/** Whether each claim of a guest has its proofs. The membership is computed often, and signatures are slow. */
+const provenClaims = new WeakMap<Operation, boolean>();
 
 /** Computes the membership from all operations of a mesh. */
 export function membershipOf(history: History, bases: Bases, decisions: Decisions): Membership {
   const [{ operation: { id, author, body } }] = history.entries;
   const { name, recovery } = body as BodyOf<"found">;
   const counting = new CountedOperations(history, decisions);
-  const { members, counts } = membersOf(history, bases, decisions, counting);
+  const { members, counts, wishes } = membersOf(history, bases, decisions, counting);
+  const successors = successorsOf(history, counting, members);
   return {
-    ...{ id, name, founder: author, recovery, members },
+    id,
+    name,
+    founder: author,
+    recovery,
+    members,
+    wishes,
+    successors,
+    ruleSet: ruleSetOf(counting),
     invitations: invitationsOf(bases, decisions, counting),
-    volumeKeys: volumeKeysOf(counting, members),
-    volumes: sharedVolumesOf(counting, members, successorsOf(history, counting, members)),
+    volumeKeys: volumeKeysOf(id, counting, members),
+    ...sharedVolumesOf(history, counting, members, successors),
     counts,
     ...erasOf(history, decisions),
     refused: new Map(Array.from(decisions.refused, ([{ operation }, reason]) => [operation.id, reason])),
   };
+}
+
+function ruleSetOf(counting: CountedOperations): number {
+  const usesSecond = counting.ofAdmins("cancel").length > 0 || counting.ofAdmins("hand-over").length > 0 ||
+    counting.of("rename").some(({ operation }) => operation.body.former !== undefined) ||
+    counting.of("invite").some(({ operation }) => operation.body.only !== undefined);
+  return usesSecond ? 2 : 1;
 }
 
 /** An era that skips a number is ignored. Of two with one number the younger one stands. */
@@ -47,20 +76,43 @@ function invitationsOf(
   counting: CountedOperations,
 ): Map<OperationId, Invitation> {
   const admissions = Map.groupBy(counting.of("admit"), ({ operation }) => operation.body.invitation);
+  const cancelled = new Set(counting.ofAdmins("cancel").map(({ operation }) => operation.body.invitation));
   const invitations = new Map<OperationId, Invitation>();
   for (const entry of counting.of("invite")) {
     const { id, author, body: { kind: _, ...terms } } = entry.operation;
     const isVoid = !decisions.hasNow(bases.of(entry).uses[0]);
     const joined = admissions.get(id)?.map(({ operation }) => operation.body.key) ?? [];
-    invitations.set(id, { id, by: author, ...terms, joined, isVoid });
+    invitations.set(id, {
+      id,
+      by: author,
+      ...terms,
+      joined,
+      isVoid,
+      ...cancelled.has(id) && { isCancelled: true },
+    });
   }
   return invitations;
 }
 
 /** Of several claims to a key, one with a proof wins; then one of a current member; then the oldest. */
-function volumeKeysOf(counting: CountedOperations, members: ReadonlyMap<Key, Member>): Map<Key, Key> {
+function volumeKeysOf(
+  mesh: OperationId,
+  counting: CountedOperations,
+  members: ReadonlyMap<Key, Member>,
+): Map<Key, Key> {
   const claims = new Map<Key, { readonly member: Key; readonly strength: number }>();
-  for (const { operation: { author, body } } of counting.of("volume-keys")) {
+  const ofGuests = counting.of("guest-keys").filter(({ operation }) =>
+    provenClaims.getOrInsertComputed(
+      operation,
+      () =>
+        operation.body.keys.every(({ key, proof }) =>
+          proof && isSignedBy(key, volumeKeyStatement(mesh, operation.author), proof)
+        ),
+    )
+  );
+  for (
+    const { operation: { author, body } } of [...counting.of("volume-keys"), ...ofGuests].sort(compareAge)
+  ) {
     const strength = members.get(author)?.removed ? 0 : 1;
     for (const { key, proof } of body.keys) {
       const claim = { member: author, strength: strength + (proof ? 2 : 0) };

@@ -1,17 +1,11 @@
-/** A requested name. */
-export interface Wish<K> {
-  readonly of: K;
-  readonly name: string;
-}
-
 const NAME_LENGTH_MAX = 64;
 
 /** Assigns the names in this order, as `NAME-2` and so on if one is taken. */
-export function uniqueNames<K>(wishes: Iterable<Wish<K>>): Map<K, string> {
+export function uniqueNames<K>(wishes: Iterable<readonly [of: K, name: string]>): Map<K, string> {
   const names = new Map<K, string>();
   const taken = new Set<string>();
   const last = new Map<string, number>();
-  for (const { of, name } of wishes) {
+  for (const [of, name] of wishes) {
     let unique = name;
     for (let i = last.get(name) ?? 2; taken.has(unique); i++) {
       const ending = `-${i}`;
@@ -22,4 +16,10 @@ export function uniqueNames<K>(wishes: Iterable<Wish<K>>): Map<K, string> {
     names.set(of, unique);
   }
   return names;
+}
+
+/** `name` if it is not taken, and otherwise the first free one of `NAME-2`, `NAME-3` and so on. */
+export function freeName(name: string, taken: Iterable<string>): string {
+  const wishes = [...new Set(taken), name];
+  return uniqueNames(wishes.entries()).get(wishes.length - 1)!;
 }

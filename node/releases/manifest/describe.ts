@@ -30,6 +30,12 @@ export async function releaseFacts(folder: string): Promise<{ version: string; s
   };
 }
 
+/** The highest rule set of membership that a release knows. Releases up to 0.2.0 name none. */
+export async function knownRuleSet(folder: string): Promise<number> {
+  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/mesh/member/rules/membership.ts`));
+  return Number(/^export const RULE_SET = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
+}
+
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
   const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
   if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);

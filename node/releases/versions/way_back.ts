@@ -1,6 +1,6 @@
 /** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
-import { PROGRAM_ROOT } from "../../../os/mod.ts";
-import { releaseFacts } from "../manifest/mod.ts";
+import { PROGRAM_ROOT, unless } from "../../../os/mod.ts";
+import { knownRuleSet, releaseFacts } from "../manifest/mod.ts";
 import { Starts } from "./starts.ts";
 import { afterRetreat, rollbackRefusal, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
@@ -18,9 +18,19 @@ export async function wayBack(
   for (const folder of [versions.folderOf(version), installed, PROGRAM_ROOT]) {
     // An installed program may have been replaced since.
     const facts = await releaseFacts(folder).catch(() => undefined);
-    if (facts?.version === version && facts.storageFormat >= storageFormat) return { folder };
+    if (facts?.version !== version || facts.storageFormat < storageFormat) continue;
+    if (await knownRuleSet(folder) >= await usedRuleSet(versions.home)) return { folder };
+    return { refusal: `${version} does not know rules that this mesh uses, such as guests or renamed nodes` };
   }
   return { refusal: `${version} is no longer installed` };
+}
+
+/** Reads the first line of the mesh's operations, which `MeshFolder` writes. The keeper loads nothing of the mesh. */
+async function usedRuleSet(home: string): Promise<number> {
+  using file = await unless(["ENOENT"], Deno.open(`${home}/mesh/operations`));
+  const head = new Uint8Array(32);
+  await file?.read(head);
+  return Number(/^lux9 mesh operations (\d+)\n/.exec(new TextDecoder().decode(head))?.[1] ?? 1);
 }
 
 /** Has the next start run the previous version, from the folder that `wayBack` gave. No node may run. */

@@ -1,0 +1,55 @@
+/** What `mesh revoke` and `invite --replace` tell the owner about a removal. */
+import type { Tree } from "../../9p/mod.ts";
+import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import { plural, warn } from "../output.ts";
+import { momentText } from "../text/field_text.ts";
+import { meshStatusOf, readMesh } from "./order_mesh.ts";
+
+/** Warns beforehand if the voters that stay are too few to go on. A node that cannot tell must not prevent the removal. */
+export async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> {
+  const text = await readMesh(tree, "voters.json").catch(() => undefined);
+  if (text === undefined) return;
+  const { voters, quorum }: VotersStatus = JSON.parse(text);
+  const staying = voters.filter(({ name }) => name !== node).length;
+  if (staying === voters.length || staying >= quorum) return;
+  warn(
+    `${node} is ${staying === 0 ? "the only voter" : "a voter that the quorum needs"}. ` +
+      "Without it, locks, updates and changes of /agreed stop until you run lux9 mesh voters --reset on an admin",
+  );
+}
+
+/** Names what is left to do after a removal. That holds already, so a node that cannot answer must not fail the command. */
+export async function warnAfterRevocation(
+  tree: Tree,
+  node: string,
+  { isReplaced = false } = {},
+): Promise<void> {
+  const { removed = [], invitations = [], volumes = [] } = await meshStatusOf(tree).catch(() => undefined) ??
+    {};
+  for (const { name, isReversible, overruledBy } of removed) {
+    if (name === node && isReversible) {
+      warn(
+        `The revocation is not final yet: ${node} became an admin before this node did, so whoever has its key can undo it. ` +
+          `Confirm it with the recovery key: lux9 mesh revoke ${node} --recovery`,
+      );
+    }
+    if (overruledBy === node) {
+      warn(
+        `${name} had revoked ${node} before, and ${node} undid that. What it did to the mesh since then still counts. ` +
+          `If ${name} can be trusted, annul all of it there: lux9 mesh revoke ${node} --recovery`,
+      );
+    }
+  }
+  for (const { name, sharer, isReadOnly } of isReplaced ? [] : volumes) {
+    if (sharer !== node || !isReadOnly) continue;
+    warn(`Only ${node} could change the volume ${name}. To pass that on: lux9 share ${name} --owner NODE`);
+  }
+  for (const { id, role, usesLeft, expires, replaces } of invitations) {
+    if (replaces === node) continue;
+    const until = momentText(new Date(expires * 1000).toISOString());
+    warn(
+      `An invitation as ${role} has ${plural(usesLeft, "use")} left until ${until}. ` +
+        `If ${node} has it, it can join again: lux9 invite --cancel ${id} ends it`,
+    );
+  }
+}

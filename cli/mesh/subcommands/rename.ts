@@ -1,0 +1,28 @@
+import type { Command } from "../../command_line/command.ts";
+import { print, visible } from "../../output.ts";
+import { type Where, withWhere } from "../../reach.ts";
+import { orderMesh } from "../order_mesh.ts";
+import { withMesh } from "../with_mesh.ts";
+
+export function defineRename(command: Command): void {
+  withWhere(command)
+    .argument("<node>", "a node of the mesh")
+    .argument("<name>", "its new name")
+    .details(`
+Admins may do this. The node keeps its rights, including those that lux9.yaml
+and policies give to its former name, and no other node can take that name.
+Its tree moves to /n/NAME, and its jobs and open files on other nodes end.
+
+Every member must be upgraded first. Afterwards, older versions are refused.
+
+Examples:
+  lux9 mesh rename pi-2 garage`)
+    .action(async (node: string, name: string, where: Where) => {
+      await withMesh(where, (tree) => orderMesh(tree, ["rename", node, name]));
+      print(
+        visible(
+          `${node} is called ${name} now, and keeps its rights. Other nodes find its files at /n/${name}`,
+        ),
+      );
+    });
+}

@@ -1,0 +1,58 @@
+/** Reads the node names in lux9.yaml and in policies as the members that they were written for. */
+import type { Rule } from "../../policies/mod.ts";
+import type { Allowance, Config } from "../config/mod.ts";
+
+/** Maps a written name to the present name of the member that has its rights, or to null. Other names stand for themselves. */
+export type RightHolders = ReadonlyMap<string, string | null>;
+
+const NODE = "node:";
+
+/** The present name for a written one, as a list that is empty if no member has its rights. */
+export function presentNames(holders: RightHolders, written: string): string[] {
+  const holder = holders.get(written);
+  return holder === null ? [] : [holder ?? written];
+}
+
+export function configByHolders(config: Config, holders: RightHolders): Config {
+  if (holders.size === 0) return config;
+  const allow = new Map<string, Allowance>();
+  for (const [written, allowance] of Object.entries(config.allow ?? {})) {
+    for (const name of presentNames(holders, written)) {
+      allow.set(name, allow.has(name) ? united(allow.get(name)!, allowance) : allowance);
+    }
+  }
+  return {
+    ...config,
+    export: config.export?.map((rule) => ({
+      ...rule,
+      to: rule.to.flatMap((name) => presentNames(holders, name)),
+    })),
+    allow: Object.fromEntries(allow),
+  };
+}
+
+/** Rules only ever restrict nodes. So a rule also stays in force for a new bearer of the name, while an exception does not. */
+export function ruleByHolders(rule: Rule, holders: RightHolders): Rule {
+  if (!nodesIn(rule).some((name) => holders.has(name))) return rule;
+  const present = (who: string) =>
+    who.startsWith(NODE) ? presentNames(holders, who.slice(NODE.length)).map((name) => NODE + name) : [who];
+  return {
+    ...rule,
+    who: [...new Set([...rule.who, ...rule.who.flatMap(present)])],
+    except: rule.except.flatMap(present),
+  };
+}
+
+export function nodesIn({ who, except }: Rule): string[] {
+  return [...who, ...except].filter((one) => one.startsWith(NODE)).map((one) => one.slice(NODE.length));
+}
+
+function united(one: Allowance, other: Allowance): Allowance {
+  const writable = Object.entries(one.dev ?? {}).filter(([, right]) => right === "write");
+  return {
+    net: [...one.net ?? [], ...other.net ?? []],
+    listen: [...one.listen ?? [], ...other.listen ?? []],
+    cpu: one.cpu || other.cpu,
+    dev: { ...one.dev, ...other.dev, ...Object.fromEntries(writable) },
+  };
+}
