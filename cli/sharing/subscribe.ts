@@ -42,6 +42,8 @@ interface Options extends Where {
 }
 
 const LOOK_MS = 100;
+/** How long the news of a share may take to arrive, as when a script subscribes right after joining and sharing. */
+const ANNOUNCEMENT_MS = 5000;
 /** After so long a reason for waiting is printed, also where there is no terminal. */
 const PATIENCE_MS = 5000;
 /** How long to wait without progress for contents that a connected node has. */
@@ -102,7 +104,7 @@ async function subscribe(volume: string, options: Options): Promise<void> {
 async function subscribeOn(tree: Tree, volume: string, options: Options): Promise<void> {
   const { at, as, contents, merge, local, receiveOnly, inPlace: folder } = options;
   const home = options.addr === undefined ? homeOf(options.home) : undefined;
-  const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
+  const shared = await announced(tree, volume);
   const here = shared?.here;
   const name = as ?? here?.name ?? volume;
   const volumes = await volumesOf(tree);
@@ -180,6 +182,17 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
       name,
       isWritable: shared?.access !== "read" && !isReceiveOnly,
     });
+  }
+}
+
+/** The shared volume of that name; undefined if the node does not hear of one soon. */
+async function announced(tree: Tree, volume: string): Promise<VolumeStatus | undefined> {
+  const untilMs = performance.now() + ANNOUNCEMENT_MS;
+  for (;;) {
+    const { volumes, members, state } = await meshStatusOf(tree);
+    const shared = volumes.find(({ name }) => name === volume);
+    if (shared || state !== "running" || members.length === 1 || performance.now() > untilMs) return shared;
+    await sleep(LOOK_MS);
   }
 }
 

@@ -82,9 +82,9 @@ export function whyClosed(invitation: Invitation, { members }: Membership, now: 
   if (isCancelled) return "This invitation was cancelled";
   if (expires < now) return "This invitation has expired";
   if (joined.length >= uses) return `This invitation was for ${uses}, and has been used`;
-  const holder = members.values().find(({ name, formerNames }) =>
-    replaces && (name === replaces || formerNames?.includes(replaces))
-  );
+  if (replaces === undefined) return undefined;
+  const holder = members.values().find(({ name }) => name === replaces) ??
+    members.values().find(({ formerNames }) => formerNames?.includes(replaces));
   if (holder && (!holder.removed || holder.key !== (predecessor ?? holder.key))) {
     return `This invitation replaces ${replaces}, and another node has taken that place`;
   }

@@ -66,7 +66,7 @@ Deno.test("MeshFolder: reports damage and returns the intact operations; leaves 
   const { operations: left, damage } = folder.operations();
   assert.equal(left.length, 1);
   assert.match(damage!, /is damaged/);
-  file.pwrite(new TextEncoder().encode("lux9 mesh operations 2"), 0);
+  file.pwrite(new TextEncoder().encode("lux9 mesh operations 3"), 0);
   assert.throws(() => folder.operations(), /another version/);
 });
 

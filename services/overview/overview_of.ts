@@ -18,6 +18,7 @@ import {
 import { meshLines } from "./mesh_lines.ts";
 import { cacheLines } from "./cache_lines.ts";
 import { withoutConsequences } from "./problems.ts";
+import { membershipLines } from "./membership_lines.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
@@ -84,6 +85,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     )),
     ...waitingLines(facts),
     ...warningLines(facts),
+    ...mesh ? membershipLines(mesh) : [],
     ...findingLines(facts, backups),
     ...facts.failures,
     ...facts.isOutdated ? [OUTDATED] : [],

@@ -21,6 +21,8 @@ export function whyNoMachine(...programs: string[]): string | undefined {
 /** Returns the script's output. */
 export async function mustPass(shell: ScriptShell, script: string): Promise<string> {
   const { exit, printed } = await shell.run(script);
-  assert.equal(exit, 0, printed.slice(-4000));
+  // Excerpts of a log often show only the end of a message, so its last line repeats what failed.
+  const lastLines = printed.trimEnd().split("\n").slice(-8).join(" | ");
+  assert.ok(exit === 0, `${printed.slice(-4000)}\nExit code ${exit} after: ${lastLines}`);
   return printed;
 }

@@ -37,6 +37,7 @@ function statusLines(
     unattested = [],
     agreed,
     upnp,
+    removed = [],
   }: MeshStatus,
 ): string[] {
   const others = members.filter(({ way }) => way !== "self");
@@ -54,6 +55,9 @@ function statusLines(
     ...upnp?.trouble === undefined ? [] : [visible(upnp.trouble)],
     "",
     ...others.length === 0 ? ["No other nodes: lux9 invite lets one in"] : table(others.map(peerRow)),
+    ...removed.filter(({ isReversible }) => isReversible).map(({ name }) =>
+      `The revocation of ${name} is not final yet: lux9 mesh revoke ${name} --recovery confirms it`
+    ),
     "",
     ...volumes.length === 0
       ? ["No shared volumes: lux9 share VOLUME shares one"]

@@ -5,6 +5,7 @@ import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts
 import { plural, print, visible, warn } from "../../output.ts";
 import { mergeInto } from "../../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
+import { exactName } from "../../../lib/text/mesh_names.ts";
 
 /** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
 export const BEFORE = "before";
@@ -37,7 +38,7 @@ export async function takeUpVolume(
   const left = volumes.find(({ volume, sharer, holders }) =>
     volume === own && sharer === node && holders.length === 0
   );
-  if (left !== undefined) await orderMesh(tree, ["unshare", left.name]);
+  if (left !== undefined) await orderMesh(tree, ["unshare", exactName(volumes, left)]);
 }
 
 /** Puts the files of a folder of this machine into the volume `name`, and the volume in its place. */

@@ -5,14 +5,7 @@ import type { Decisions } from "./decisions.ts";
 import { compareAge, type History } from "./history.ts";
 import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
-import {
-  type Invitation,
-  type Key,
-  type Member,
-  type Membership,
-  type Operation,
-  type OperationId,
-} from "../types.ts";
+import type { Invitation, Key, Member, Membership, Operation, OperationId } from "../types.ts";
 import { isSignedBy, volumeKeyStatement } from "../key.ts";
 
 /** The highest rule set that this version knows. A rollback reads this line from the other version's source. */

@@ -230,7 +230,7 @@ Deno.test("Membership: a node that replaces a removed one takes its place in sha
   alpha.remove(laptop);
   const newLaptop = joins("laptop", "new laptop", "laptop");
   assert.equal(access(newLaptop), "read");
-  assert.deepEqual([joins("laptop", "one more", "laptop"), newLaptop].map(access), [undefined, "read"]);
+  assert.throws(() => joins("laptop", "one more", "laptop"), /another node has taken that place/);
   assert.deepEqual(alpha.operations.membership.volumes.get(id)!.holders, new Set());
 });
 
