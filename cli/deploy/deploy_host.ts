@@ -88,7 +88,7 @@ async function takeSteps(
       role: role ?? "member",
       until: Math.floor(Date.now() / 1000) + INVITATION_SEC,
       uses: 1,
-      replace: name,
+      replace: status.removed?.some((one) => one.name === name) ? name : undefined,
     };
     report = await init(host, true, member ? undefined : await createInvitation(tree, status, terms));
   }

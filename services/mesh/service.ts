@@ -73,7 +73,17 @@ export const mesh = declareService({
       status() {
         const running = nodeMesh.value?.running;
         if (!running?.kept.self?.removed) {
-          return running?.listenTrouble ? { meshWaiting: running.listenTrouble } : {};
+          const reversible = running?.kept.membership.members.values().find(({ removed }) =>
+            removed?.isReversible
+          )?.name;
+          return {
+            ...running?.listenTrouble && { meshWaiting: running.listenTrouble },
+            ...reversible &&
+              {
+                meshRevocation:
+                  `the revocation of ${reversible} is not final yet: lux9 mesh revoke ${reversible} --recovery`,
+              },
+          };
         }
         return {
           meshTrouble: "this node is removed from the mesh: lux9 join with a new invitation brings it back",

@@ -178,7 +178,7 @@ interopTest("partitions and a stolen founder", await networkMissing(), async (te
       await until("they meet", async () => (await other.try("ls", `/n/${admin.name}`)).code === 0, WAIT_MS);
       assert.equal(await read(other, `/n/${admin.name}/data/private`), undefined);
     }
-    assert.match(await loser.run("status"), /rights of pi.*pi-2/);
+    assert.match((await loser.try("status", "--check")).out, /rights of pi.*pi-2/);
     await refuses(loser, "mesh allow pi /tmp", /ambiguous/);
   });
 
@@ -193,6 +193,7 @@ interopTest("partitions and a stolen founder", await networkMissing(), async (te
     await desk.run("mesh", "pause");
     assert.match((await nas.try("mesh", "revoke", "desk")).err, /only voter[^]*not final yet/);
     assert.match(await nas.run("status"), /revocation of desk.*not final yet/);
+    assert.match((await nas.try("status", "--check")).out, /revocation of desk.*not final yet/);
     await desk.run("mesh", "revoke", "nas");
     await desk.run("mesh", "role", (await one.status()).node, "admin");
     await desk.run("mesh", "resume");
