@@ -165,11 +165,18 @@ export class Member {
     const vault = new BucketStore(this.all.bucket.client("reader"), NEVER, () => {});
     await vault.lock(FOLDER, "peek");
     let answer = Promise.withResolvers<readonly boolean[] | string | undefined>();
-    let ask!: (ids?: readonly Uint8Array[]) => void;
+    let ask!: (ids: readonly Uint8Array[]) => void;
+    // A kill can end `act` in the middle of a question, when nothing waits for `ask`.
+    const ended = Promise.withResolvers<undefined>();
     const served = serveReads({ secrets: [secret], work: `${store.folder}-work` }, {
       ...{ store: vault, replica: replicaOf(store) },
       known: () => Promise.resolve({ seen: memory.head, writers: undefined, self: incarnationOf(store) }),
-      nextQuestion: (last) => new Promise((resolve) => (ask = resolve, answer.resolve(last))),
+      nextQuestion: (last) => {
+        const question = Promise.withResolvers<readonly Uint8Array[]>();
+        ask = question.resolve;
+        answer.resolve(last);
+        return Promise.race([ended.promise, question.promise]);
+      },
     });
     await Promise.race([answer.promise, served]);
     try {
@@ -180,7 +187,7 @@ export class Member {
         return Array.isArray(has) ? has : [];
       });
     } finally {
-      ask();
+      ended.resolve(undefined);
       await served;
     }
   }
