@@ -11,3 +11,5 @@ export { type Base, recordTree } from "./record_tree.ts";
 export { expiredPoints } from "./retention.ts";
 export { ArchiveTable, type NewPoint } from "./table.ts";
 export { thin } from "./thin.ts";
+export { deletablePoint } from "./deletable_point.ts";
+export { readPoints } from "./parts.ts";

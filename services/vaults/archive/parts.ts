@@ -51,7 +51,7 @@ export async function writeChanges(objects: Objects, changes: Iterable<Change>):
   const packer = new Packer();
   let bounds: { first: string; last: string } | undefined;
   const flush = async () => {
-    if (bounds) parts.push({ ref: await objects.writeMetadata(packer.packed()), ...bounds });
+    if (bounds) parts.push({ ref: await objects.writeTable(packer.packed()), ...bounds });
     packer.begin();
     bounds = undefined;
   };

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { chunkIds } from "../../../state/chunks/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import type { NotedPurge } from "../../../state/store/noted_purges.ts";
@@ -9,6 +9,7 @@ import {
   ArchiveTable,
   type Base,
   DAY_SEC,
+  deletablePoint,
   expiredPoints,
   importPoints,
   type NewPoint,
@@ -187,8 +188,11 @@ export class Archiver implements Disposable {
   /** Removes the expired points, those with these ids, and the purged versions. Call it after `record`, and before a checkpoint. */
   thin(ids: readonly string[] = []): void {
     const { table, vault: { head, objects } } = this;
-    table.verify();
-    const removed = this.#expired().union(new Set(ids.map((id) => this.#deletable(id).number)));
+    const points = table.points();
+    // The check protects earlier versions. A first backup has none, and has only just made its rows.
+    if (head.archive || points.length > 1) table.verify();
+    const removed = this.#expired();
+    for (const id of ids) removed.add(deletablePoint(id, points, this.#recorded!.incarnation).number);
     const parts = partsOfArchive(head.archive);
     const isUntidy = parts.some((ref) => objects.isWeak(ref)) ||
       parts.filter(({ bytes }) => bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
@@ -235,29 +239,6 @@ export class Archiver implements Disposable {
 
   #expired(ageSec: number = this.#clock.ageSec): Set<number> {
     return expiredPoints(this.table.points(), this.vault.head.retention!, ageSec);
-  }
-
-  #deletable(id: string): Point {
-    const point = this.table.pointNamed(id);
-    if (point === undefined) {
-      throw new NineError(
-        "ENOENT",
-        `The vault has no restore point ${id}: lux9 vault history lists their ids`,
-      );
-    }
-    if (point.number === this.table.lastPoint!.number) {
-      throw new NineError(
-        "EINVAL",
-        `${id} is the present state of the volume: only lux9 vault rm --drop deletes that`,
-      );
-    }
-    if (point.snapshot?.holders.includes(this.#recorded!.incarnation) && !point.isForeign) {
-      throw new NineError(
-        "EINVAL",
-        `${id} is this node's snapshot ${point.snapshot.name}: run lux9 snapshot rm first`,
-      );
-    }
-    return point;
   }
 
   /** This node's last point. Undefined if that is gone, or the replica was put back to an earlier state. */

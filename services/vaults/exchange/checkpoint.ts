@@ -46,7 +46,7 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   const rows = new CheckpointRows(live, chunks, pass === undefined);
   const pieces: Ref[] = [];
   const writeRows = async (isEnd = false) => {
-    for (const piece of rows.takePieces(isEnd)) pieces.push(await objects.writeMetadata(piece));
+    for (const piece of rows.takePieces(isEnd)) pieces.push(await objects.writeTable(piece));
   };
 
   // While this exchange is open, the replica frees no chunk.

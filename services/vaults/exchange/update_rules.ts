@@ -18,7 +18,7 @@ export function isCheckpointDue(
     checkpoints === "now" ||
     mayFree && (checkpoints || Math.abs(Date.now() / 1000 - claim.time) > CHECKPOINT_SEC)
   ) return true;
-  const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
+  const rowBytes = checkpoint!.rows.reduce((sum, { bytes, zstd }) => sum + (zstd?.plainBytes ?? bytes), 0);
   return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
     addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
     lacking.length >= LACKING_MAX && (volume.isWhole && volume.lacking === 0 || audit !== undefined) ||

@@ -11,6 +11,8 @@ export const REF = z.object({
   bytes: count.max(16 * 1024 * 1024),
   /** The same bytes once more. From format 3 on, every object but a pack has a spare. */
   spare: z.object({ name: hex(16), key: hex(32) }).optional(),
+  /** The object begins with a zstd frame of `frameBytes`, which expands to `plainBytes`. Only from format 3 on. */
+  zstd: z.object({ frameBytes: count, plainBytes: count.max(16 * 1024 * 1024) }).optional(),
 });
 export type Ref = z.infer<typeof REF>;
 

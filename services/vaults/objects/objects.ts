@@ -3,6 +3,7 @@ import { seal, unseal } from "../format/mod.ts";
 import { copiesOf, type Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { expand, halve } from "./halve.ts";
 
 /** The size at which a pack, a bundle or a piece of a checkpoint is full. */
 export const FULL_BYTES = 4 * 1024 * 1024;
@@ -43,7 +44,7 @@ export class Objects {
   async read(ref: Ref): Promise<Uint8Array | undefined> {
     for (const copy of copiesOf(ref)) {
       const fetched = await this.#fetch(copy, true);
-      if (fetched) return fetched.bytes;
+      if (fetched) return ref.zstd ? expand(fetched.bytes, ref.zstd) : fetched.bytes;
     }
   }
 
@@ -86,6 +87,13 @@ export class Objects {
     if (!this.hasSpares) return ref;
     const { name, key } = await this.write(bytes);
     return { ...ref, spare: { name, key } };
+  }
+
+  /** Like `writeMetadata`, but may compress. Only a head with an archive may name the result, and only `read` opens it. */
+  async writeTable(bytes: Uint8Array): Promise<Ref> {
+    const halved = this.hasSpares ? halve(bytes) : undefined;
+    if (halved === undefined) return await this.writeMetadata(bytes);
+    return { ...await this.writeMetadata(halved.half), zstd: halved.zstd };
   }
 
   /** Whether the object should be written again, because a copy of it is damaged, or its spare was never made. */

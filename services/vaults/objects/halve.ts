@@ -1,0 +1,34 @@
+/**
+ * Compresses large tables, so that a table and its spare together take the room of one. The result is padded to exactly half
+ * of the input. The vault's owner thus learns whether a table fits its half, but not how well it compresses.
+ */
+import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { NineError } from "../../../os/mod.ts";
+import type { Ref } from "../head/mod.ts";
+
+/** A smaller table saves little, and whether it fits would say more about single files. */
+const PLAIN_BYTES_MIN = 1024 * 1024;
+
+type Lengths = NonNullable<Ref["zstd"]>;
+
+/** Undefined if the bytes are too few, or do not fit. */
+export function halve(plain: Uint8Array): { half: Uint8Array; zstd: Lengths } | undefined {
+  if (plain.length < PLAIN_BYTES_MIN) return undefined;
+  const frame = zstdCompressSync(plain, { params: { [constants.ZSTD_c_compressionLevel]: 1 } });
+  const half = new Uint8Array(plain.length >> 1);
+  if (frame.length > half.length) return undefined;
+  half.set(frame);
+  return { half, zstd: { frameBytes: frame.length, plainBytes: plain.length } };
+}
+
+/** Undoes `halve`. Throws EINVAL if the writer has made the object up. */
+export function expand(half: Uint8Array, { frameBytes, plainBytes }: Lengths): Uint8Array {
+  try {
+    const plain = zstdDecompressSync(half.subarray(0, frameBytes), { maxOutputLength: plainBytes });
+    // Callers copy by `slice`, which on a Buffer makes a view.
+    if (plain.length === plainBytes) return new Uint8Array(plain);
+  } catch {
+    // A bad frame gets the same error as a wrong length.
+  }
+  throw new NineError("EINVAL", `An object of the vault does not expand to its ${plainBytes} bytes`);
+}

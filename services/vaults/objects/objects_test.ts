@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { Errno } from "../../../os/mod.ts";
+import { World } from "../exchange/_vaults.ts";
+import { REF } from "../head/fields.ts";
+import { Objects } from "./objects.ts";
+
+const TABLE_BYTES = 2 << 20;
+
+function tableWith(noiseBytes: number): Uint8Array {
+  const table = new Uint8Array(TABLE_BYTES);
+  table.set(randomBytes(noiseBytes));
+  return table;
+}
+
+Deno.test("writeTable stores exactly half of a table or all of it, and the spare gives it back", async () => {
+  await using world = new World();
+  await world.locked("create", async (store) => {
+    const objects = new Objects(store);
+    assert.equal((await objects.writeTable(tableWith(10))).zstd, undefined, "before format 3");
+    objects.hasSpares = true;
+    for (const [noiseBytes, part] of [[10, 0.5], [900_000, 0.5], [1_200_000, 1]]) {
+      const table = tableWith(noiseBytes);
+      const ref = REF.parse(await objects.writeTable(table));
+      assert.equal(ref.bytes, TABLE_BYTES * part);
+      await store.remove(ref.name);
+      assert.deepEqual(await objects.read(ref), table);
+      if (!ref.zstd) continue;
+      const understated = { ...ref, zstd: { ...ref.zstd, plainBytes: 1000 } };
+      await assert.rejects(objects.read(understated), { errno: Errno.EINVAL });
+    }
+  });
+});
