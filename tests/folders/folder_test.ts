@@ -10,7 +10,7 @@ import { assertBytes } from "../assert_bytes.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { until } from "../slowness.ts";
 import { filesIn, FolderNode, numbered, plain } from "./synced_folder.ts";
-import { BaseIndex } from "../../services/folders/sync/engine/base_index.ts";
+import { BaseIndex } from "../../services/folders/sync/bases/base_index.ts";
 
 const MIB = 1 << 20;
 const utf8 = new TextEncoder();

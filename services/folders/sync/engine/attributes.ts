@@ -1,5 +1,5 @@
 import type { Attributes, Side } from "../types.ts";
-import type { Base, Recorded } from "./base_index.ts";
+import type { Base, Recorded } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, recorded, type Seen } from "./seen.ts";

@@ -10,7 +10,7 @@ import {
 import { racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
 import type { Side } from "../types.ts";
-import { isStampProof } from "./content_checks.ts";
+import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import type { Use } from "../../../../os/libc/file_use.ts";

@@ -7,7 +7,7 @@ import { isGitCleanup, isNeededByCommits } from "./git.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { Look } from "../pending/marks.ts";
-import { isStampProof } from "./content_checks.ts";
+import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
 import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";

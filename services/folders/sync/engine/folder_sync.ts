@@ -8,7 +8,7 @@ import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
-import { BaseIndex } from "./base_index.ts";
+import { BaseIndex } from "../bases/base_index.ts";
 import { DeletionGuard } from "../pending/deletion_guard.ts";
 import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
@@ -18,7 +18,7 @@ import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
-import { ContentChecks } from "./content_checks.ts";
+import { ContentChecks } from "../bases/content_checks.ts";
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
 

@@ -8,7 +8,7 @@ import type { IgnoreRules } from "../ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "../ignore/rule_files.ts";
 import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
 import { Unconfirmed } from "../pending/backlog.ts";
-import type { BaseIndex } from "./base_index.ts";
+import type { BaseIndex } from "../bases/base_index.ts";
 import { isIgnoredByChance } from "./git.ts";
 import type { Pass } from "./pass.ts";
 

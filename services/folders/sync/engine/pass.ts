@@ -7,7 +7,7 @@ import type { Failure, TreeCalls } from "../tree/tree_side.ts";
 import type { TreeChange } from "../tree/tree_writer.ts";
 import type { Direction, Entry, IncomingChange } from "../types.ts";
 import { type Backlog, type Deletion, Unfinished } from "../pending/backlog.ts";
-import type { BaseIndex } from "./base_index.ts";
+import type { BaseIndex } from "../bases/base_index.ts";
 import type { GearTable, IdOf } from "../../../../state/chunks/mod.ts";
 import type { Marks } from "../pending/marks.ts";
 import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts";
@@ -15,7 +15,7 @@ import { SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile } from "../entry.ts";
-import { appendSendNotes, removeSendNotes, type SendNote } from "./send_notes.ts";
+import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
 
 export interface PassOptions {
   readonly disk: Disk;

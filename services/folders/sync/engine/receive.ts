@@ -6,7 +6,7 @@ import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
-import type { Base } from "./base_index.ts";
+import type { Base } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass, Staged } from "./pass.ts";
 import { UnfitName } from "../pending/backlog.ts";

@@ -2,7 +2,7 @@ import { attempt, type Disk } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf, parseTime } from "../entry.ts";
 import type { Entry } from "../types.ts";
-import type { Base, BaseIndex } from "./base_index.ts";
+import type { Base, BaseIndex } from "../bases/base_index.ts";
 import { recorded } from "./seen.ts";
 import { isFirstBlock } from "../block_hashes.ts";
 

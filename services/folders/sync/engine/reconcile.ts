@@ -6,7 +6,7 @@ import { deleted, isUnchanged } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
 import { Look } from "../pending/marks.ts";
 import { replaceUnreadable } from "./replace_unreadable.ts";
-import { isStampProof } from "./content_checks.ts";
+import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
 import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";

@@ -1,7 +1,7 @@
 import { type LocalFile, openForWriting, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf, parseTime, split } from "../entry.ts";
 import type { Entry, Loaded, Xattrs } from "../types.ts";
-import type { Base, Recorded } from "./base_index.ts";
+import type { Base, Recorded } from "../bases/base_index.ts";
 import { checked, type Pass } from "./pass.ts";
 import type { Failure } from "../tree/tree_side.ts";
 import { blocksOf, hashLike } from "../block_hashes.ts";

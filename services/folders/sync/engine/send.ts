@@ -2,7 +2,7 @@ import { BLOCK_BYTES, split } from "../entry.ts";
 import type { Source, TreeChange } from "../tree/tree_writer.ts";
 import type { Entry } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
-import type { Base } from "./base_index.ts";
+import type { Base } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";

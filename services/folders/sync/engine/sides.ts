@@ -5,10 +5,10 @@ import { split } from "../entry.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
-import { BaseIndex } from "./base_index.ts";
+import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
-import { removeSendNotes } from "./send_notes.ts";
-import { followRenumbering, idDifference } from "./renumber.ts";
+import { removeSendNotes } from "../bases/send_notes.ts";
+import { followRenumbering, idDifference } from "../bases/renumber.ts";
 
 const SLICE_MS = 10;
 const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +

@@ -9,7 +9,7 @@ import { attempt } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
-import type { Stamps } from "./base_index.ts";
+import type { Stamps } from "../bases/base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "../ignore/ignore_rules.ts";
 import { Look, type Marks } from "../pending/marks.ts";
