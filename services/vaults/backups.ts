@@ -1,7 +1,7 @@
 import { Serial } from "../../lib/async/serial.ts";
 import { NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
-import { Backup } from "./backup.ts";
+import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
 import { isSamePlace } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";

@@ -4,7 +4,7 @@ import { Serial } from "../../lib/async/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
-import type { Backup } from "./backup.ts";
+import type { Backup } from "./backup/backup.ts";
 import { longestRetention, refsOf, type RetentionDays } from "./head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "./job/mod.ts";
 import {

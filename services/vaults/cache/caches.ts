@@ -2,7 +2,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
 import { isSamePlace, nameOf, type Place, shareOf } from "../places.ts";
 import type { VaultsHost } from "../vaults_host.ts";
@@ -240,7 +240,7 @@ export class Caches {
 
   /** By default the kind of vault that is likeliest to be there: a folder may be on a disk that gets unplugged. */
   #vaultFor(volume: string, place: Place | undefined): Backup | undefined {
-    const backups = this.#backupsOf(volume).filter((backup) => backup.mayWrite());
+    const backups = this.#backupsOf(volume).filter((backup) => backup.access.mayWrite());
     if (place === undefined) {
       return ["bucket", "node", "path"].flatMap((kind) =>
         backups.filter(({ file }) => kind in file.place)

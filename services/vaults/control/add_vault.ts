@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, unless } from "../../../os/mod.ts";
 import { folderName } from "../store/mod.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { connect, placeOf, shareOf } from "../places.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";

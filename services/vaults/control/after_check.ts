@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import type { Head } from "../head/mod.ts";
 import { peekHead } from "../identity/peek_head.ts";
 import { isSamePlace, type Place } from "../places.ts";

@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { lockWhenFree } from "../store/mod.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import { connect, isSamePlace } from "../places.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
@@ -35,7 +35,7 @@ async function dropVault(vaults: VaultParts, backup: Backup, signal: AbortSignal
   const store = await connect(vaults.host, backup.file.place, signal);
   try {
     await lockWhenFree(store, backup.file.folder, "write", signal);
-    checkClaims(await backup.otherClaims(store, signal));
+    checkClaims(await backup.access.otherClaims(store, signal));
     await vaults.backups.leave(backup);
     await store.drop();
   } finally {

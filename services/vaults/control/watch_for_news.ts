@@ -1,6 +1,6 @@
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { authorOf } from "../../../state/tree/mod.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import { shareOf } from "../places.ts";
 
 /**

@@ -2,7 +2,7 @@ import { within } from "../../../lib/async/pause.ts";
 import { accessTo, type SharedVolume } from "../../../mesh/member/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { hasAllContents } from "../absent_contents.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import type { Claim } from "../head/mod.ts";
 import { compareStores } from "../identity/compare_stores.ts";
 import { shareOf } from "../places.ts";

@@ -1,6 +1,6 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
 import type { VaultRow } from "../vault_row.ts";
 import { compareStores } from "./compare_stores.ts";

@@ -1,5 +1,5 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import type { Backup } from "../backup.ts";
+import type { Backup } from "../backup/backup.ts";
 import { connect } from "../places.ts";
 import { lockWhenFree, type VaultStore } from "../store/mod.ts";
 

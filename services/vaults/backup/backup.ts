@@ -1,33 +1,26 @@
-import { orAborted } from "../../lib/async/or_aborted.ts";
-import { pause, within } from "../../lib/async/pause.ts";
-import { Serial } from "../../lib/async/serial.ts";
-import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
-import { secretInPem } from "../../lib/signing/mod.ts";
-import type { Gap } from "../../lib/stages/mod.ts";
-import type { VolumeStore } from "../../state/volume/mod.ts";
-import { type Claim, claimOf, type Head, LACKING_MAX, longestRetention, paperName } from "./head/mod.ts";
-import { incarnationOf, runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "./job/mod.ts";
-import { folderName, lockWhenFree, type VaultStore } from "./store/mod.ts";
-import { type BackupFile, backupName, writeBackup } from "./backup_file.ts";
-import { connect, membersOf, nameOf, shareOf } from "./places.ts";
-import type { VaultRow } from "./vault_row.ts";
-import type { VaultsHost } from "./vaults_host.ts";
-import { VaultReader, type VaultReaderOptions } from "./cache/vault_reader.ts";
-import { hasAllContents, lacksOnlyHistory, passFrom } from "./absent_contents.ts";
-import { changedDisk } from "./changed_disk.ts";
-import { readinessOf, upgradeAdvice, upgradeRefusal } from "./format_upgrade.ts";
-import { retirePaper } from "./home_paper.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { pause, within } from "../../../lib/async/pause.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import type { Gap } from "../../../lib/stages/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { claimOf, LACKING_MAX } from "../head/mod.ts";
+import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
+import { lockWhenFree } from "../store/mod.ts";
+import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
+import { connect, nameOf, shareOf } from "../places.ts";
+import type { VaultRow } from "../vault_row.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import { VaultReader } from "./vault_reader.ts";
+import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.ts";
+import { changedDisk } from "../changed_disk.ts";
+import { readinessOf, upgradeRefusal } from "../format_upgrade.ts";
+import { retirePaper } from "../home_paper.ts";
+import { Schedule } from "./schedule.ts";
+import { VaultAccess } from "./vault_access.ts";
+import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
+import { backupRow, incompleteness, type Trouble } from "./backup_row.ts";
 
-/** How often a backup looks for a new head, or for a disk that has come back. */
-const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
-/** Changes gather for this long. Each update then costs a rest of a multiple of its time, of which some may be owed. */
-const GATHER_MS = 2000;
-/** A provider bills each request. */
-const BUCKET_GATHER_MS = 15_000;
-const REST_FACTOR = 10;
-const REST_OWED_MS = 2 * 60_000;
-const REST_MS_MAX = 5 * 60_000;
-const RETRY = { firstMs: 2000, lastMs: 60_000 };
 /** An audit lists all objects, and reads a few. */
 const AUDIT_MS = 86_400_000;
 const AUDIT_OBJECTS = 8;
@@ -60,16 +53,17 @@ export type Request =
 
 /** Keeps one volume and one vault equal. */
 export class Backup {
+  readonly access: VaultAccess;
   readonly #turn = new Serial();
   readonly #evicting = new Serial();
   readonly #saving = new Serial();
   readonly #stop = new AbortController();
   readonly reader: VaultReader = new VaultReader({
     signal: this.#stop.signal,
-    open: (signal) => this.#openToRead(signal),
+    open: async (signal) => this.access.openToRead(await this.#volume(), signal),
     known: (store) => ({
       seen: this.file.memory.head,
-      writers: this.#members()?.writers,
+      writers: this.access.members()?.writers,
       self: incarnationOf(store),
     }),
   });
@@ -77,7 +71,7 @@ export class Backup {
   foundHeads: readonly string[] = [];
   /** A command is about to make the volume rely on this vault. */
   #isClaiming = false;
-  #wake = new AbortController();
+  readonly #schedule = new Schedule();
   #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
   /** The heads and members at the end of the last update. */
   #settled: string | undefined;
@@ -87,19 +81,20 @@ export class Backup {
   /** The last update could give the vault the contents of all current files. */
   #hasOfferedAll = true;
   #auditMs = -Infinity;
-  #restMs = -Infinity;
   #bytes: number | undefined;
-  #trouble: { readonly state: "away" | "paused" | "failed"; readonly reason: string } | undefined;
+  #trouble: Trouble | undefined;
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
   constructor(
     readonly host: VaultsHost,
     readonly work: string,
     public file: BackupFile,
-    readonly homeSecret: () => Promise<Uint8Array>,
+    homeSecret: () => Promise<Uint8Array>,
     /** Called when more of a bounded volume may be safe in the vault. */
     readonly onStored: () => void,
-  ) {}
+  ) {
+    this.access = new VaultAccess(host, this, homeSecret);
+  }
 
   get name(): string {
     return nameOf(this.host, this.file.place);
@@ -118,12 +113,18 @@ export class Backup {
 
   /** Updates the vault in the background from now on. */
   start(): void {
-    if (this.host.isLasting) void this.#loop();
+    if (!this.host.isLasting) return;
+    void this.#schedule.run(
+      this.file.place,
+      () =>
+        this.#run().then(() => "done", () => this.#trouble?.state === "failed" ? "failed" : "unreachable"),
+      this.#stop.signal,
+    );
   }
 
   /** The volume, the members or the vault may have changed. */
   stir(): void {
-    this.#wake.abort();
+    this.#schedule.stir();
   }
 
   /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
@@ -132,7 +133,7 @@ export class Backup {
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
     const incidents = await this.#run({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
     if (!this.#hasChanges()) return { incidents, gaps: [] };
-    if (!this.mayWrite()) {
+    if (!this.access.mayWrite()) {
       const reason = "this node only reads the volume, so a node that may change it must store the changes";
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
@@ -199,15 +200,6 @@ export class Backup {
     });
   }
 
-  /** The claims of other replicas in a locked vault. */
-  async otherClaims(store: VaultStore, signal: AbortSignal): Promise<Claim[]> {
-    let found: Pick<Head, "claims"> | undefined;
-    for (const secret of await this.#secrets()) {
-      found ??= await unless(["EIO"], runJob("describe", { secret }, { store, signal }));
-    }
-    return (found ?? this.file.memory.head)?.claims?.filter(({ by }) => by !== this.file.incarnation) ?? [];
-  }
-
   /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
   async look(): Promise<void> {
     const [{ place }, settled] = [this.file, this.#settled];
@@ -215,7 +207,7 @@ export class Backup {
     if (!("path" in place) || !wasAway && (settled === undefined || this.#trouble)) return;
     const vault = await connect(this.host, place, this.#stop.signal);
     try {
-      const found = JSON.stringify([await this.#heads(vault), this.#members()]);
+      const found = JSON.stringify([await this.access.heads(vault), this.access.members()]);
       if (!wasAway && found === settled) return;
       if (this.#trouble?.state === "away") this.#trouble = undefined;
       if (this.#settled === settled) this.#settled = undefined;
@@ -231,7 +223,8 @@ export class Backup {
   /** With `flushes`, first tries to store the last changes. */
   async stop(flushes: boolean): Promise<void> {
     if (
-      flushes && this.host.isLasting && this.#trouble === undefined && this.mayWrite() && this.#hasChanges()
+      flushes && this.host.isLasting && this.#trouble === undefined && this.access.mayWrite() &&
+      this.#hasChanges()
     ) {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
@@ -259,56 +252,20 @@ export class Backup {
   }
 
   row(): VaultRow {
-    const { volume, place, memory: { head }, incident } = this.file;
-    const hasChanges = this.#hasChanges();
-    const isAway = "node" in place && this.host.mesh()?.peer(place.node)?.way === "away";
-    const date = (sec: number) => new Date(sec * 1000).toISOString();
-    const lacks = head?.lacking.length
-      ? "The vault lacks contents of earlier versions, which this node does not have either"
-      : undefined;
-    const failure = this.#trouble?.state === "failed" ? this.#trouble : this.#incomplete();
-    return {
-      ...{ volume, vault: nameOf(this.host, place), hasChanges },
-      // A retry does not end a failure before it has succeeded.
-      ...this.#bytes !== undefined
-        ? { ...failure ?? { state: "working" }, bytes: this.#bytes }
-        : isAway
-        ? { state: "away" }
-        : this.#trouble ?? failure ??
-          { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
-      ...head?.checkpoint && { time: date(head.time) },
-      ..."bucket" in place && { requests: this.host.buckets.requestsOf(place) },
-      ...head && { paperKey: paperName(head.paper) },
-      ...head?.archive && { retention: head.retention },
-      ...head?.checkpoint && !head.archive && this.#store &&
-        {
-          upgrade: upgradeAdvice(head, readinessOf(this.host, volume, this.#store.store), volume, this.name),
-        },
-      ...this.#store && this.hasContentsOf(this.#store.store) && { takesEvicted: true },
-      ...head?.claims &&
-        {
-          claims: head.claims.map(({ by, name, time }) => ({
-            id: by.slice(0, 8),
-            node: name,
-            time: date(time),
-            isThis: by === this.file.incarnation,
-          })),
-        },
-      ...incident && { incident: { time: date(incident.time), text: incident.text } },
-    };
+    const store = this.#store?.store;
+    return backupRow(this.host, this.file, {
+      store,
+      hasChanges: this.#hasChanges(),
+      hasOfferedAll: this.#hasOfferedAll,
+      isSettled: this.#settled !== undefined,
+      takesEvicted: store !== undefined && this.hasContentsOf(store),
+      bytes: this.#bytes,
+      trouble: this.#trouble,
+    });
   }
 
-  /** The failure of a vault that lacks the contents of files. */
-  #incomplete(): { state: "failed"; reason: string } | undefined {
-    const { volume, memory: { head, hasUnreadable } } = this.file;
-    if (!head?.lacking.length || !hasUnreadable && this.#hasOfferedAll) return;
-    const reason = head.damaged
-      ? "The vault has lost contents that have left this node: lux9 vault check names the files. Replace each with lux9 put, or remove it with lux9 rm"
-      : hasUnreadable
-      ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
-      : "The vault lacks contents that this node cannot give it: connect the vault that has them, run lux9 vault sync on a node with all contents, or fetch them. " +
-        "Only if no node and no vault has them, lux9 vault check names the files: replace each with lux9 put, or remove it with lux9 rm";
-    return { state: "failed", reason };
+  #hasChanges(): boolean {
+    return hasUnstoredChanges(this.#store?.store, this.file.memory, this.access.mayWrite());
   }
 
   get #takesEvicted(): boolean {
@@ -325,59 +282,16 @@ export class Backup {
     return this.isClaimed && !this.#isClaiming && hasAllContents(store) ? "none" : undefined;
   }
 
-  async #openToRead(signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {
-    const { volume, place, folder } = this.file;
-    const [store, mesh, secrets] = [await this.#volume(), this.host.mesh(), await this.#secrets()];
-    if ("node" in place) this.#checkShare(shareOf(mesh, volume)?.id);
-    const vault = await connect(this.host, place, signal);
-    try {
-      if ("path" in place) await this.#heads(vault);
-      const isOlder = "node" in place && !mesh?.about(place.node)?.abilities?.includes("claims");
-      await orAborted(vault.lock(folder, isOlder ? "read" : "peek"), signal);
-    } catch (thrown) {
-      vault.close();
-      throw thrown;
-    }
-    return { vault, store, job: { secrets, work: this.work }, spare: this.host.spare };
-  }
-
-  /** The first one signs. */
-  async #secrets(): Promise<Uint8Array[]> {
-    const [own, mesh] = [await this.homeSecret(), this.host.mesh()];
-    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
-    return this.#members() ? [...member, own] : [own, ...member];
-  }
-
-  async #loop(): Promise<void> {
-    const { signal } = this.#stop;
-    const { place } = this.file;
-    const isBucket = "bucket" in place;
-    for (let failures = 0; !signal.aborted;) {
-      this.#wake = new AbortController();
-      failures = await this.#run().then(
-        () => 0,
-        () => isBucket || this.#trouble?.state === "failed" ? failures + 1 : 0,
-      );
-      const pollMs = "path" in place ? POLL_MS.path : isBucket ? POLL_MS.bucket : POLL_MS.node;
-      if (failures > 0) await pause(backOffMs(RETRY, failures), signal);
-      else await pause(pollMs, AbortSignal.any([signal, this.#wake.signal]));
-      await pause(
-        Math.max(isBucket ? BUCKET_GATHER_MS : GATHER_MS, this.#restMs - performance.now()),
-        signal,
-      );
-    }
-  }
-
   /** Without a request, it runs a job only if something has changed. */
   #run(request?: Request): Promise<string[]> {
     return this.#turn.run(async () => {
       const incidents: string[] = [];
       try {
         this.#stop.signal.throwIfAborted();
-        const before = this.#incomplete();
+        const before = incompleteness(this.file, this.#hasOfferedAll);
         await this.#update(request, incidents);
         this.#trouble = undefined;
-        const incomplete = this.#incomplete();
+        const incomplete = incompleteness(this.file, this.#hasOfferedAll);
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
         return incidents;
       } catch (thrown) {
@@ -396,10 +310,10 @@ export class Backup {
     const { volume, place, folder } = this.file;
     const { signal } = this.#stop;
     const store = await this.#volume();
-    if ("node" in place) this.#checkShare(shareOf(this.host.mesh(), volume)?.id);
+    if ("node" in place) this.access.checkShare(shareOf(this.host.mesh(), volume)?.id);
     const vault = await connect(this.host, place, signal);
     try {
-      const heads = () => orAborted(this.#heads(vault), signal);
+      const heads = () => orAborted(this.access.heads(vault), signal);
       const isAudit = performance.now() >
         this.#auditMs +
           (store.cache.isBounded && !this.#hasOfferedAll && !this.file.memory.head?.damaged
@@ -408,22 +322,23 @@ export class Backup {
       const found = request?.creates
         ? await unless(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
         : await heads();
-      const isSame = !request?.creates && JSON.stringify([found, this.#members()]) === this.#settled;
+      const isSame = !request?.creates && JSON.stringify([found, this.access.members()]) === this.#settled;
       if (!isSame) {
         this.foundHeads = found;
         const changes = await orAborted(changedDisk(this.file, found, this.hasContentsOf(store)), signal);
         if (changes) await this.save(changes);
       }
       // Contents may have arrived without a change.
-      const isDue = this.mayWrite() &&
-        (this.#hasChanges() || this.#claimFor(store) === "none" || this.#hasLongerRetention(store) ||
+      const isDue = this.access.mayWrite() &&
+        (this.#hasChanges() || this.#claimFor(store) === "none" ||
+          hasLongerRetention(store, this.file.memory.head) ||
           !this.#hasOfferedAll && this.#seq !== store.index.seq);
       if (request === undefined && isSame && !isAudit && !isDue) {
         return;
       }
       this.#settled = undefined;
       this.#bytes = 0;
-      const mode = !this.mayWrite() ? "read" : request?.creates ? "create" : "write";
+      const mode = !this.access.mayWrite() ? "read" : request?.creates ? "create" : "write";
       await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
       const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
@@ -449,7 +364,7 @@ export class Backup {
           return this.#notice(text, job.paperKey !== undefined && !job.members);
         },
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
-      }).finally(() => request === undefined && this.#rest(beganMs));
+      }).finally(() => request === undefined && this.#schedule.rest(beganMs));
       const lacking = this.file.memory.head?.lacking.length ?? 0;
       // A full list stands for more contents, which only a checkpoint finds.
       const isListed = lacking < LACKING_MAX ||
@@ -469,13 +384,13 @@ export class Backup {
     // Without room for the index, the volume still has older changes to store.
     await orAborted(store.caughtUp().catch(() => {}), signal);
     // Just after a start, the replica does not know yet whose records it must refuse.
-    for (let ms = 0; this.#members() && !store.state.options.rights?.members.size; ms += LOOK_MS) {
+    for (let ms = 0; this.access.members() && !store.state.options.rights?.members.size; ms += LOOK_MS) {
       if (ms > OPENING_MS) {
         throw new NineError("EAGAIN", "The mesh has not opened the volume: see lux9 mesh status");
       }
       await pause(LOOK_MS, signal);
     }
-    const [secrets, members] = [await this.#secrets(), this.#members()];
+    const [secrets, members] = [await this.access.secrets(), this.access.members()];
     this.#isClaiming ||= typeof wishes.claim === "object";
     return {
       node: this.#nodeName,
@@ -483,56 +398,6 @@ export class Backup {
       ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
       ...{ secrets, claim: this.#claimFor(store), ...wishes },
     };
-  }
-
-  #rest(beganMs: number): void {
-    const nowMs = performance.now();
-    const restedMs = Math.max(this.#restMs, beganMs - REST_OWED_MS) + (nowMs - beganMs) * REST_FACTOR;
-    this.#restMs = Math.min(restedMs, nowMs + REST_MS_MAX);
-  }
-
-  /** Undefined unless the volume is shared. */
-  #members(): UpdateJob["members"] {
-    const share = shareOf(this.host.mesh(), this.file.volume);
-    return share && membersOf(this.host, share, this.file.volume);
-  }
-
-  mayWrite(): boolean {
-    return this.#members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
-  }
-
-  #checkShare(share: string | undefined): void {
-    const { volume, place, folder } = this.file;
-    if (share === undefined || folderName(share) !== folder) {
-      throw new NineError(
-        "EACCES",
-        `${volume} is no longer shared as it was stored: ${
-          this.isClaimed
-            ? `lux9 share ${volume} or lux9 subscribe ${volume} brings its evicted contents back. ` +
-              `So does lux9 vault add ${volume} DIR, with a copy of vaults/stored from the home of ${this.name}`
-            : "lux9 vault rm, and then add it again"
-        }`,
-      );
-    }
-    if (this.host.mesh()!.settings.copies[share].isPaused) {
-      throw new NineError("ENOTCONN", `${volume} is paused here: lux9 mesh resume ${volume}`);
-    }
-    if (!this.host.volumes.maySync(nameOf(this.host, place), volume)) {
-      throw new NineError("EACCES", `A policy does not let this node exchange ${volume} with the vault`);
-    }
-  }
-
-  async #heads(vault: VaultStore): Promise<string[]> {
-    const { volume, place, folder } = this.file;
-    const heads = await unless(["ENOENT"], vault.heads(folder));
-    if (heads !== undefined) return heads;
-    const advice = "lux9 vault add stores it again";
-    throw "path" in place
-      ? new NineError(
-        "EHOSTUNREACH",
-        `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`,
-      )
-      : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
   }
 
   /** The open volume, whose changes stir this backup from then on. */
@@ -553,25 +418,6 @@ export class Backup {
       this.#store = { store, forget: () => (this.#store = undefined, ends.forEach((end) => end())) };
     }
     return store;
-  }
-
-  #hasChanges(): boolean {
-    const { head, snapshots = "" } = this.file.memory;
-    const store = this.#store?.store;
-    if (head?.checkpoint === undefined) return true;
-    if (store === undefined) return false;
-    const stored = new Map(head.vector);
-    const { index } = store;
-    return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
-      index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
-      this.mayWrite() && (index.meta("contents") !== "on-demand" || store.cache.isBounded) &&
-        snapshotsDigest(store) !== snapshots;
-  }
-
-  #hasLongerRetention({ retention }: VolumeStore): boolean {
-    const stored = this.file.memory.head?.retention;
-    return stored !== undefined &&
-      JSON.stringify(longestRetention(retention, stored)) !== JSON.stringify(stored);
   }
 
   #failed(thrown: unknown): void {

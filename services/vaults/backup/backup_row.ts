@@ -1,0 +1,86 @@
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { paperName } from "../head/mod.ts";
+import type { BackupFile } from "../backup_file.ts";
+import { nameOf } from "../places.ts";
+import type { VaultRow } from "../vault_row.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";
+
+/** Why the last update did not succeed. */
+export interface Trouble {
+  readonly state: "away" | "paused" | "failed";
+  readonly reason: string;
+}
+
+interface BackupState {
+  /** Undefined while the volume is closed. */
+  readonly store: VolumeStore | undefined;
+  readonly hasChanges: boolean;
+  /** The last update could give the vault the contents of all current files. */
+  readonly hasOfferedAll: boolean;
+  /** The vault is as the last update left it. */
+  readonly isSettled: boolean;
+  readonly takesEvicted: boolean;
+  /** Transferred by the update that runs. */
+  readonly bytes: number | undefined;
+  readonly trouble: Trouble | undefined;
+}
+
+/** The row of a backup in `/vaults`. */
+export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState): VaultRow {
+  const { volume, place, memory: { head }, incident } = file;
+  const { store, hasChanges, hasOfferedAll, isSettled, takesEvicted, bytes, trouble } = state;
+  const isAway = "node" in place && host.mesh()?.peer(place.node)?.way === "away";
+  const date = (sec: number) => new Date(sec * 1000).toISOString();
+  const lacks = head?.lacking.length
+    ? "The vault lacks contents of earlier versions, which this node does not have either"
+    : undefined;
+  const failure = trouble?.state === "failed" ? trouble : incompleteness(file, hasOfferedAll);
+  return {
+    volume,
+    vault: nameOf(host, place),
+    hasChanges,
+    // A retry does not end a failure before it has succeeded.
+    ...bytes !== undefined
+      ? { ...failure ?? { state: "working" }, bytes }
+      : isAway
+      ? { state: "away" }
+      : trouble ?? failure ??
+        { state: hasChanges || !isSettled ? "behind" : "current", reason: lacks },
+    ...head?.checkpoint && { time: date(head.time) },
+    ..."bucket" in place && { requests: host.buckets.requestsOf(place) },
+    ...head && { paperKey: paperName(head.paper) },
+    ...head?.archive && { retention: head.retention },
+    ...head?.checkpoint && !head.archive && store &&
+      {
+        upgrade: upgradeAdvice(head, readinessOf(host, volume, store), volume, nameOf(host, place)),
+      },
+    ...takesEvicted && { takesEvicted: true },
+    ...head?.claims &&
+      {
+        claims: head.claims.map(({ by, name, time }) => ({
+          id: by.slice(0, 8),
+          node: name,
+          time: date(time),
+          isThis: by === file.incarnation,
+        })),
+      },
+    ...incident && { incident: { time: date(incident.time), text: incident.text } },
+  };
+}
+
+/** The failure of a vault that lacks the contents of files. */
+export function incompleteness(
+  file: BackupFile,
+  hasOfferedAll: boolean,
+): { state: "failed"; reason: string } | undefined {
+  const { volume, memory: { head, hasUnreadable } } = file;
+  if (!head?.lacking.length || !hasUnreadable && hasOfferedAll) return;
+  const reason = head.damaged
+    ? "The vault has lost contents that have left this node: lux9 vault check names the files. Replace each with lux9 put, or remove it with lux9 rm"
+    : hasUnreadable
+    ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
+    : "The vault lacks contents that this node cannot give it: connect the vault that has them, run lux9 vault sync on a node with all contents, or fetch them. " +
+      "Only if no node and no vault has them, lux9 vault check names the files: replace each with lux9 put, or remove it with lux9 rm";
+  return { state: "failed", reason };
+}

@@ -1,0 +1,109 @@
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { NineError, unless } from "../../../os/mod.ts";
+import { secretInPem } from "../../../lib/signing/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { Claim, Head } from "../head/mod.ts";
+import { runJob, type UpdateJob } from "../job/mod.ts";
+import { folderName, type VaultStore } from "../store/mod.ts";
+import type { BackupFile } from "../backup_file.ts";
+import { connect, membersOf, nameOf, shareOf } from "../places.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import type { VaultReaderOptions } from "./vault_reader.ts";
+
+/** The present facts of a backup. */
+interface BackupFacts {
+  readonly file: BackupFile;
+  readonly name: string;
+  readonly work: string;
+  readonly isClaimed: boolean;
+}
+
+/** The keys and rights with which a backup opens its vault. */
+export class VaultAccess {
+  /** `homeSecret` opens vaults without a mesh. */
+  constructor(
+    readonly host: VaultsHost,
+    readonly backup: BackupFacts,
+    readonly homeSecret: () => Promise<Uint8Array>,
+  ) {}
+
+  /** Undefined unless the volume is shared. */
+  members(): UpdateJob["members"] {
+    const share = shareOf(this.host.mesh(), this.backup.file.volume);
+    return share && membersOf(this.host, share, this.backup.file.volume);
+  }
+
+  mayWrite(): boolean {
+    return this.members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
+  }
+
+  /** The first one signs. */
+  async secrets(): Promise<Uint8Array[]> {
+    const own = await this.homeSecret();
+    const mesh = this.host.mesh();
+    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
+    return this.members() ? [...member, own] : [own, ...member];
+  }
+
+  checkShare(share: string | undefined): void {
+    const { volume, place, folder } = this.backup.file;
+    if (share === undefined || folderName(share) !== folder) {
+      throw new NineError(
+        "EACCES",
+        `${volume} is no longer shared as it was stored: ${
+          this.backup.isClaimed
+            ? `lux9 share ${volume} or lux9 subscribe ${volume} brings its evicted contents back. ` +
+              `So does lux9 vault add ${volume} DIR, with a copy of vaults/stored from the home of ${this.backup.name}`
+            : "lux9 vault rm, and then add it again"
+        }`,
+      );
+    }
+    if (this.host.mesh()!.settings.copies[share].isPaused) {
+      throw new NineError("ENOTCONN", `${volume} is paused here: lux9 mesh resume ${volume}`);
+    }
+    if (!this.host.volumes.maySync(nameOf(this.host, place), volume)) {
+      throw new NineError("EACCES", `A policy does not let this node exchange ${volume} with the vault`);
+    }
+  }
+
+  async heads(vault: VaultStore): Promise<string[]> {
+    const { volume, place, folder } = this.backup.file;
+    const heads = await unless(["ENOENT"], vault.heads(folder));
+    if (heads !== undefined) return heads;
+    const advice = "lux9 vault add stores it again";
+    throw "path" in place
+      ? new NineError(
+        "EHOSTUNREACH",
+        `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`,
+      )
+      : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
+  }
+
+  async openToRead(store: VolumeStore, signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {
+    const { volume, place, folder } = this.backup.file;
+    const mesh = this.host.mesh();
+    const secrets = await this.secrets();
+    if ("node" in place) this.checkShare(shareOf(mesh, volume)?.id);
+    const vault = await connect(this.host, place, signal);
+    try {
+      if ("path" in place) await this.heads(vault);
+      const isOlder = "node" in place && !mesh?.about(place.node)?.abilities?.includes("claims");
+      await orAborted(vault.lock(folder, isOlder ? "read" : "peek"), signal);
+    } catch (thrown) {
+      vault.close();
+      throw thrown;
+    }
+    return { vault, store, job: { secrets, work: this.backup.work }, spare: this.host.spare };
+  }
+
+  /** The claims of other replicas in a locked vault. */
+  async otherClaims(store: VaultStore, signal: AbortSignal): Promise<Claim[]> {
+    let found: Pick<Head, "claims"> | undefined;
+    for (const secret of await this.secrets()) {
+      found ??= await unless(["EIO"], runJob("describe", { secret }, { store, signal }));
+    }
+    return (found ?? this.backup.file.memory.head)?.claims?.filter(({ by }) =>
+      by !== this.backup.file.incarnation
+    ) ?? [];
+  }
+}
