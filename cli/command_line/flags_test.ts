@@ -32,7 +32,7 @@ const KEEPERS = Object.values({
     update pause, update resume, image run, notify test`,
   "they replace only their own output": "translator build, translator dev, image build",
   "they change access, and keep all files":
-    "mesh role, home encrypt, home lock, home unlock, home passphrase",
+    "mesh role, mesh rename, home encrypt, home lock, home unlock, home passphrase",
 }).flatMap(linesIn);
 
 Deno.test("--home reaches every command that has a home, from any position, and no command refuses it", () => {
