@@ -65,6 +65,8 @@ export class S3 {
   requests = 0;
   /** A reply has named a version, so the bucket may keep what is deleted or overwritten. */
   mayKeepVersions = false;
+  readonly silentMs: number;
+  readonly #limit: UploadLimit | undefined;
   readonly #base: string;
   readonly #prefix: string;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
@@ -74,11 +76,9 @@ export class S3 {
   #sendsMd5 = false;
   #uploadBytesPerMs = UPLOAD_BYTES_PER_MS.first;
 
-  constructor(
-    readonly settings: BucketSettings,
-    readonly silentMs = SILENT_MS,
-    readonly limit?: UploadLimit,
-  ) {
+  constructor(readonly settings: BucketSettings, silentMs?: number, limit?: UploadLimit) {
+    this.silentMs = silentMs ?? SILENT_MS;
+    this.#limit = limit;
     const { endpoint, region, isVirtualHost } = settings;
     const [bucket, ...names] = settings.bucket.slice("s3://".length).split("/");
     this.#base = isVirtualHost ? endpoint.replace("://", `://${bucket}.`) : `${endpoint}/${bucket}`;
@@ -235,7 +235,7 @@ export class S3 {
       await this.#sign(request),
       request.body as Uint8Array<ArrayBuffer> | undefined,
     ];
-    const limit = body?.length && await this.limit?.covers(url) ? this.limit : undefined;
+    const limit = body?.length && await this.#limit?.covers(url) ? this.#limit : undefined;
     const uploadMs = (body?.length ?? 0) / this.#uploadBytesPerMs;
     const silent = new AbortController();
     using timer = setTimeout(() => {
