@@ -1,6 +1,6 @@
 /**
  * Parses the usual command lines of short commands without commander, which takes longer to load than they take to run
- * (docs/design/decisions/47-start-time.md). Every other line goes to commander: help, mistakes, `--flag=value`, repeatable options.
+ * (docs/design/command-line.md#start-time). Every other line goes to commander: help, mistakes, `--flag=value`, repeatable options.
  */
 import type { Command } from "./command.ts";
 import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts";

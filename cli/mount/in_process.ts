@@ -12,7 +12,7 @@ import { clearDeadMount } from "./dead_mount.ts";
 import { startMount } from "./running.ts";
 import type { NodeMount, NodeMountOptions } from "./with_node.ts";
 
-/** The mount of `lux9 up --mount DIR --in-process`, which the node serves itself (decision 34). `folder` is a `realFolder`. */
+/** The mount of `lux9 up --mount DIR --in-process`, which the node serves itself (docs/design/mount.md#in-the-nodes-process). `folder` is a `realFolder`. */
 export async function inProcessMount(folder: string, options: NodeMountOptions): Promise<NodeMount> {
   await clearDeadMount(folder);
   await prepareMount(folder, { ...options, with: "fuse" });

@@ -1,6 +1,6 @@
 /**
  * Work on many files of one directory tree, without a round trip for each: `Bulk` is the interface, `serverBulk` does the
- * work on a file server, and `openBulk` and `BulkStreams` carry it over one fid (docs/design/decisions/72-bulk.md).
+ * work on a file server, and `openBulk` and `BulkStreams` carry it over one fid (docs/design/9p.md#bulk-transfers).
  *
  * @module
  */

@@ -23,7 +23,7 @@ const RECENT_MS = 10;
 /** Invalidations under way: each takes a thread. */
 const INVALIDATING_MAX = 4;
 
-/** Decides how long the kernel may cache entries, and invalidates those that other clients change (decision 34). */
+/** Decides how long the kernel may cache entries, and invalidates those that other clients change (docs/design/mount.md#caching). */
 export class KernelCache {
   /** Counts invalidations. An answer that one has overtaken is not cached. */
   epoch = 0;

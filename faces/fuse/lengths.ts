@@ -1,6 +1,6 @@
 /**
  * The kernel pads a short READ with zeros, and shows a cached page up to the length that it has for the file. So that length must
- * never reach into the padding (decision 34):
+ * never reach into the padding (docs/design/mount.md#file-lengths):
  *
  * - Before it grows, padded pages are dropped.
  * - A short READ lowers it, but only if no attributes came or went since the READ was sent (`fuse_read_update_size`). So a READ

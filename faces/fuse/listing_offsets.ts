@@ -6,7 +6,7 @@ import { type Entry, pathOfText, S } from "../../9p/mod.ts";
 import { STORED_PATH_MIN } from "../../9p/client_only.ts";
 
 export const RECIPE_SUFFIX = ".fn";
-/** `.` and `..`, outputs, other files and recipes each have a range of offsets, in this order (decision 12). */
+/** `.` and `..`, outputs, other files and recipes each have a range of offsets, in this order (docs/design/translators.md#recipes-in-listings). */
 const RANGE = 2 ** 50;
 
 export interface Listed extends Pick<Entry, "name" | "qid" | "mode"> {

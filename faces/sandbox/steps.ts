@@ -1,5 +1,5 @@
 /**
- * The launcher runs twice (docs/design/decisions/65-sandboxes.md). Outside, it makes a user namespace, mounts the trees there, and
+ * The launcher runs twice (docs/design/isolation.md#sandboxes). Outside, it makes a user namespace, mounts the trees there, and
  * becomes bubblewrap. Inside, it is bubblewrap's command, and becomes the program. So bubblewrap never gets the program's
  * environment or its terminal's signals.
  */

@@ -1,6 +1,6 @@
 /**
  * A mesh's membership: signed operations in a causal graph, and the state that follows from them. The state depends only on
- * their set, not on the order of arrival (docs/design/decisions/29-membership.md). Pure: clock, randomness, disk and network are
+ * their set, not on the order of arrival (docs/design/membership.md#why-seniority-decides). Pure: clock, randomness, disk and network are
  * arguments.
  *
  * @module

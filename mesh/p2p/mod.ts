@@ -1,6 +1,6 @@
 /**
  * The control plane: libp2p in a supervised Worker, with links to neighbours, circuit relays, multicast DNS and gossip
- * (docs/design/decisions/32-relaying.md). It is mechanism: mesh/net decides whom to dial.
+ * (docs/design/network.md#libp2p). It is mechanism: mesh/net decides whom to dial.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Streams between members that outlast their connections (docs/design/decisions/81-resumable-streams.md).
+ * Streams between members that outlast their connections (docs/design/network.md#resumable-streams).
  *
  * @module
  */

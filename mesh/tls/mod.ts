@@ -1,5 +1,5 @@
 /**
- * Streams between two members that connect directly: TLS, and both ends have proven their keys (docs/design/decisions/31-direct-streams.md).
+ * Streams between two members that connect directly: TLS, and both ends have proven their keys (docs/design/network.md#direct-streams).
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The short way of a forwarded byte: from a socket in one node to a socket in another (docs/design/decisions/64-net.md).
+ * The short way of a forwarded byte: from a socket in one node to a socket in another (docs/design/servers.md#forwarding).
  *
  * @module
  */

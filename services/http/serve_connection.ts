@@ -1,6 +1,6 @@
 /**
  * Serves one connection by `Deno.serveHttp`, which is hyper. The HTTP/1.1 of `Deno.serve` reads a chunked body without
- * backpressure and in quadratic time: 50 MB stopped all requests for a minute (docs/design/decisions/41-http-as-a-9p-client.md).
+ * backpressure and in quadratic time: 50 MB stopped all requests for a minute (docs/design/http.md#denoservehttp-not-denoserve).
  */
 
 interface Exchange {

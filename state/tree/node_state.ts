@@ -90,8 +90,8 @@ export type Merger = (
  *     B: chmod 600 f
  *     Both show: no f
  *
- * Removing one of several names leaves the contents to the other names, and so deletes no write (decision
- * 27). With hard links f and g:
+ * Removing one of several names leaves the contents to the other names, and so deletes no write
+ * (docs/design/replication.md#conflicts-and-merges). With hard links f and g:
  *
  *     A: writes "new" to f, rm f
  *     B: rm g

@@ -333,7 +333,7 @@ export class Tokens {
 
   /**
    * A file with this text was moved over another. An edit of it also replaces the same text if a replica
-   * wrote that to the other file (decision 28).
+   * wrote that to the other file (docs/design/replication.md#conflicts-and-merges).
    */
   saved(text: string): void {
     for (const token of text.match(TOKEN) ?? []) this.#saved.add(token);

@@ -11,7 +11,6 @@ const PAGES = [
   "",
   "docs",
   ...SECTIONS.map((name) => `docs/${name}`),
-  "docs/design/decisions",
   "translators/gallery",
 ].flatMap((folder) =>
   namesIn(folder).filter((name) => name.endsWith(".md") && name !== "CHANGELOG.md").map((name) =>
@@ -56,14 +55,6 @@ Deno.test("source paths and tasks that the docs name exist", () => {
     return [...paths, ...names].map(([text]) => `${page}: ${text}`);
   });
   assert.deepEqual(missing, []);
-});
-
-Deno.test("the index of decisions lists every decision", () => {
-  const index = proseOf("docs/design/decisions/README.md");
-  const unlisted = namesIn("docs/design/decisions").filter((name) =>
-    /^\d/.test(name) && !index.includes(`(${name})`)
-  );
-  assert.deepEqual(unlisted, []);
 });
 
 Deno.test("the index of the manual lists every page", () => {

@@ -1,8 +1,8 @@
 import { tempFolder } from "../policies/ruled_node.ts";
 import { checkPage, ROOT } from "./page.ts";
 
-Deno.test("docs/design/page-exchange.md: every command of its session prints what it shows", async (t) => {
+Deno.test("docs/design/servers.md: every command of its session prints what it shows", async (t) => {
   using folder = tempFolder();
   const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
-  await checkPage(t, { page: "docs/design/page-exchange.md", cwd: folder.path, env, needs: [] });
+  await checkPage(t, { page: "docs/design/servers.md", cwd: folder.path, env, needs: [] });
 });

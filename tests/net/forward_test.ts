@@ -216,7 +216,7 @@ interopTest("lux9 forward", missing ? `needs ${missing}` : await networkMissing(
         reverse.text = "";
         await node.start();
         await lab.allMeet();
-        // To the other node, a kill with unread bytes looks like a cut until now (decision 81).
+        // To the other node, a kill with unread bytes looks like a cut until now (docs/design/network.md#resumable-streams).
         await clients[node === beta ? 0 : 1].says(/ConnectionResetError/);
         await reverse.says(/listens on 127.0.0.1:9000 again/);
         await using _ = await waiting(alpha, "17000");

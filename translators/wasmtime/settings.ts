@@ -17,7 +17,7 @@ const TABLE_SLOT_BYTES = TABLE_ELEMENTS_MAX * 8;
 /** A pool is used only if it would fit this many times. There are two engines, and V8 reserves addresses for each Worker too. */
 const POOL_HEADROOM = 4;
 
-/** How a module is compiled: `metered` counts fuel, which costs time (docs/design/decisions/09-fuel.md). */
+/** How a module is compiled: `metered` counts fuel, which costs time (docs/design/translators.md#time-and-fuel). */
 export interface Settings {
   readonly metered: boolean;
 }

@@ -29,7 +29,7 @@ const SLEEPS = 2;
 /**
  * A socket that, while its only client asks one thing after another, looks for the next request itself for a
  * moment instead of sleeping at once: falling asleep and waking up cost more than such a request
- * (docs/design/decisions/06-latency-of-one-request.md). In all other cases it is the connection it was given.
+ * (docs/design/9p.md#polling-for-the-next-request). In all other cases it is the connection it was given.
  *
  * 1. The connection's own read is never pending while this polls: polling is synchronous, within `read`.
  * 2. After READS_IN_A_ROW_MAX or ROW_MS_MAX of polled reads the event loop sleeps once, and sees to everybody.

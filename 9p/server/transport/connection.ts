@@ -36,7 +36,7 @@ const IN_BYTES_FIRST = 16 * 1024;
 /**
  * Replies to one read leave in one write, unless they grow beyond this: then the first leave while the rest is made.
  * Less wakes the client for each piece, more does not stay in the processor's cache until the client has copied it
- * (docs/design/decisions/08-batches-of-replies.md).
+ * (docs/design/9p.md#batches-of-replies).
  */
 const FLUSH_BYTES = 500 * 1024;
 /**

@@ -1,4 +1,4 @@
-/** A home on fscrypt or gocryptfs: `lux9 home` (docs/how-to/encryption.md, docs/design/decisions/73-encrypted-home.md). */
+/** A home on fscrypt or gocryptfs: `lux9 home` (docs/how-to/encryption.md, docs/design/storage.md#encrypted-homes). */
 export { encryptHome, finishErasing } from "./encrypt_home.ts";
 export { EncryptedHome } from "./encrypted_home.ts";
 export { METHOD_NAMES, type MethodName } from "./method.ts";

@@ -1,4 +1,4 @@
-/** Folders of the machine that show a volume: `--in-place` of `lux9 share` and `subscribe` (docs/design/decisions/40-in-place-and-bundle.md). */
+/** Folders of the machine that show a volume: `--in-place` of `lux9 share` and `subscribe` (docs/design/folders.md#sharing-in-place). */
 export {
   adviceFor,
   isMounted,

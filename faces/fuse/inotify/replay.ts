@@ -42,7 +42,7 @@ interface Changed {
 
 /**
  * Raises inotify events for what others change. The kernel raises them only for system calls, so a process of ours makes the
- * call again, and its requests are answered here without any change being sent to the server (decision 34).
+ * call again, and its requests are answered here without any change being sent to the server (docs/design/mount.md#inotify).
  */
 export class Replay {
   readonly #queue = new Map<string, Changed>();

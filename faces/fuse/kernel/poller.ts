@@ -21,7 +21,7 @@ export interface Polled {
 
 /**
  * Waits for the kernel and the server in one poll(2). Deno's event loop cannot watch a descriptor of ours, and a turn of it costs
- * more than a request. So a busy mount stays in this loop, and a thread watches only a quiet one (decision 34).
+ * more than a request. So a busy mount stays in this loop, and a thread watches only a quiet one (docs/design/mount.md#the-daemon).
  */
 export class Poller {
   /** Counts work under way in Deno's event loop. This thread does not sleep while there is any. */

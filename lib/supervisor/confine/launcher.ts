@@ -1,6 +1,6 @@
 /**
  * The launcher is a program of some twenty instructions that makes a list of system calls, the last of which is execve. A process
- * must confine itself between fork and exec, where no JavaScript can run (docs/design/decisions/51-launcher.md).
+ * must confine itself between fork and exec, where no JavaScript can run (docs/design/isolation.md#the-launcher-and-the-broker).
  *
  * It reads the list from `CHANNEL`. If a call fails, it writes the call's place and error there and exits, so a program never
  * runs with a part of its fences.

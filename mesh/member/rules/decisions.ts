@@ -21,7 +21,7 @@ const NOBODY = -1;
  * - A's removal is decided first, so B's operations do not count: A stays, B and C are out.
  *
  * A member that gives a role is always senior to the one that gets it. So no operation of a removed member, or of keys that
- * it admitted, is decided before its removal by a more senior member (docs/design/decisions/29-membership.md).
+ * it admitted, is decided before its removal by a more senior member (docs/design/membership.md#why-seniority-decides).
  */
 export class Decisions {
   readonly #history: History;

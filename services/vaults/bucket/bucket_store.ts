@@ -24,7 +24,7 @@ const TRASH_MS = 86_400_000;
 const TRASH_KEYS_MAX = 200_000;
 const SWEPT = /^([0-9a-f]\/[0-9a-f]{32}|trash-[0-9a-f-]{36})$/;
 
-/** A vault in a bucket. Putting a head is the commit, and only `sweep` deletes objects that a head has named (decision 84). */
+/** A vault in a bucket. Putting a head is the commit, and only `sweep` deletes objects that a head has named (docs/design/vaults.md#buckets). */
 export class BucketStore implements VaultStore {
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;

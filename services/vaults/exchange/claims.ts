@@ -1,4 +1,4 @@
-/** The rules for the claims of bounded replicas (decision 85). They are pure. */
+/** The rules for the claims of bounded replicas (docs/design/vaults.md#replicas-with-a-cache-limit). They are pure. */
 import { NineError } from "../../../os/mod.ts";
 import { type Claim, claimOf, type Head, RELEASED_MAX } from "../head/mod.ts";
 

@@ -1,4 +1,4 @@
-/** The part of a head that describes the restore points. Decision 86 has the reasons. */
+/** The part of a head that describes the restore points. docs/design/vaults.md#restore-points has the reasons. */
 import { z } from "zod";
 import { count, hex, REF } from "./fields.ts";
 
