@@ -127,8 +127,10 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
     for (const { volume, vault, gaps } of rows) if (!gaps) done.add(`vault ${volume} in ${vault}`);
     overview = await readOverview(tree);
   }
-  const unsent = linesOf("folder", "volume", "node", "vault", "check").filter((line) =>
-    line.level === "working" ? !done.has(keyOf(line)) : line.level !== "ok" && !line.isSent
-  );
+  const unsent = linesOf("folder", "volume", "node", "vault", "check").filter((line) => {
+    // On a slow disk, a stage that has passed the changes on may be too busy to answer the next question in time.
+    const isBusy = line.level === "unknown" && !line.isSent && (line.kind === "folder" || line.isPending);
+    return line.level === "working" || isBusy ? !done.has(keyOf(line)) : line.level !== "ok" && !line.isSent;
+  });
   return { overview, unsent };
 }
