@@ -46,7 +46,8 @@ interopTest(
       await beta.run("mesh", "pause", "data");
       assert.match(await beta.run("mesh", "status"), /paused before its first copy was complete/);
       assert.match(await Deno.readTextFile(`${beta.home}/lux9.yaml`), /\{volume: data, paused: true\}/);
-      await apply(alpha, "");
+      // At the limit, the rest would not arrive in time.
+      await apply(alpha, "mesh: {bytesPerSecond: 50000, limitLan: false}\n");
       await until(
         "nothing flows",
         async () => (await hereAt(beta))!.transfers![0].received.bytesPerSecond === 0,

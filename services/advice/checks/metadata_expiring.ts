@@ -23,8 +23,8 @@ export const metadataExpiring: Check = {
             } from it`,
           ],
           remedy: {
-            argv: ["lux9", kind, isRoot ? "rekey" : "refresh"],
-            effect: isRoot ? "Signs a new root, for which it needs the root key." : "Renews the signatures.",
+            argv: ["lux9", kind, ...isRoot ? ["rekey", "--root-key", "PATH"] : ["refresh"]],
+            effect: isRoot ? "Signs a new root. PATH is the file of the root key." : "Renews the signatures.",
             ...publisher !== undefined && { on: publisher },
           },
         };
