@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { run } from "../interop/command.ts";
 import { ROOT } from "./page.ts";
-import { matches, sessionsOf } from "./session.ts";
+import { matches } from "./masks.ts";
+import { sessionsOf } from "./session.ts";
 
 Deno.test("docs/examples/grid loses no alarm, and prints what its README shows", async () => {
   const [[{ command, expected }]] = sessionsOf(

@@ -4,7 +4,8 @@ import { HttpRig } from "../http/rig.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { ROOT } from "./page.ts";
-import { matches, sessionsOf } from "./session.ts";
+import { matches } from "./masks.ts";
+import { sessionsOf } from "./session.ts";
 
 const PROGRAMS = {
   isThere: () => existsSync("/usr/bin/curl") && existsSync("/usr/bin/jq"),

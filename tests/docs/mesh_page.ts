@@ -1,10 +1,10 @@
-import assert from "node:assert/strict";
 import { join } from "node:path";
 import { guard } from "../interop/guard.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { slowness } from "../slowness.ts";
 import { ROOT } from "./page.ts";
-import { matches, sessionsOf } from "./session.ts";
+import { checkOutput, readSessions } from "./check_output.ts";
+import { matches, SHOWN_INVITATION } from "./masks.ts";
 
 /** Nobody outside this machine is asked, and each node has a port of its own. */
 const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
@@ -41,11 +41,12 @@ export async function checkMeshPage(
   );
   /** The last one that was printed is what people copy. */
   let invitation = "";
-  for (const steps of sessionsOf(await Deno.readTextFile(join(ROOT, page)))) {
+  for (const steps of await readSessions(page)) {
     if (steps[0].host === undefined) continue;
     await t.step(`the session at line ${steps[0].line}`, async () => {
-      for (const { host, command, expected, line } of steps) {
-        const typed = command.replace("lux9a…", invitation);
+      for (const step of steps) {
+        const { host, command, expected } = step;
+        const typed = command.replace(SHOWN_INVITATION, invitation);
         let printed = await run(typed, host!);
         // People type slower than news travels.
         const started = performance.now();
@@ -56,10 +57,7 @@ export async function checkMeshPage(
           // A change of voters ends with their list, and only the list is asked for again.
           printed = await run(typed.replace(/(?<=mesh voters) .*/, ""), host!);
         }
-        assert.ok(
-          matches(expected, printed),
-          `${page}:${line}: ${command}\nshown:\n${expected}\nprinted:\n${printed}`,
-        );
+        await checkOutput(page, step, printed);
         invitation = INVITATION.exec(printed)?.[0] ?? invitation;
         const recovery = /^ {2}([0-9A-Z]{5}(-[0-9A-Z]{5})+)$/m.exec(printed);
         if (recovery !== null) await Deno.writeTextFile(join(folder, "recovery-key"), recovery[1]);

@@ -1,8 +1,8 @@
 /** Runs the sessions of a page against a node with the demo, and compares what they print with what the page shows. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { skipUnless } from "../scenarios/skip.ts";
-import { matches, sessionsOf, type Step } from "./session.ts";
+import { checkOutput, readSessions } from "./check_output.ts";
+import type { Step } from "./session.ts";
 
 export const ROOT = new URL("../..", import.meta.url).pathname;
 
@@ -47,18 +47,15 @@ export async function checkPage(
     folder = (await Deno.readTextFile(place)).trim();
     return printed;
   };
-  for (const steps of sessionsOf(await Deno.readTextFile(join(ROOT, page)))) {
+  for (const steps of await readSessions(page)) {
     // Those of several machines are run by mesh_test.ts.
     if (steps[0].host !== undefined) continue;
     await t.step(`${page}: the session at line ${steps[0].line}`, async ({ name }) => {
       const reason = await missingFor(steps, needs);
       if (!skipUnless(name, { isThere: () => reason === undefined, reason: reason ?? "" })) return;
-      for (const { command, expected, line } of steps) {
-        const printed = await run(command);
-        assert.ok(
-          matches(expected, printed),
-          `${page}:${line}: ${command}\nshown:\n${expected}\nprinted:\n${printed}`,
-        );
+      for (const step of steps) {
+        const printed = await run(step.command);
+        await checkOutput(page, step, printed);
       }
     });
   }

@@ -29,9 +29,3 @@ export function sessionsOf(markdown: string): Step[][] {
   });
   return sessions;
 }
-
-/** Whether an output is what the page shows; `…` there stands for anything. */
-export function matches(expected: string, actual: string): boolean {
-  const escaped = expected.split("…").map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
-  return new RegExp(`^${escaped.join("[^]*")}$`).test(actual);
-}

@@ -1,7 +1,8 @@
 /** `lux9 deploy` and `lux9 init` through a real sshd. The hosts have no systemd. */
 import assert from "node:assert/strict";
 import { ROOT } from "../docs/page.ts";
-import { matches, sessionsOf } from "../docs/session.ts";
+import { matches } from "../docs/masks.ts";
+import { sessionsOf } from "../docs/session.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";

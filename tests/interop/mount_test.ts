@@ -1,6 +1,7 @@
 /** `lux9 mount` and `lux9 umount`, by FUSE and by the Linux kernel as root, and README's session by the latter. */
 import assert from "node:assert/strict";
-import { matches, sessionsOf } from "../docs/session.ts";
+import { matches } from "../docs/masks.ts";
+import { sessionsOf } from "../docs/session.ts";
 import type { FlowsResult } from "./flows/flows.ts";
 import { rigMissing } from "./fuse/rig.ts";
 import { PROJECT_ROOT } from "./guest/cache.ts";
