@@ -82,5 +82,7 @@ export function tuneListener(address: Deno.NetAddr): void {
   for (const fd of socketsAt(address)) {
     setSocketOption(fd, SOCKET_OPTION.SO_KEEPALIVE, 1);
     setSocketOption(fd, SOCKET_OPTION.TCP_NODELAY, 1);
+    // A connection is accepted with its first bytes, which `beginsWithFragment` needs, or after a second of silence.
+    setSocketOption(fd, SOCKET_OPTION.TCP_DEFER_ACCEPT, 1);
   }
 }

@@ -1,4 +1,4 @@
-import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
+import { errorResponse, type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "./certificates/mod.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
@@ -12,6 +12,7 @@ import {
   openWhenPresent,
   type WaitingListener,
 } from "../../lib/io/own_address.ts";
+import { beginsWithFragment } from "./fragment.ts";
 
 type Certificate = Awaited<ReturnType<CertificateSource>>;
 type OnTrouble = (reason: string | undefined) => void;
@@ -195,7 +196,14 @@ export class Listener implements Site {
           continue;
         }
         const peer = conn.remoteAddr as Deno.NetAddr;
-        serveConnection(conn, (request) => this.gate.answer(request, this, peer), this.#underWay);
+        let hasFragment = !this.#certificate && beginsWithFragment(conn);
+        serveConnection(conn, (request) => {
+          if (!hasFragment) return this.gate.answer(request, this, peer);
+          hasFragment = false;
+          return Promise.resolve(
+            errorResponse(new NineError("EINVAL", "The URL has a fragment: write # as %23")),
+          );
+        }, this.#underWay);
         this.#connections?.accepted();
       } catch {
         // The process is out of descriptors, or the socket was closed.

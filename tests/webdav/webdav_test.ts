@@ -24,6 +24,25 @@ Deno.test("WebDAV", async (t) => {
     return await file.getlock(WHOLE_FILE) !== undefined;
   }
 
+  await t.step("an unencoded # is refused, and the deletion of a folder says what it did", async () => {
+    await me.expect(201, "MKCOL /data/notes");
+    await me.expect(201, "PUT /data/notes/%23draft", {}, "text");
+    const { host, port } = new URL(rig.url);
+    const head = (line: string) =>
+      `${line} HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${rig.token}\r\n`;
+    const conn = await Deno.connect({ hostname: "127.0.0.1", port: Number(port) });
+    await conn.write(
+      utf8.encode(
+        `${head("DELETE /dav/data/notes/#draft")}\r\n${
+          head("GET /dav/data/notes/%23draft")
+        }Connection: close\r\n\r\n`,
+      ),
+    );
+    assert.match(await new Response(conn.readable).text(), /^HTTP.1.1 400 .*write # as %23.*HTTP.1.1 200 /s);
+    const { headers } = await me.expect(204, "DELETE /data/notes/");
+    assert.match(headers.get("lux9-warning")!, /whole folder.*%23/);
+  });
+
   for (const name of ["finder", "explorer", "apps"]) {
     await t.step(
       `the requests of ${name}`,

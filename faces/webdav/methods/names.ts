@@ -8,6 +8,10 @@ import { checkParent, existing, type Resource, resourceAt } from "../resource.ts
 import { renewFileLock } from "./lock.ts";
 import { isSameTag } from "../../files/mod.ts";
 
+/** The client or the HTTP parser may have cut `folder/#name` short, which leaves no trace in the request. */
+const FOLDER_DELETED =
+  "A whole folder was deleted. If a name with # was meant, write %23. In a volume, lux9 restore brings the folder back";
+
 export async function mkcol(request: DavRequest): Promise<Response> {
   const { raw, files, resource } = request;
   for await (const piece of bodyOf(raw)) {
@@ -24,11 +28,12 @@ export async function mkcol(request: DavRequest): Promise<Response> {
 
 export async function remove(request: DavRequest): Promise<Response> {
   const { files, resource } = request;
-  if (existing(resource).type === "directory") depthOf(request, Infinity);
+  const isFolder = existing(resource).type === "directory";
+  if (isFolder) depthOf(request, Infinity);
   using _ = await admit(request, resource, "bind");
   await files.remove(resource.path, { recursive: true, ...commitCondition(request) });
   await endLocks(request, (path) => isWithin(path, resource.path));
-  return new Response(null, { status: 204 });
+  return new Response(null, { status: 204, headers: isFolder ? { "lux9-warning": FOLDER_DELETED } : {} });
 }
 
 export async function copyOrMove(request: DavRequest): Promise<Response> {
