@@ -7,6 +7,7 @@ import { isEvicted } from "../../faces/files/mod.ts";
 import { until } from "../slowness.ts";
 import { bytesIn, countFetches, MB } from "./cache_gauges.ts";
 import { startNode } from "./vault_node.ts";
+import { FolderStore } from "../../services/vaults/store/mod.ts";
 
 Deno.test("a synced folder on a bounded volume", async (t) => {
   await using stack = new AsyncDisposableStack();
@@ -82,6 +83,30 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     assert.ok(bytes > 0 && bytes < 10 * MB, `${bytes}`);
   });
 
+  await t.step("lets small edits pass while a slow vault keeps the cache full", async () => {
+    const { put } = FolderStore.prototype;
+    const uploads = Promise.withResolvers<void>();
+    using slow = new DisposableStack();
+    slow.defer(() => {
+      FolderStore.prototype.put = put;
+      uploads.resolve();
+    });
+    FolderStore.prototype.put = function (...args) {
+      return uploads.promise.then(() => put.apply(this, args));
+    };
+    for (const [i, size] of [10, 10, 3, 0.5].entries()) {
+      writeFileSync(`${folder}/raw${i}`, randomBytes(size * MB));
+    }
+    await until("it waits", async () => /waits for room/.test((await row()).reason), 30_000);
+    for (const text of ["first", "second"]) {
+      writeFileSync(`${folder}/small3`, text);
+      await until("a small edit passes", async () => await node.read("/data/photos/small3") === text, 30_000);
+    }
+    slow.dispose();
+    await on("vault", "sync");
+    assert.equal((await client.stat("/data/photos/raw3")).size, 0.5 * MB);
+  });
+
   await t.step("says why it waits, pauses, and loses nothing while the vault is away", async () => {
     await on("vault", "sync");
     renameSync(usb, `${usb}-away`);
@@ -114,6 +139,7 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     await order(`resume ${folder}`);
     await waits();
     away.dispose();
+    assert.match(await on("vault", "sync"), /is up to date/);
     await synced();
     await on("status", "--wait");
   });

@@ -52,3 +52,6 @@ export function split(path: string): [dir: string, name: string] {
 export function changedMeanwhile(path: string): NineError {
   return new NineError("ESTALE", `${path} keeps changing while it is copied`);
 }
+
+/** A patch of up to this many blocks is a small edit. A database changes its first block with every commit. */
+export const SMALL_PATCH_BLOCKS = 2;

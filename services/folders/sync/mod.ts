@@ -1,6 +1,7 @@
 /**
  * Plain folders: keeps a folder of the machine and a path of the tree equal, in both directions. `engine` decides, in a
- * Worker, and `pending` holds its waiting work; `disk` is the folder's side, and `tree` the other one, in the main isolate.
+ * Worker. `bases` has the last agreed state of each name, and `pending` the waiting work.
+ * `disk` is the folder's side, and `tree` the other one, in the main isolate.
  *
  * @module
  */

@@ -56,6 +56,11 @@ export class VaultReader {
     return answer;
   }
 
+  /** Makes the next read try the vault, even just after a failure. */
+  forgetFailure(): void {
+    this.#failure = undefined;
+  }
+
   #ask(ids: readonly Uint8Array[]): Promise<readonly boolean[] | string> {
     return this.#turn.run(async () => {
       const run = await this.#ready();

@@ -69,6 +69,17 @@ export class Caches {
     if (evictor.store.cache.isDue) await evictor.evict();
   }
 
+  /** Tries a failed eviction again now, so that writers do not give up for a reason that has passed. */
+  async retry(volume: string): Promise<void> {
+    const backups = this.#backupsOf(volume);
+    for (const { reader } of backups) reader.forgetFailure();
+    const store = await backups.find(({ isClaimed }) => isClaimed)?.replica();
+    if (!store?.cache.troubles.eviction) return;
+    const { evictor } = await this.#watch(volume);
+    await evictor.redirect();
+    await evictor.evict();
+  }
+
   async bound(
     { volume, bytes, place, isConfirmed, isPreview, isRestored }: BoundRequest,
   ): Promise<BoundPlan> {

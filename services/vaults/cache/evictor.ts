@@ -19,6 +19,7 @@ export class Evictor {
   #isDraining = false;
   #evicted = 0;
   #redirects = 0;
+  #backOff = new AbortController();
 
   constructor(
     readonly store: VolumeStore,
@@ -32,17 +33,19 @@ export class Evictor {
     if (!this.#isDraining) void this.#drain();
   }
 
-  /** Call when the destination has changed. The failures of the old one no longer count. */
+  /** Call when the destination has changed, or may be back. Earlier failures no longer count. */
   async redirect(): Promise<void> {
     await this.#round;
     this.#redirects++;
     this.store.cache.troubles.eviction = undefined;
+    this.#backOff.abort();
   }
 
   async #drain(): Promise<void> {
     const { store, store: { cache }, signal } = this;
     this.#isDraining = true;
     for (let [failures, stalls] = [0, 0]; cache.isDue && !signal.aborted;) {
+      this.#backOff = new AbortController();
       const before = this.#evicted;
       const redirects = this.#redirects;
       const isSent = await this.#noting(async (destination) => {
@@ -58,7 +61,7 @@ export class Evictor {
         continue;
       }
       if (isSent) stalls++;
-      await pause(backOffMs(RETRY, ++failures), signal);
+      await pause(backOffMs(RETRY, ++failures), AbortSignal.any([signal, this.#backOff.signal]));
     }
     this.#isDraining = false;
   }

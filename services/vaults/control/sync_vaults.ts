@@ -23,7 +23,7 @@ export async function syncVaults(
   const results = await Promise.all(backups.map(async (backup) => {
     const before = await flushes.getOrInsertComputed(
       backup.file.volume,
-      (name) => vaults.host.flush(name, signal),
+      (name) => vaults.caches.retry(name).then(() => vaults.host.flush(name, signal)),
     );
     const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual)
       // The row has the failure.

@@ -110,6 +110,11 @@ export class ContentCache {
     return this.bytes > (this.troubles.eviction && this.#settings.bytesMax || this.#bytesMax);
   }
 
+  /** What can be written before writers wait. Infinite without a bound. */
+  get roomBytes(): number {
+    return this.#bytesMax - this.bytes;
+  }
+
   get isDue(): boolean {
     return this.bytes > this.#bytesMax * (1 - MARGIN);
   }

@@ -89,6 +89,8 @@ export class Pass {
   #staged: Staged[] = [];
   #stagedBytes = 0;
   #room = 0;
+  /** What the volume's cache still takes without a wait. Once it is "spent", this pass does not ask again. */
+  #cacheAllowance: number | "unknown" | "spent" = "unknown";
   #cacheFull: NineError | undefined;
   #commitDueMs = performance.now() + COMMIT_MS;
   #breathedMs = performance.now();
@@ -173,6 +175,22 @@ export class Pass {
   /** Once the volume's cache has refused a file in this pass, further large ones fail without being read. */
   checkCacheRoom(bytes: number): void {
     if (this.#cacheFull && bytes > SPOOLED_BYTES_MIN) throw this.#cacheFull;
+  }
+
+  /** Counts a file against the room in the volume's cache. False if sending it would wait for an upload. */
+  async fitsCache(bytes: number): Promise<boolean> {
+    // The cache has extra room for such small files.
+    if (bytes <= SPOOLED_BYTES_MIN) return true;
+    let allowance = this.#cacheAllowance;
+    if (allowance === "spent") return false;
+    // For a moment, the cache counts both a spool and its chunks.
+    const needed = 2 * bytes;
+    if (allowance === "unknown" || allowance < needed) {
+      if (allowance !== "unknown") await this.drainSends();
+      allowance = await this.options.tree.cacheAllowance(needed);
+    }
+    this.#cacheAllowance = allowance < needed ? "spent" : allowance - bytes;
+    return allowance >= needed;
   }
 
   /** False, with a note, if the change must not reach the tree. */

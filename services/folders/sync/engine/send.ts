@@ -1,4 +1,4 @@
-import { BLOCK_BYTES, split } from "../entry.ts";
+import { BLOCK_BYTES, SMALL_PATCH_BLOCKS, split } from "../entry.ts";
 import type { Source, TreeChange } from "../tree/tree_writer.ts";
 import type { Entry } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
@@ -68,21 +68,27 @@ export async function prepareSend(
   if (link) return put(link);
   if (kind === "symlink") return put({ target: decoder.decode(local.bytes) });
   // In place, the patch would also change the file's other names.
-  if (local.changed && remote?.entry.nlink === 1 && remote.hashes === base?.hashes) {
-    return outgoing({ ...common, op: "patch", blocks: local.changed, size });
-  }
-  const spool = isAlone && size <= LONG_BYTES ? await pass.sharedSpool(size) : undefined;
+  const blocks = remote?.entry.nlink === 1 && remote.hashes === base?.hashes ? local.changed : undefined;
+  const isSmallEdit = blocks
+    ? blocks.size <= SMALL_PATCH_BLOCKS
+    : remote !== undefined && size <= BLOCK_BYTES;
+  const mayBeLong = isAlone && local.entry.nlink === 1;
+  // Within the pass, a file that waits for a slow vault would hold up all later edits.
+  const waitsForRoom = mayBeLong && !isSmallEdit && size <= LONG_BYTES &&
+    (pass.options.jobs.has("send", path) || !await pass.fitsCache(size));
+  if (blocks && !waitsForRoom) return outgoing({ ...common, op: "patch", blocks, size });
+  const spool = isAlone && size <= LONG_BYTES && !waitsForRoom ? await pass.sharedSpool(size) : undefined;
   if (spool) {
     const added = await addToSpool(pass, spool, path, local.entry, local.bytes);
     if (!local.bytes) hashes = added.hashes;
     return put({ chunks: added.chunks });
   }
-  if (local.bytes) return put({ bytes: local.bytes });
+  if (local.bytes && !waitsForRoom) return put({ bytes: local.bytes });
   // The part's directory may be among the queued changes.
   await pass.drainSends();
   const fill = (own: Pass) => fillPart(own, path, local.entry);
   const inputs = `${local.entry.stamp} ${local.isRacy}`;
-  const filled = await (isAlone && size > LONG_BYTES && local.entry.nlink === 1
+  const filled = await (waitsForRoom || mayBeLong && size > LONG_BYTES
     ? pass.long({
       kind: "send",
       path,

@@ -40,6 +40,11 @@ export class LongJobs {
     return this.#begun.values().reduce((sum, { job, bytes }) => job.discard ? sum + bytes : sum, 0);
   }
 
+  /** Whether such a job has begun, and its result has not been taken. */
+  has(kind: LongJob<unknown>["kind"], path: string): boolean {
+    return this.#begun.has(`${kind} ${path}`);
+  }
+
   /** Begins the job unless it has begun, and throws Unfinished until it has ended. */
   async result<T>(
     job: LongJob<T>,

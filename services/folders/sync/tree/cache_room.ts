@@ -1,15 +1,18 @@
 import { NineError, withoutStack } from "../../../../os/mod.ts";
-import { BLOCK_BYTES, CACHE_FULL } from "../entry.ts";
+import { BLOCK_BYTES, CACHE_FULL, SMALL_PATCH_BLOCKS } from "../entry.ts";
 import type { TreeFiles } from "./tree_files.ts";
 import type { TreeChange } from "./tree_writer.ts";
 import { SMALL_FILE_BYTES } from "../../../../servers/volume/absent_contents.ts";
 import { onAbort } from "../../../../lib/async/or_aborted.ts";
 import type { FolderProgress, FolderStatus } from "../types.ts";
+import { within } from "../../../../lib/async/pause.ts";
 
 const LOOK_MS = 250;
+/** How long a pass waits for an eviction, before it leaves its larger files to long jobs. */
+const EVICTION_MS = 1000;
+/** Other writers take room too, so a pass asks again after this much. */
+const ALLOWANCE_BYTES_MAX = 128 << 20;
 const WAITING = "It waits for room in the volume's cache";
-/** A database changes its first block with every commit. */
-const SMALL_PATCH_BLOCKS = 2;
 
 interface Wait {
   readonly isSmallEdit?: boolean;
@@ -61,6 +64,19 @@ export class CacheRoom {
   /** One spool is filled while another is appended. */
   get spoolBytesMax(): number {
     return Math.max(BLOCK_BYTES, Math.floor(this.files.volume.cache.marginBytes / 2));
+  }
+
+  /** How much a pass can send without waiting for an upload. It gives the cache a moment to free the wanted bytes. */
+  async allowance(wantedBytes: number): Promise<number> {
+    const { cache } = this.files.volume;
+    // While nothing can be evicted, a change that has no room fails at once.
+    if (cache.roomBytes === Infinity || cache.troubles.eviction) return Infinity;
+    {
+      using _reserved = cache.reserve(wantedBytes);
+      const room = cache.roomToWrite(this);
+      if (room) await within(EVICTION_MS, room);
+    }
+    return Math.min(cache.roomBytes, ALLOWANCE_BYTES_MAX);
   }
 
   /** Throws CACHE_FULL if no room is to be expected, so that the pass goes on with other changes. */

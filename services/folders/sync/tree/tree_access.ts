@@ -29,7 +29,7 @@ export interface VolumeAccess {
   takesSpool(bytes: number): boolean;
   readonly cache: Pick<
     VolumeStore["cache"],
-    "marginBytes" | "isFull" | "troubles" | "roomToWrite" | "reserve"
+    "marginBytes" | "isFull" | "roomBytes" | "troubles" | "roomToWrite" | "reserve"
   >;
   /** Whether some of the file's contents are not on this node, for whatever reason. */
   lacks(node: object): boolean;

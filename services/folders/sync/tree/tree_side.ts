@@ -267,6 +267,11 @@ export class TreeSide {
     return results;
   }
 
+  /** See `CacheRoom.allowance`. */
+  cacheAllowance(wantedBytes: number): Promise<number> {
+    return this.room.allowance(wantedBytes);
+  }
+
   /** An empty spool, if the volume takes one of this size. If the bytes `maySplit`, it may take only `bytesMax` of them. */
   async lendSpool(
     bytes: number,
@@ -278,6 +283,7 @@ export class TreeSide {
     if (!maySplit && (bytes > bytesMax || this.#files.volume.cache.troubles.eviction)) return undefined;
     using reserved = new DisposableStack();
     reserved.use(this.#files.volume.cache.reserve(Math.min(bytes, bytesMax)));
+    if (!maySplit && this.#files.volume.cache.isFull) return undefined;
     await this.room.wait({ longPath });
     await this.#files.volume.ready();
     const { takesSpool, spools } = this.#files.volume;
