@@ -3,11 +3,13 @@ import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible } from "../output.ts";
+import { plural, print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { askVaults, KEY_HELP, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
-import { retentionText } from "./point_text.ts";
+import { marksOf, pointRow, retentionText } from "./point_text.ts";
+import { momentText } from "../text/field_text.ts";
+import type { Point } from "../../services/vaults/head/mod.ts";
 
 interface Options extends WhereAndJson {
   key?: string;
@@ -49,12 +51,15 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
     const { retention } = await volumeOf(tree, volume);
     const effects = [
       ...shorten ? [`let ${name} keep only ${retentionText(retention)}`] : [],
-      ...points.map((id) => `delete the restore point ${id}`),
       ...damaged ? ["give up the damaged contents of earlier restore points"] : [],
     ];
     if (where.dryRun) {
-      return would([...effects, `delete the expired restore points of ${volume} in ${name}`], json);
+      const command = { do: "preview-prune", volume, vault: vaultArgument(name), shortens: shorten, points };
+      const deleted = await askVaults<Point[]>(tree, command);
+      effects.push(`delete ${plural(deleted.length, "restore point")} of ${volume} in ${name}`);
+      return would([...effects, ...deleted.map(deletionText)], json);
     }
+    effects.push(...points.map((id) => `delete the restore point ${id}`));
     if (effects.length > 0 && !yes) {
       throw new Exit("usage", visible(`This would ${effects.join(", and ")}. That is permanent: pass --yes`));
     }
@@ -65,4 +70,10 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
     reportSynced([row], { isQuiet: json });
     if (!json && row.retention) print(`It keeps ${retentionText(row.retention)}`);
   });
+}
+
+function deletionText(point: Point): string {
+  const row = pointRow(point);
+  const facts = [momentText(row.time), row.node, plural(row.files, "file"), marksOf(row)];
+  return `delete the restore point ${row.id} (${facts.filter(Boolean).join(", ")})`;
 }

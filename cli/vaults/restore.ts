@@ -160,7 +160,7 @@ async function check(
       );
     }
     // A state that can be restored need not be the present one.
-    for (const row of vaults) {
+    for (const row of (await vaultsOf(tree)).vaults) {
       if (!rows.some(({ volume, vault }) => volume === row.volume && vault === row.vault)) continue;
       for (const gap of [...row.gaps ?? [], vaultGap(row)]) {
         if (gap) warn(visible(`${row.volume} in ${row.vault}: ${gapText(gap)}`));
@@ -187,6 +187,7 @@ function report(
       }`;
     for (const line of text?.split("\n") ?? []) print(visible(line));
     for (const line of [...incidents, ...problems]) warn(visible(`${about}: ${line}`));
+    for (const path of row.lackingFiles ?? []) warn(visible(`${about} lacks ${path}`));
   }
   if (rows.some(({ problems }) => problems.length > 0)) throw new Exit("failed", "");
 }

@@ -37,6 +37,8 @@ export interface RestoreRow {
   /** The mount points of a restored volume. */
   readonly at?: readonly string[];
   readonly problems: readonly string[];
+  /** After a check: all current files whose contents the vault lacks. */
+  readonly lackingFiles?: readonly string[];
   /** Damage that cost nothing, and warnings from adding the vault, which a restore with a bound does too. */
   readonly incidents?: readonly string[];
   /** The vault's retention, if the restored volume got it in place of a shorter one. */
@@ -215,7 +217,7 @@ export class Restores {
     const { volumes } = this.host;
     return this.#inTurn(folder, signal, async () => {
       if (!isCheck) await this.#checkFree(name);
-      const { time, files, bytes, problems, warnings, retention, isShared } = await this.#build(
+      const { time, files, bytes, lacking, problems, warnings, retention, isShared } = await this.#build(
         place,
         folder,
         { paperKey },
@@ -230,7 +232,7 @@ export class Restores {
         problems,
         ...warnings.length > 0 && { incidents: warnings },
       };
-      if (isCheck) return row;
+      if (isCheck) return lacking.count > 0 ? { ...row, lackingFiles: lacking.paths } : row;
       await this.#checkFree(name);
       await volumes.mount(name, (await this.#install(folder, name))[0]);
       const lengthened = retention && await this.#lengthenRetention(name, retention);

@@ -43,9 +43,9 @@ export interface LackingFiles {
 }
 
 /** For a volume that is not open. */
-export function lackingIn(folder: string): LackingFiles {
+export function lackingIn(folder: string, namedMax: number = NAMED_MAX): LackingFiles {
   using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
-  return lackingFiles(db, readingDisk(folder));
+  return lackingFiles(db, readingDisk(folder), namedMax);
 }
 
 /** How many files a closed volume has, without directories. */
@@ -57,7 +57,7 @@ export function fileCountIn(folder: string): number {
   );
 }
 
-export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {
+export function lackingFiles(db: DatabaseSync, disk: Disk, namedMax: number = NAMED_MAX): LackingFiles {
   if (db.prepare("SELECT 1 FROM absent LIMIT 1").get() === undefined) return { count: 0, paths: [] };
   using reader = readerOf(db, disk);
   const paths: string[] = [];
@@ -68,7 +68,7 @@ export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {
     const path = index.pathOf(ino);
     if (path === undefined) continue;
     count++;
-    if (paths.length < NAMED_MAX) paths.push(path);
+    if (paths.length < namedMax) paths.push(path);
   }
   return { count, paths: paths.sort() };
 }

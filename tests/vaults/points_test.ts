@@ -1,9 +1,10 @@
 /** From a folder to a vault and back, as after malware and a lost machine. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
-import { inFolder, lux9 } from "../scenarios/lux9_command.ts";
+import { cpSync, existsSync, globSync, rmSync, statSync } from "node:fs";
+import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
+import { randomBytes } from "node:crypto";
 
 Deno.test("a folder comes back from a restore point without a node", (t) =>
   inFolder(async (top) => {
@@ -71,10 +72,51 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
 
     await t.step("prune deletes a point on purpose", async () => {
       await on("vault", "add", "docs", usb);
+      const preview = ["vault", "prune", "docs", usb, "--dry-run"];
+      assert.match(await on(...preview), /delete 0 restore points/);
+      assert.match(await on(...preview, "--point", good.id), new RegExp(`point ${good.id} .*6 files`));
+      await node.fails(/no restore point abc/, ...preview, "--point", "abc");
+      await on("volume", "retention", "docs", "--everything", "0", "--hourly", "0", "--daily", "0");
+      assert.match(await on(...preview), /delete 0 restore points/);
+      assert.match(await on(...preview, "--shorten"), new RegExp(`point ${good.id}`));
       await on("vault", "prune", "docs", usb, "--point", good.id, "--yes", ...key);
       assert.match(
         (await elsewhere("restore", "--at", good.id, "--to", `${top}/gone`)).err,
         /no restore point/,
       );
+    });
+  }));
+
+Deno.test("vault commands in a home whose node is stopped", (t) =>
+  inFolder(async (top) => {
+    const home = ["--home", `${top}/home`];
+    const add = async (...words: string[]): Promise<string | undefined> =>
+      JSON.parse(await ok("vault", "add", ...words, "--json", ...home)).paperKey;
+    const check = () => lux9("vault", "check", "docs", `${top}/usb`, "--key", `${top}/key`, ...home);
+    await Deno.mkdir(`${top}/docs`);
+    for (let i = 0; i < 25; i++) await Deno.writeFile(`${top}/docs/scan${i}`, randomBytes(10_000));
+    await add(`${top}/docs`, `${top}/usb`);
+
+    await t.step(
+      "a home that learns of a replaced paper key seals no new vault with the old one",
+      async () => {
+        cpSync(`${top}/home/vaults`, `${top}/before`, { recursive: true });
+        await Deno.writeTextFile(`${top}/key`, (await add("docs", `${top}/usb`, "--new-key"))!);
+        rmSync(`${top}/home/vaults`, { recursive: true });
+        await Deno.rename(`${top}/before`, `${top}/home/vaults`);
+        assert.match((await lux9("vault", "sync", ...home)).err, /changed the vault's paper key/);
+        assert.match(await add("docs", `${top}/second`) ?? "the old key", /^AGE-SECRET-KEY/);
+      },
+    );
+
+    await t.step("check has no warning about an unchanged folder", async () => {
+      const { code, err } = await check();
+      assert.deepEqual({ code, err }, { code: 0, err: "" });
+    });
+
+    await t.step("check names every file that the vault lacks", async () => {
+      rmSync(globSync(`${top}/usb/**`).find((path) => statSync(path).size > 250_000)!);
+      const { err } = await check();
+      assert.equal(err.match(/ lacks \S*scan\d+$/gm)?.length, 25, err);
     });
   }));

@@ -9,6 +9,7 @@ import { addVault, planVault } from "./add_vault.ts";
 import { removeVault } from "./remove_vault.ts";
 import { restoreBounded } from "./restore_bounded.ts";
 import { changePoints, syncVaults } from "./sync_vaults.ts";
+import { prunedPoints } from "./pruned_points.ts";
 
 /** Answers a line of `/vaults.ctl`. */
 export async function answer(vaults: VaultParts, line: string, by: AbortSignal): Promise<unknown> {
@@ -42,6 +43,8 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
     case "upgrade":
     case "prune":
       return await orAborted(changePoints(vaults, command), signal);
+    case "preview-prune":
+      return await prunedPoints(vaults, command, signal);
     case "read":
       return await readSealed(vaults.host, placeOf(vaults.host, command.vault), command, signal);
     case "losses":
@@ -74,6 +77,12 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
       const own = vaults.backups.active.find(({ file }) =>
         file.volume === command.volume && isSamePlace(file.place, place)
       );
+      // A node that was started for this command has not compared its folders yet. The rows of /vaults have the gaps.
+      if (isCheck && !vaults.host.isLasting) {
+        for (const { file } of vaults.backups.active) {
+          if (isSamePlace(file.place, place)) await vaults.host.flush(file.volume, signal);
+        }
+      }
       const rows = await vaults.restores.run({
         ...command,
         place,

@@ -40,6 +40,13 @@ export const COMMAND = z.discriminatedUnion("do", [
     }),
   }),
   z.object({
+    do: z.literal("preview-prune"),
+    volume: z.string(),
+    vault: VAULT,
+    shortens: z.boolean().optional(),
+    points: z.array(z.string().max(64)).max(1000),
+  }),
+  z.object({
     do: z.literal("read"),
     vault: VAULT,
     folder: z.string().max(64).optional(),

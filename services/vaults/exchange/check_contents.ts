@@ -7,8 +7,6 @@ import { DATABASE } from "../../../state/volume/mod.ts";
 import { keyOf, OpenPacks, type OpenVault, partsOf } from "../objects/mod.ts";
 import { hasListedChunks } from "./adopt_packs.ts";
 
-const NAMED_MAX = 20;
-
 /**
  * For a closed replica without contents: the size of its files, and those that the vault cannot give. Unless it `readsAll`,
  * it follows the lists only in a vault that is known to lack something. An interrupted check has read the objects in `checked`.
@@ -36,7 +34,7 @@ export async function checkContents(
   }
 
   const [index, paths] = [new IndexWriter(db), [] as string[]];
-  let [bytes, count] = [0, 0];
+  let bytes = 0;
   for (const { ino, nlink, content } of nodesIn(db)) {
     if (content === null || nlink === 0) continue;
     const { id, depth, size } = decodeDescriptor(content);
@@ -46,9 +44,9 @@ export async function checkContents(
       id === undefined || await isStored({ id, depth, size }, new Set()) ||
       db.prepare("SELECT 1 FROM chunk WHERE id = ?").get(id) && chunks.catalog.placesOf(id).length === 0
     ) continue;
-    if (++count <= NAMED_MAX) paths.push(index.pathOf(ino) ?? `file ${ino}`);
+    paths.push(index.pathOf(ino) ?? `file ${ino}`);
   }
-  return { bytes, lacking: { count, paths: paths.sort() } };
+  return { bytes, lacking: { count: paths.length, paths: paths.sort() } };
 }
 
 /** Notes each pack as damaged whose chunks are not those that the catalog lists. */

@@ -18,6 +18,9 @@ import {
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 
+/** A problem is one line, which may go to the log. `lacking` has all names. */
+const NAMED_MAX = 20;
+
 /** Opens a head: the paper key, or the secret of a member. A member accepts only a head that one of `writers` has signed. */
 export type Opener = { readonly paperKey: string } | {
   readonly secret: Uint8Array;
@@ -111,7 +114,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   const files = fileCountIn(job.into);
   const { bytes, lacking } = isOnDemand
     ? await checkContents(vault, job.into, job.readsAll === true, checked)
-    : { bytes: verified, lacking: lackingIn(job.into) };
+    : { bytes: verified, lacking: lackingIn(job.into, Infinity) };
   await forgetReplacedPacks(vault);
   const damage = [
     isDamaged && !loss && "One of the two copies of the vault's head is damaged",
@@ -131,7 +134,9 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
       "Only earlier restore points need them. Put them back from a copy, or give them up with lux9 vault prune --damaged",
       problem && `Later changes are missing: ${problem}`,
       lacking.count > 0 &&
-      `The vault lacks the contents of ${lacking.count} of the files: ${lacking.paths.join(", ")}`,
+      `The vault lacks the contents of ${lacking.count} of the files: ${
+        lacking.paths.slice(0, NAMED_MAX).join(", ")
+      }`,
       ...problems,
     ].filter((each) => typeof each === "string"),
   };

@@ -3,6 +3,7 @@ import type {
   Described,
   LockedStore,
   Opener,
+  PrunePreviewJob,
   ReadHost,
   ReadJob,
   Restored,
@@ -10,12 +11,14 @@ import type {
   UpdateHost,
   UpdateJob,
 } from "../exchange/mod.ts";
+import type { Point } from "../head/mod.ts";
 
 /** The argument and the result of each kind of job. */
 export interface Jobs {
   update: [UpdateJob, void];
   describe: [Opener, Described | undefined];
   restore: [RestoreJob, Restored];
+  previewPrune: [PrunePreviewJob, Point[]];
   read: [ReadJob, void];
 }
 

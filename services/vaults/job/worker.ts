@@ -3,6 +3,8 @@ import type { WorkerScope } from "../../../os/mod.ts";
 import {
   describe,
   type Opener,
+  previewPrune,
+  type PrunePreviewJob,
   type ReadJob,
   restore,
   type RestoreJob,
@@ -53,6 +55,7 @@ const JOBS = {
   read: (job: ReadJob) =>
     serveReads(job, { store: main, replica, known: main.known, nextQuestion: main.nextQuestion }),
   describe: (opener: Opener) => describe(main, opener),
+  previewPrune: (job: PrunePreviewJob) => previewPrune(job, main),
   restore: (job: RestoreJob) => restore(job, main),
 };
 
