@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
-import { plural, print, printJson, printTable } from "../output.ts";
+import { plural, print, printJson, printTable, warn } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { locate } from "../paths/locate.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -64,7 +64,11 @@ async function explain(who: string, may: string, given: string, options: Options
 }
 
 async function diff(files: string[], options: Options): Promise<void> {
-  const found = await ask<Difference[]>({ diff: draftsOf(files, options) }, options);
+  const drafts = draftsOf(files, options);
+  const found = await ask<Difference[]>({ diff: drafts }, options);
+  // An older node does not know this question.
+  const losses = await ask<string[]>({ losses: drafts }, options).catch(() => []);
+  for (const loss of losses) warn(`warning: ${escapeText(loss)}`);
   if (options.json) return printJson(found);
   if (found.length === 0) return print("No decision changes");
   const rows = found.map(({ who, path, actions, before, after }) =>

@@ -2,14 +2,21 @@ import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
-import { checkVolumeName, removeVolume, takeHome, volumeFolder, volumesIn } from "../../node/home/mod.ts";
-import { note, print } from "../output.ts";
+import {
+  checkVolumeName,
+  isInMesh,
+  removeVolume,
+  takeHome,
+  volumeFolder,
+  volumesIn,
+} from "../../node/home/mod.ts";
+import { note, print, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
 import { announceLosses } from "../announce_losses.ts";
-import { unless } from "../../os/mod.ts";
+import { reasonOf, unless } from "../../os/mod.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -50,13 +57,22 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   print(`Deleted the volume ${name}`);
 }
 
-/** Only a running node knows which other nodes depend on the volume. */
+/** Warns if other nodes depend on this copy of the volume. */
 async function announce(volume: string, where: Where): Promise<void> {
   // The steps that follow report a node that should be there.
   await using tree = await reach(where).catch(() => undefined);
   if (tree && await unless(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
     await announceLosses(tree, { kind: "remove-volume", volume });
   }
+  if (tree || where.addr !== undefined || !isInMesh(homeOf(where.home))) return;
+  const { removalLossesAtRest }: typeof import("../../services/vaults/mod.ts") = await import(
+    import.meta.resolve("../../services/vaults/mod.ts")
+  );
+  // A damaged home is a likely reason to delete a volume.
+  const losses = await removalLossesAtRest(homeOf(where.home), volume).catch((
+    thrown,
+  ) => [{ text: `It is unknown whether other nodes depend on ${volume}: ${reasonOf(thrown)}` }]);
+  for (const { text } of losses) warn(visible(text));
 }
 
 async function preview(name: string, where: Where): Promise<void> {

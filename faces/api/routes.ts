@@ -15,6 +15,7 @@ import { statusRoutes } from "./node/status.ts";
 import type { Api } from "./schemas.ts";
 import { searchRoutes } from "./search.ts";
 import { zipRoutes } from "./zip.ts";
+import { lossRoutes } from "./node/losses.ts";
 
 /** In the order of the document. */
 export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
@@ -27,6 +28,7 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   conflictRoutes,
   computeRoutes,
   meshRoutes,
+  lossRoutes,
   serverRoutes,
   statusRoutes,
   overviewRoutes,

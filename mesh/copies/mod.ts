@@ -28,3 +28,4 @@ export { writeUnconfirmed } from "./unconfirmed.ts";
 export { isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
 export { firstCopy } from "./first_copy/first_copy.ts";
+export { PeerChoices } from "./holding/peer_choices.ts";

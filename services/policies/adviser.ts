@@ -36,6 +36,7 @@ import type { Exports } from "../../mesh/exports/mod.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
 import type { PolicyFiles } from "../../node/policies/node_policies.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
+import { syncLosses, type VaultsHook } from "./sync_losses.ts";
 
 /** A text that would replace the policy file of its name. */
 export interface Draft {
@@ -74,7 +75,7 @@ export class Adviser {
     aliases: (names) => this.node.namespace.aliases.ofPath(names),
   };
 
-  constructor(readonly node: ServiceContext, readonly exports: Exports) {}
+  constructor(readonly node: ServiceContext, readonly exports: Exports, readonly vaults: VaultsHook) {}
 
   async explain(typed: { who: string; may: string; path: string }): Promise<Explanation> {
     const { policy } = this.node.policies;
@@ -135,6 +136,11 @@ export class Adviser {
     return found;
   }
 
+  /** What would be unreachable with the drafts. */
+  losses(drafts: readonly Draft[]): Promise<string[]> {
+    return syncLosses(this.#with(drafts).policy, this.node.policies, this.vaults);
+  }
+
   /** The expectations that a change to these files would break. One that fails already, as after a new export, blocks no other file. */
   brokenBy(local: PolicyFiles): string[] {
     const { policies } = this.node;
@@ -144,9 +150,10 @@ export class Adviser {
     );
   }
 
-  /** Why rules may not do what their author meant. Each line begins with the rule's place. */
+  /** Why rules may not do what their author meant. The contents that they cut off come first; other lines begin with the rule's place. */
   async warnings(rules: readonly Rule[], policy: Policy): Promise<string[]> {
-    const warnings = new Set<string>();
+    const deniesSync = rules.some(({ effect, actions }) => effect === "deny" && actions.includes("sync"));
+    const warnings = new Set(deniesSync ? await syncLosses(policy, this.node.policies, this.vaults) : []);
     const slice = new Slice();
     const signal = AbortSignal.timeout(LOOK_MS);
     for (const rule of rules) {

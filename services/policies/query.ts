@@ -13,6 +13,7 @@ const question = z.union([
   z.object({ explain: z.object({ who: z.string(), may: z.string(), path: z.string() }) }),
   z.object({ test: drafts }),
   z.object({ diff: drafts }),
+  z.object({ losses: drafts }),
 ]);
 
 /** One open of `/policies/query`. As with Plan 9's `/net/cs`, a client writes a question and reads the answer, both JSON. */
@@ -42,6 +43,7 @@ export class Query {
   async #ask(): Promise<unknown> {
     const asked = question.parse(JSON.parse(new TextDecoder().decode(concatenate(this.#parts))));
     if ("explain" in asked) return await this.adviser.explain(asked.explain);
+    if ("losses" in asked) return await this.adviser.losses(asked.losses);
     return "test" in asked ? await this.adviser.test(asked.test) : await this.adviser.diff(asked.diff);
   }
 }

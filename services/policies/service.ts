@@ -5,6 +5,7 @@ import { log } from "../log/service.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
+import type { VaultsHook } from "./sync_losses.ts";
 
 const loadPolicies = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -24,10 +25,11 @@ export const policyFiles = declareService({
     const warn = (path: string, reason: string) =>
       log.error({ user: owned.uid, request: "policy", path, code: "warning", reason });
 
+    const vaults: VaultsHook = {};
     let loaded: Promise<Server> | undefined;
     const load = () =>
       loaded ??= loadPolicies().then(({ Adviser, policyFolder, StoredPolicies }) =>
-        policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports)), node, warn)
+        policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports, vaults)), node, warn)
       );
 
     policies.refused.subscribe((user, path, reason) =>
@@ -35,7 +37,7 @@ export const policyFiles = declareService({
     );
     policies.written.subscribe(async (rules) => {
       const { Adviser } = await loadPolicies();
-      const warnings = await new Adviser(node, exports).warnings(rules, policies.policy);
+      const warnings = await new Adviser(node, exports, vaults).warnings(rules, policies.policy);
       const more = warnings.splice(WARNINGS_MAX).length;
       if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);
       for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
@@ -43,6 +45,6 @@ export const policyFiles = declareService({
 
     if (existsSync(folder)) await load();
     await mountOnDemand(node, "policies", 0o700, load);
-    return {};
+    return { vaults };
   },
 });

@@ -15,3 +15,4 @@ export type { BoundPlan } from "./cache/caches.ts";
 export { SpareWorker } from "./job/mod.ts";
 export type { HolderChange, Loss } from "./guard/changes.ts";
 export { configWarnings } from "./guard/config_warnings.ts";
+export { removalLossesAtRest } from "./guard/stopped_node.ts";

@@ -1,5 +1,5 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import { Errno, errnoOf, exists } from "../../os/mod.ts";
+import { Errno, errnoOf, exists, reasonOf } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
@@ -9,15 +9,16 @@ import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
-import { requireDirectOwner } from "../../node/users/mod.ts";
+import { requireDirectOwner, requireUnscopedOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { policyFiles } from "../policies/service.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
 /** `/vaults` and `/vaults.ctl`: encrypted copies of volumes. Nothing is loaded until the node or its mesh has a vault. */
 export const vaults = declareService({
   name: "vaults",
-  needs: { log, volumes, mesh, folders, links },
+  needs: { log, volumes, mesh, folders, links, policyFiles },
   paths: {
     vaults: { kind: "control" },
     "vaults.json": { kind: "control" },
@@ -78,9 +79,15 @@ export const vaults = declareService({
         if (errnoOf(thrown) === Errno.EBUSY) throw thrown;
         onTrouble(thrown);
       });
-    const forgetPolicies = node.policies.changed.subscribe(() =>
-      void loaded.value?.guard.policiesChanged().catch(onTrouble)
-    );
+    needs.policyFiles.vaults.lossesWithout = async (volume, nodes) => {
+      try {
+        const { guard } = await load();
+        return (await guard.preview({ kind: "policy", volume, nodes })).map(({ text }) => text);
+      } catch (thrown) {
+        // Like a revocation, a policy must take effect even if the guard fails.
+        return [`the copies of ${volume} could not be checked: ${reasonOf(thrown)}`];
+      }
+    };
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
@@ -123,8 +130,17 @@ export const vaults = declareService({
         "vaults.ctl": {
           mode: 0o600,
           isListed: false,
-          answer: async (line, call) =>
-            jsonText(await (await forOwner(call)).answer(splitWords(line)[0], call.signal)),
+          async answer(line, call) {
+            const [command, member] = splitWords(line);
+            if (command !== "revoking" || member === undefined) {
+              return jsonText(await (await forOwner(call)).answer(command, call.signal));
+            }
+            // The owner's tokens may revoke a node, so they may see what that would cost.
+            requireUnscopedOwner(call, "see what a revocation would cut off");
+            const name = needs.mesh.running?.kept.named(member).name;
+            if (name === undefined) throw new NineError("ENOENT", "This node is in no mesh");
+            return jsonText(await (await load()).guard.preview({ kind: "mesh", words: ["revoke", name] }));
+          },
         },
       },
       status() {
@@ -138,7 +154,6 @@ export const vaults = declareService({
         return await (await loadVaults()).configWarnings((await load()).guard, node.config, next);
       },
       async stop() {
-        forgetPolicies();
         isStopped = true;
         await (await loaded.settled())?.stop();
       },

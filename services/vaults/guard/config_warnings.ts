@@ -5,11 +5,12 @@ import type { LastCopyGuard } from "./last_copy_guard.ts";
 /** Judges the entries that `apply` or `rollback` would change like the matching commands. The warnings become lines of the plan. */
 export async function configWarnings(guard: LastCopyGuard, now: Config, next: Config): Promise<Change[]> {
   const commands: { key: "shares" | "subscriptions"; words: string[] }[] = [];
-  for (const { volume, with: nodes } of next.shares ?? []) {
-    const before = now.shares?.find((one) => one.volume === volume)?.with;
-    if (nodes && nodes.join() !== before?.join()) {
-      commands.push({ key: "shares", words: ["share", volume, `with=${nodes.join()}`] });
-    }
+  for (const { volume, with: nodes, require } of next.shares ?? []) {
+    const before = now.shares?.find((one) => one.volume === volume);
+    const terms: string[] = [];
+    if (nodes && nodes.join() !== before?.with?.join()) terms.push(`with=${nodes.join()}`);
+    if (require && require !== before?.require) terms.push(`require=${require}`);
+    if (terms.length > 0) commands.push({ key: "shares", words: ["share", volume, ...terms] });
   }
   for (const { volume, paused } of next.subscriptions ?? []) {
     const wasPaused = now.subscriptions?.find((one) => one.volume === volume)?.paused;

@@ -16,9 +16,6 @@ const REFRESH_MS = 3000;
 
 /** The one guard for the last copy. It gathers who holds each volume, and `lossesOf` decides. */
 export class LastCopyGuard {
-  /** The warnings about the policies in force, which are logged once. */
-  #byPolicies: ReadonlySet<string> = new Set();
-
   /** `backups` includes the removed ones, which can still be dropped. */
   constructor(
     readonly host: VaultsHost,
@@ -48,17 +45,6 @@ export class LastCopyGuard {
     };
     this.#enforce(lossesWith([]).filter(({ isRefused }) => isRefused));
     return (claims) => this.#enforce(lossesWith(claims));
-  }
-
-  /** Logs the vault nodes with evicted contents that the policies now cut off. */
-  async policiesChanged(): Promise<void> {
-    const losses: Loss[] = [];
-    for (const { name, isClaimed, file: { volume, place, isRemoved } } of this.backups()) {
-      if (isRemoved || !isClaimed || !("node" in place) || this.host.volumes.maySync(name, volume)) continue;
-      losses.push(...await this.preview({ kind: "policy", volume, nodes: [name] }));
-    }
-    this.#enforce(losses.filter(({ text }) => !this.#byPolicies.has(text)));
-    this.#byPolicies = new Set(losses.map(({ text }) => text));
   }
 
   #enforce(losses: readonly Loss[]): void {
@@ -118,7 +104,7 @@ export class LastCopyGuard {
     return {
       volume: local ?? share!.name,
       self,
-      share: share && { name: share.name, sharer: mesh!.nameOf(share.sharer) },
+      share: share && { name: share.name, sharer: mesh!.nameOf(share.sharer), require: share.require },
       copies,
       vaults: await Promise.all(backups.map((one) => this.#vaultHolder(one, dropped))),
       unreadVaults: local === undefined && copies.length > 0 ? vaultNodes.map(({ name }) => name) : [],

@@ -13,7 +13,7 @@ export interface Holders {
   /** The volume's name on this node, or else in the mesh. */
   readonly volume: string;
   readonly self: string;
-  readonly share?: { readonly name: string; readonly sharer: string };
+  readonly share?: { readonly name: string; readonly sharer: string; readonly require?: string };
   /** This node's copy is among them if it has one. */
   readonly copies: readonly { readonly node: string; readonly isWhole: boolean }[];
   readonly vaults: readonly VaultHolder[];
@@ -31,6 +31,12 @@ export interface VaultHolder {
   readonly claims: readonly { readonly id: string; readonly node: string }[];
   /** Before a drop: how this vault relates to the one that would be deleted. */
   readonly relation?: "same" | "separate" | "unknown";
+}
+
+/** The part of `Holders` that says where a copy on demand can get contents. */
+interface Sources extends Pick<Holders, "volume" | "self" | "copies"> {
+  readonly share?: { readonly name: string };
+  readonly vaults: readonly Pick<VaultHolder, "isNode" | "isComplete">[];
 }
 
 /** The nodes that a change takes out of a volume's exchange. */
@@ -51,7 +57,12 @@ export function lossesOf(change: HolderChange, holders: Holders): Loss[] {
       return name === holders.share?.name && !options.includes("if-kept") ? lossesWithoutCopy(holders) : [];
     }
     const cut = cutBy(change.words, holders);
-    return cut ? lossesByCut(cut, holders) : [];
+    const losses = cut ? lossesByCut(cut, holders) : [];
+    const level = options.find((word) => word.startsWith("require="))?.slice("require=".length);
+    if (verb === "share" && name === holders.volume && level) {
+      losses.push(...lossesByRequirement(level, holders));
+    }
+    return losses;
   }
   if (change.volume !== holders.volume) return [];
   if (change.kind === "policy") return lossesByCut({ nodes: change.nodes, mayRefuse: false }, holders);
@@ -149,6 +160,20 @@ function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): 
   return losses;
 }
 
+/** Members attest only once that is required, so nobody knows beforehand who will fail. The sharer need not attest. */
+function lossesByRequirement(level: string, holders: Holders): Loss[] {
+  const { share, copies } = holders;
+  if (share === undefined || share.require === level || share.require === "tpm") return [];
+  const nodes = copies.map(({ node }) => node).filter((node) => node !== share.sharer);
+  return lossesByCut({ nodes, mayRefuse: false }, holders).map(({ text }) =>
+    warning(
+      `If ${
+        nodes.join(" or ")
+      } cannot attest as ${level} (lux9 attest NODE --require ${level} shows that): ${text}`,
+    )
+  );
+}
+
 function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders): Loss[] {
   const { volume, copies } = holders;
   const others = holders.vaults.filter((other) => other !== vault);
@@ -182,7 +207,8 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
   ];
 }
 
-function lossesWithoutCopy(holders: Holders): Loss[] {
+/** What the other nodes lose with this node's copy. */
+export function lossesWithoutCopy(holders: Sources): Loss[] {
   const { self, copies, vaults } = holders;
   const others = copies.filter(({ node }) => node !== self);
   const isKept = others.some(({ isWhole }) => isWhole) ||
@@ -194,7 +220,7 @@ function lossesWithoutCopy(holders: Holders): Loss[] {
 function strandedLoss(
   sources: readonly string[],
   stranded: readonly string[],
-  { volume, share }: Holders,
+  { volume, share }: Sources,
 ): Loss {
   return warning(
     `${sources.join(" and ")} may have the only copy of contents of ${volume}, which become unreachable for ${

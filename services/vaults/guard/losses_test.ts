@@ -90,3 +90,18 @@ Deno.test("lossesOf drops a backup only if the evicted contents are known to be 
     expect("refuses", holders([], USB, { ...first, ...doubt }), drop);
   }
 });
+
+Deno.test("lossesOf warns of a stricter requirement that may cut off a holder", () => {
+  const stricter = "share pics require=tpm";
+  const facts = holders(["alpha"]);
+  expect("warns", facts, stricter, "share pics with=alpha require=self-reported");
+  expect("warns", holders([], { ...ATTIC, hasEvicted: true }), stricter);
+  expect("passes", facts, "share other require=tpm");
+  expect("passes", holders(["alpha", "beta"]), stricter);
+  expect(
+    "passes",
+    { ...facts, share: { ...facts.share!, require: "tpm" } },
+    stricter,
+    "share pics require=self-reported",
+  );
+});

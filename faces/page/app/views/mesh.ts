@@ -175,15 +175,23 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
   ];
 }
 
-function revoke(name: string): Promise<boolean> {
+async function revoke(name: string): Promise<boolean> {
+  // The node may be stolen, so a check that fails must not stand in the way.
+  const { warnings } = await get<{ warnings: string[] }>(`mesh/members/${encodeURIComponent(name)}/losses`)
+    .catch(() => ({
+      warnings: ["It could not be checked whether this node has the only copy of any files."],
+    }));
   return dialog(
     `Revoke ${visible(name)}?`,
-    h(
-      "p",
-      {},
-      "Each node drops its connections on hearing of this. The files that it already has stay on it. " +
-        "Its changes that no other node has are lost: if it used a vault, run lux9 vault sync first.",
-    ),
+    [
+      ...warnings.map((text) => h("p", { class: "failure" }, visible(text))),
+      h(
+        "p",
+        {},
+        "Each node drops its connections on hearing of this. The files that it already has stay on it. " +
+          "Its changes that no other node has are lost: if it used a vault, run lux9 vault sync first.",
+      ),
+    ],
     {
       async Revoke() {
         await request(apiUrl(`mesh/members/${encodeURIComponent(name)}`), { method: "DELETE" });
