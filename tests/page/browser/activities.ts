@@ -248,7 +248,14 @@ export async function conflicts(me: Person): Promise<void> {
 
 export async function revoking(me: Person): Promise<void> {
   await me.follow("Mesh");
+  await me.lab.second("subscribe", "data", "--contents", "on-demand", "--yes");
+  await until("the node knows that the laptop depends on it", () =>
+    me.page.evaluate(async () => {
+      const response = await fetch("api/v1/mesh/members/laptop/losses");
+      return (await response.json()).warnings.length > 0;
+    }), SYNC_MS);
   await me.press("Revoke laptop");
+  await me.sees(/become unreachable for laptop/, me.page.getByRole("dialog"));
   await me.press("Revoke");
   await me.find("region", "laptop").waitFor({ state: "detached" });
   assert.match(await me.lab.lux9("mesh", "status"), /No other nodes/);

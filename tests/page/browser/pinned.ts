@@ -5,6 +5,8 @@ import { until } from "../../slowness.ts";
 import type { Person } from "./person.ts";
 
 const TRIP = "/data/trip";
+/** A new profile of Chromium grants no site persistent storage. */
+const EVICTION = /This browser may delete offline edits/;
 const SYNC_MS = 30_000;
 const plan = (first: string, last: string) => `# Plan\n\n- ${first}\n- Alfama\n- Belém\n- ${last}\n`;
 const FILES = {
@@ -73,6 +75,7 @@ async function edit(me: Person, name: string, ...texts: string[]): Promise<void>
 export async function editingOffline(me: Person): Promise<void> {
   const { page } = me;
   await edit(me, "clash.md", plan("Walk", "Home"), plan("Train", "Home"));
+  await me.sees(EVICTION);
   await edit(me, "data.json", FILES["data.json"].replace("1", "10"));
   await edit(me, "gone.txt", "edited here");
   await edit(me, "merge.md", plan("Train", "Home"));
@@ -99,6 +102,7 @@ export async function editingOffline(me: Person): Promise<void> {
   await me.goTo("Offline");
   await page.reload();
   await me.sees(`Moved to ${TRIP}/taken.txt`);
+  await me.sees(EVICTION);
   await me.check("waiting");
   // Signing out would lose them.
   const [asked] = await Promise.all([
