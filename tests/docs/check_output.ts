@@ -16,16 +16,23 @@ export async function checkOutput(page: string, step: Step, printed: string): Pr
   await record(page, step, printed);
 }
 
-/** Reads the sessions of a page. Their steps must be checked in order. */
-export async function readSessions(page: string): Promise<Step[][]> {
-  addedLines.delete(page);
-  return sessionsOf(await Deno.readTextFile(urlOf(page)));
+/** Reads the sessions of one or more pages. Their steps must be checked in order. */
+export async function readSessions(
+  pages: string | readonly string[],
+): Promise<{ page: string; steps: Step[] }[]> {
+  const sessions = [];
+  for (const page of [pages].flat()) {
+    addedLines.delete(page);
+    const text = await Deno.readTextFile(urlOf(page));
+    sessions.push(...sessionsOf(text).map((steps) => ({ page, steps })));
+  }
+  return sessions;
 }
 
 async function record(page: string, step: Step, printed: string): Promise<void> {
   const shown = printed
-    .replace(/\/tmp\/(?:[^\s/]+\/)*?[\w-]*[0-9a-f]{12,}(?:\/(?:alpha|beta|gamma|work)\b)?/g, SHOWN_HOME)
-    .replaceAll(`${SHOWN_HOME}/lux9`, `${SHOWN_HOME}/.local/share/lux9`)
+    .replace(/\/tmp\/(?:[^\s/]+\/)?[\w-]*[0-9a-f]{12,}(?:\/(?:alpha|beta|gamma|work)\b)?/g, SHOWN_HOME)
+    .replace(new RegExp(`${SHOWN_HOME}(?:/home)?/lux9(?![\\w.-])`, "g"), `${SHOWN_HOME}/.local/share/lux9`)
     .replace(/(lux9a[a-z2-7]{16})[a-z2-7]{76,}([a-z2-7]{8})/g, "$1…$2");
   const newLines = shown === "" ? [] : shown.replace(/\n$/, "").split("\n");
   const oldCount = step.expected.split("\n").length - 1;

@@ -3,13 +3,17 @@ import { guard } from "../interop/guard.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { slowness } from "../slowness.ts";
 import { ROOT } from "./page.ts";
-import { checkOutput, readSessions } from "./check_output.ts";
+import { checkOutput, IS_RECORDING, readSessions } from "./check_output.ts";
 import { matches, SHOWN_INVITATION } from "./masks.ts";
 
 /** Nobody outside this machine is asked, and each node has a port of its own. */
 const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
 const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|mesh voters|link ls|link diff)\b/;
+/** Commands that read a synced folder, which another node may still be changing. */
+const READS_FOLDER = /^(cat|ls|sort) ~\S*$/;
+/** Pages name this backup disk. The test puts a temporary folder in its place. */
+const SHOWN_DISK = "/media/usb";
 const NEWS_MS = 15_000;
 /** For the mounts that a failed session leaves. */
 const UNMOUNT = 'grep -o " $1/[^ ]*" /proc/mounts | xargs -rn1 fusermount3 -uz';
@@ -17,11 +21,11 @@ const INVITATION = /lux9a[a-z2-7]{100,}/;
 
 /**
  * Runs the sessions of a page that name a machine, on three nodes. `settings` adds to the key `mesh` of some.
- * With `hasUserFolders`, each machine has its own `~`.
+ * With `hasUserFolders`, each machine has its own `~`. Several pages run in order on the same nodes.
  */
 export async function checkMeshPage(
   t: Deno.TestContext,
-  page: string,
+  pages: string | readonly string[],
   settings: Readonly<Record<string, string>> = {},
   { hasUserFolders = false } = {},
 ): Promise<void> {
@@ -41,9 +45,9 @@ export async function checkMeshPage(
   );
   /** The last one that was printed is what people copy. */
   let invitation = "";
-  for (const steps of await readSessions(page)) {
+  for (const { page, steps } of await readSessions(pages)) {
     if (steps[0].host === undefined) continue;
-    await t.step(`the session at line ${steps[0].line}`, async () => {
+    await t.step(`${page}: the session at line ${steps[0].line}`, async () => {
       for (const step of steps) {
         const { host, command, expected } = step;
         const typed = command.replace(SHOWN_INVITATION, invitation);
@@ -51,7 +55,8 @@ export async function checkMeshPage(
         // People type slower than news travels.
         const started = performance.now();
         while (
-          LOOKS.test(command) && !matches(expected, printed) &&
+          (LOOKS.test(command) || READS_FOLDER.test(command)) && !(IS_RECORDING && expected === "") &&
+          !matches(expected, printed) &&
           performance.now() - started < NEWS_MS * slowness()
         ) {
           // A change of voters ends with their list, and only the list is asked for again.
@@ -61,17 +66,20 @@ export async function checkMeshPage(
         invitation = INVITATION.exec(printed)?.[0] ?? invitation;
         const recovery = /^ {2}([0-9A-Z]{5}(-[0-9A-Z]{5})+)$/m.exec(printed);
         if (recovery !== null) await Deno.writeTextFile(join(folder, "recovery-key"), recovery[1]);
+        const paperKey = /AGE-SECRET-KEY-\w+/.exec(printed);
+        if (paperKey !== null) await Deno.writeTextFile(join(folder, "paper-key"), paperKey[0]);
       }
     });
   }
 
   async function run(command: string, host: string): Promise<string> {
+    const disk = join(folder, "media-usb");
     const { stdout } = await new Deno.Command("sh", {
-      args: ["-c", `exec 2>&1\n${command}`],
+      args: ["-c", `exec 2>&1\n${command.replaceAll(SHOWN_DISK, disk)}`],
       cwd: folder,
       env: { ...userOf(host), XDG_DATA_HOME: join(folder, host), PATH: `${ROOT}:${Deno.env.get("PATH")}` },
       stdin: "null",
     }).output();
-    return new TextDecoder().decode(stdout);
+    return new TextDecoder().decode(stdout).replaceAll(disk, SHOWN_DISK);
   }
 }

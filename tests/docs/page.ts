@@ -14,8 +14,8 @@ export interface Need {
 }
 
 export interface PageOptions {
-  /** From the repository's folder. */
-  readonly page: string;
+  /** From the repository's folder. Several pages run in order on one node. */
+  readonly page: string | readonly string[];
   /** Where the first command runs; a later one runs where the one before it was in the end. */
   readonly cwd: string;
   /** `lux9` is the first one on its PATH. */
@@ -28,7 +28,7 @@ export interface PageOptions {
 /** Each session is a step of the test. */
 export async function checkPage(
   t: Deno.TestContext,
-  { page, cwd, env, needs, uid = Deno.uid() ?? 0 }: PageOptions,
+  { page: pages, cwd, env, needs, uid = Deno.uid() ?? 0 }: PageOptions,
 ): Promise<void> {
   const user = { uid, gid: uid === Deno.uid() ? Deno.gid() ?? 0 : uid };
   await using _node = await demoNode({ cwd, env, ...user });
@@ -47,8 +47,8 @@ export async function checkPage(
     folder = (await Deno.readTextFile(place)).trim();
     return printed;
   };
-  for (const steps of await readSessions(page)) {
-    // Those of several machines are run by mesh_test.ts.
+  for (const { page, steps } of await readSessions(pages)) {
+    // Those of several machines are run by checkMeshPage.
     if (steps[0].host !== undefined) continue;
     await t.step(`${page}: the session at line ${steps[0].line}`, async ({ name }) => {
       const reason = await missingFor(steps, needs);

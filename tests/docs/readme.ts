@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { findFusermount, fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
+import { rigMissing } from "../interop/fuse/rig.ts";
 
 const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
   {
@@ -14,7 +15,8 @@ const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
     pattern: /~\/tree/,
     missing: () => fuseMissing() ?? (uid && !isFuseForAll() ? "only root may use /dev/fuse" : undefined),
   },
-  { pattern: /\/x\//, missing: () => WASMTIME.isThere() ? undefined : WASMTIME.reason },
+  { pattern: /9pfuse/, missing: () => rigMissing("9pfuse") },
+  { pattern: /\/x\/|\/loud/, missing: () => WASMTIME.isThere() ? undefined : WASMTIME.reason },
 ];
 
 export interface ReadmeOptions extends Pick<PageOptions, "cwd" | "uid"> {
@@ -24,7 +26,7 @@ export interface ReadmeOptions extends Pick<PageOptions, "cwd" | "uid"> {
 export async function checkReadme(
   t: Deno.TestContext,
   options: ReadmeOptions,
-  page = "README.md",
+  page: PageOptions["page"] = "README.md",
 ): Promise<void> {
   try {
     await checkPage(t, { ...options, page, needs: needsOf(options) });
