@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { DAY_MS, HOUR_MS } from "./checks/check.ts";
 import { crashLoop } from "./checks/crash_loop.ts";
 import { diskFilling } from "./checks/disk_filling.ts";
-import { withSample } from "./disk_samples.ts";
+import { storedSamples, withSample } from "./disk_samples.ts";
 import { lossPerDay } from "./disk_trend.ts";
 import type { Health } from "./health.ts";
 
@@ -73,4 +73,16 @@ Deno.test("crashLoop sees a slow loop until the child has recovered", () => {
   assert.ok(!isFound([0, 1, 2, 3, 4], 7));
   assert.ok(!isFound([1, 2, 3, 4], 4));
   assert.ok(!isFound([0, 10, 20, 30, 40], 40));
+});
+
+Deno.test("storedSamples continues a trend after a restart, but not after a long stop or damage", async () => {
+  const file = await Deno.makeTempFile();
+  try {
+    assert.deepEqual(await storedSamples(file, 0), []);
+    await Deno.writeTextFile(file, JSON.stringify(hourly(3, 2, 1)));
+    assert.deepEqual(await storedSamples(file, DAY_MS), hourly(3, 2, 1));
+    assert.deepEqual(await storedSamples(file, 4 * DAY_MS), []);
+  } finally {
+    await Deno.remove(file);
+  }
 });

@@ -37,17 +37,21 @@ export function problemsOf(lines: readonly Line[], { advice, failures }: Facts):
   return { present, hasEnded: (id) => isComplete && !open.has(id) };
 }
 
-/** Leaves out the findings whose cause has a line that needs attention. The list of what is not backed up stays whole. */
-export function withoutConsequences(lines: readonly Line[], { advice, vaults = [] }: Facts): Line[] {
+/** Leaves out the findings whose cause has a line that needs attention. Lines about backups and nodes stay, with a mark. */
+export function withoutConsequences(lines: readonly Line[], { advice, health, vaults = [] }: Facts): Line[] {
   const alarms = new Set(lines.filter(({ level, isSent }) => level === "attention" && !isSent).map(idOf));
   const failing = vaults.filter((row) => alarms.has(`vault:${vaultLineName(row)}`));
   const consequences = new Set([
     ...failing.flatMap(({ volume, vault }) => [`only-copy:${volume}`, `node-unseen:${vault}`]),
     ...advice?.findings.flatMap(({ id, explains = [] }) => alarms.has(id) ? explains : []) ?? [],
   ]);
+  if (alarms.has("disk-filling") && health?.disk.freeBytes === 0) {
+    // A full disk fails the exchange with every member.
+    for (const line of lines) if (line.kind === "node" && line.isPending) consequences.add(idOf(line));
+  }
   return lines.flatMap((line) => {
     if (!consequences.has(idOf(line))) return [line];
-    return line.kind === "backup" ? [{ ...line, isConsequence: true }] : [];
+    return line.kind === "advice" ? [] : [{ ...line, isConsequence: true }];
   });
 }
 

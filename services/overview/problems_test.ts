@@ -83,3 +83,15 @@ Deno.test("a failed vault is one problem, which has not ended while the vault tr
   assert.ok(!(await withVault("working", 1)).hasEnded("vault:data in /usb"));
   assert.ok((await withVault("current", 1)).hasEnded("vault:data in /usb"));
 });
+
+Deno.test("a full disk is one problem, although it fails the exchanges too", async () => {
+  const here = { name: "data", state: "whole", copies: [{ node: "pi", state: "failed" }] };
+  const mesh = {
+    state: "running",
+    members: [{ name: "pi", way: "direct" }],
+    volumes: [{ name: "data", holders: ["pi"], here }],
+  } as unknown as Facts["mesh"];
+  const disk = { mount: "/", bytes: 1e12, freeBytes: 0, lossBytesPerDay: 0, watchedMs: 0 };
+  assert.equal((await judge({}, { mesh })).summary, "attention node:pi");
+  assert.equal((await judge({ disk }, { mesh })).summary, "attention disk-filling");
+});
