@@ -88,6 +88,8 @@ export interface MeshStatus {
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
   /** The same for its shares. */
   readonly waitingShares?: MeshStatus["waiting"];
+  /** Shares of lux9.yaml from which a later command has departed; absent if there are none. */
+  readonly overruledShares?: MeshStatus["waiting"];
   /** The home was copied or restored, or another home uses its key. */
   readonly isCopy?: boolean;
   /** The required levels of attestation that members do not meet; absent if there are none. */

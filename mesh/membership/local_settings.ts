@@ -26,6 +26,11 @@ const schema = z.object({
       isReceiveOnly: z.boolean().optional(),
     }),
   ).default({}),
+  /** The entries of `shares` in lux9.yaml as they were last applied, each with the nodes that had not joined by then. */
+  declared: z.array(z.object({ volume: z.string(), terms: z.string(), awaited: z.array(z.string()) }))
+    .optional(),
+  /** When a peer last returned an operation that this node had written and lost, as in a rollback of its disk. */
+  rolledBackMs: z.number().optional(),
 });
 
 /** This node's own settings in the mesh, which are not replicated. */

@@ -1,72 +1,139 @@
+import { isDeepStrictEqual } from "node:util";
 import { Serial } from "../../lib/async/serial.ts";
 import { reasonOf } from "../../os/mod.ts";
-import type { AttestationLevel, Member, SharedVolume } from "../member/mod.ts";
+import type { RunningMesh } from "../membership/mod.ts";
+import { memberNamed, nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
 
-interface Share {
-  readonly volume: string;
-  readonly with?: readonly string[];
-  readonly readOnly?: boolean;
-  readonly require?: AttestationLevel;
+export interface DeclaredSharesOptions {
+  mesh(): Pick<RunningMesh, "kept" | "settings">;
+  /** The id of a local volume; undefined if there is none of that name. */
+  volumeId(name: string): Promise<string | undefined>;
+  share(terms: Share): Promise<void>;
+  /** Takes a copy of the shared volume `name` as the local volume `as`. */
+  subscribe(name: string, as: string): Promise<void>;
+  /** Tells the user of a grant that no command has printed. */
+  report(message: string): void;
 }
 
-interface Options {
-  members(): readonly Member[];
-  /** The share of a local volume. */
-  shareOf(volume: string): SharedVolume | undefined;
-  share(share: Share): Promise<void>;
+/** Why the entries are set: the node starts, the user runs `apply` or `rollback`, or anything else changes lux9.yaml. */
+export type Occasion = "start" | "explicit" | "change";
+
+interface Entry {
+  readonly share: Share;
+  occasion: Occasion;
+  /** Why it is not in force yet. */
+  reason?: string;
+  /** How a later command has departed from it. */
+  difference?: string;
 }
 
-/**
- * The key `shares` of lux9.yaml. A node of `with` is added when it joins. An entry is applied once for each set of such nodes,
- * so two nodes with different entries do not take turns for ever.
- */
+/** The key `shares` of lux9.yaml. It carries out the steps of `nextShareStep`, and records the entries that were applied. */
 export class DeclaredShares {
-  readonly #options: Options;
-  #declared = new Map<string, { share: Share; appliedFor?: string; reason?: string }>();
+  readonly #options: DeclaredSharesOptions;
+  #entries = new Map<string, Entry>();
   readonly #turn = new Serial();
 
-  constructor(options: Options) {
+  constructor(options: DeclaredSharesOptions) {
     this.#options = options;
   }
 
   get waiting(): { volume: string; reason: string }[] {
-    return [...this.#declared.values()].flatMap(({ share: { volume }, reason }) =>
-      reason ? [{ volume, reason }] : []
+    return [...this.#entries].flatMap(([volume, { reason }]) => reason ? [{ volume, reason }] : []);
+  }
+
+  get overruled(): { volume: string; reason: string }[] {
+    return [...this.#entries].flatMap(([volume, { difference }]) =>
+      difference ? [{ volume, reason: difference }] : []
     );
   }
 
-  set(shares: readonly Share[]): void {
-    this.#declared = new Map(shares.map((share) => {
-      const key = JSON.stringify(share);
-      return [key, this.#declared.get(key) ?? { share }];
+  /** Resolves when each entry has been tried. */
+  set(shares: readonly Share[], occasion: Occasion): Promise<void> {
+    this.#entries = new Map(shares.map((share) => {
+      const before = this.#entries.get(share.volume);
+      const isSame = before && isDeepStrictEqual(before.share, share);
+      // An explicit apply gives back only the withdrawals that its plan has named.
+      const stays = isSame && !(occasion === "explicit" && before.difference);
+      return [share.volume, stays ? before : { share, occasion }];
     }));
-    this.retry();
+    return this.retry();
   }
 
-  retry(): void {
-    if (this.#declared.size === 0) return;
-    this.#turn.run(async () => {
-      for (const [key, entry] of this.#declared) {
-        const { share } = entry;
-        const nodes = share.with && this.#options.members().filter(({ name }) => share.with!.includes(name));
-        const names = nodes?.map(({ name }) => name);
-        if (entry.appliedFor === String(names) || !this.#declared.has(key)) continue;
-        try {
-          if (!this.#isInForce(share, nodes)) await this.#options.share({ ...share, with: names });
-          const missing = share.with?.filter((name) => !names!.includes(name)).join(", ");
-          [entry.appliedFor, entry.reason] = [String(names), missing && `the mesh has no member ${missing}`];
-        } catch (thrown) {
-          entry.reason = reasonOf(thrown);
-        }
+  /** Never rejects: a failure becomes the entry's reason. */
+  async retry(): Promise<void> {
+    if (this.#entries.size === 0) return;
+    await this.#turn.run(async () => {
+      for (const entry of this.#entries.values()) {
+        await this.#apply(entry).catch((thrown) => entry.reason = reasonOf(thrown));
       }
     });
   }
 
-  #isInForce({ volume, readOnly = false, require }: Share, nodes: readonly Member[] | undefined): boolean {
-    const now = this.#options.shareOf(volume);
-    if (now === undefined || now.isReadOnly !== readOnly || now.require !== require) return false;
-    const others = (keys?: Iterable<string>) =>
-      keys && [...keys].filter((key) => key !== now.sharer).sort().join();
-    return others(now.with) === others(nodes?.map(({ key }) => key));
+  async #apply(entry: Entry): Promise<void> {
+    const { share } = entry;
+    const volumeId = this.#held(share) ? undefined : await this.#options.volumeId(share.volume);
+    if (this.#entries.get(share.volume) !== entry) return;
+    let step = this.#nextStep(entry, volumeId);
+    if (step.kind === "subscribe") {
+      await this.#options.subscribe(step.name, share.volume);
+      step = this.#nextStep(entry, volumeId);
+    }
+    if (step.kind === "share") {
+      await this.#options.share(step.terms);
+      if (entry.occasion === "start") {
+        this.#options.report(`lux9.yaml shares ${share.volume} with ${termsText(step.terms)}`);
+      }
+      step = this.#nextStep(entry, volumeId);
+    }
+    entry.difference = step.kind === "overruled" ? step.difference : undefined;
+    if (step.kind === "wait") return void (entry.reason = step.reason);
+    const { kept } = this.#options.mesh();
+    const missing = share.with?.filter((name) => !memberNamed(kept, name)) ?? [];
+    entry.reason = missing.length > 0 ? `the mesh has no member ${missing.join(", ")}` : undefined;
+    this.#record(entry, missing);
+  }
+
+  #nextStep(entry: Entry, volumeId: string | undefined): ShareStep {
+    const { kept, settings } = this.#options.mesh();
+    const { share } = entry;
+    const awaited = settings.declared?.find(({ volume }) => volume === share.volume)?.awaited;
+    return nextShareStep({
+      kept,
+      declared: share,
+      volumeId,
+      held: this.#held(share),
+      isNew: this.#isNew(entry),
+      awaited,
+    });
+  }
+
+  /** An entry that a node starts with and has no record of may be as old as the share, so it does not count as new. */
+  #isNew({ share, occasion }: Entry): boolean {
+    if (occasion === "explicit") return true;
+    const record = this.#options.mesh().settings.declared?.find(({ volume }) => volume === share.volume);
+    return record === undefined ? occasion !== "start" : record.terms !== termsText(share);
+  }
+
+  /** A record outlasts its entry, so that an old lux9.yaml that is put back does not count as an edit. */
+  #record(entry: Entry, missing: string[]): void {
+    const mesh = this.#options.mesh();
+    const { volume } = entry.share;
+    const records = mesh.settings.declared ?? [];
+    const isNew = this.#isNew(entry);
+    if (!isNew && records.some((one) => one.volume === volume)) return;
+    const known = [...mesh.kept.membership.members.values()].map(({ name }) => name);
+    // A removed node may have lost the volume first. If it had not, its replacement inherits it anyway.
+    const awaited = missing.filter((name) => isNew || !known.includes(name));
+    const record = { volume, terms: termsText(entry.share), awaited };
+    mesh.settings = {
+      ...mesh.settings,
+      declared: [...records.filter((one) => one.volume !== volume), record],
+    };
+    entry.occasion = "change";
+  }
+
+  #held({ volume }: Share) {
+    const { kept, settings } = this.#options.mesh();
+    return kept.membership.volumes.values().find(({ id }) => settings.copies[id]?.name === volume);
   }
 }

@@ -51,11 +51,11 @@ export class MeshVolumes implements MeshPart {
     fulfil: (subscription) => this.#fulfil(subscription),
   });
   readonly shares: DeclaredShares = new DeclaredShares({
-    members: () => this.#mesh.kept.members,
-    shareOf: (volume) => {
-      const id = this.#volumesHere.find(([, own]) => own.name === volume)?.[0];
-      return id && this.#mesh.kept.membership.volumes.get(id) || undefined;
-    },
+    mesh: () => this.#mesh,
+    volumeId: async (name) =>
+      this.#host.has(name) ? String((await this.#host.store(name)).index.meta("volume")) : undefined,
+    subscribe: (volume, as) => this.subscribe({ volume, as }),
+    report: (message) => console.error(`lux9: ${message}`),
     share: (one) => this.share(one.volume, one.with, one.readOnly ?? false, one.require),
   });
   readonly #options: MeshVolumesOptions;
@@ -360,7 +360,7 @@ export class MeshVolumes implements MeshPart {
     this.#isClosed = true;
     this.#heads[Symbol.dispose]();
     this.declared.set([]);
-    this.shares.set([]);
+    this.shares.set([], "change");
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) {
       if (this.#accessTo(id) === undefined) this.#detach(id);
       else this.#close(id);

@@ -9,3 +9,4 @@ export type { CopyStatus, VolumeStatus } from "./status.ts";
 export type { VolumeHost } from "./volume_host.ts";
 
 export type { MeshVolume } from "./mesh_volume.ts";
+export type { Occasion } from "./declared_shares.ts";

@@ -9,6 +9,9 @@ import type { Candidate, Change, ConfigurationStatus, Configured, Outcome, Purpo
 import { Steps } from "./steps.ts";
 import { StoredTexts } from "./stored_texts.ts";
 
+/** The name of a text that `init --config` applies. Scripts and `deploy` repeat it, so it is no new decision of the user. */
+export const DECLARATION_NAME = "init --config";
+
 /** The one owner of a home's configuration. It queues requests, turns each into a step, and ends trials. */
 export class Configuration {
   readonly generations: Generations;
@@ -18,6 +21,7 @@ export class Configuration {
   readonly #started = Promise.withResolvers<void>();
   #queue: Promise<unknown> = this.#started.promise;
   #isStopping = false;
+  #isDeclaration = false;
   #deadline: ReturnType<typeof setTimeout> | undefined;
 
   /** `running` is what `target` was started with; without it, the generation that was in force last. */
@@ -31,6 +35,11 @@ export class Configuration {
   /** The purpose of the change that is under way. */
   get purpose(): Purpose | undefined {
     return this.#steps.purpose;
+  }
+
+  /** Whether the user has asked for the whole configuration that is being applied, its unchanged entries included. */
+  get isExplicit(): boolean {
+    return this.purpose === "rollback" || this.purpose === "apply" && !this.#isDeclaration;
   }
 
   /** The text of the configuration in force. */
@@ -86,6 +95,7 @@ export class Configuration {
   /** The changes that `apply` would make. */
   plan(candidate?: Candidate): Promise<Outcome> {
     const plan = async () => {
+      this.#isDeclaration = candidate?.name === DECLARATION_NAME;
       const config = this.#completed(candidate);
       const warnings = candidate && this.#stored.wouldLoseEdits(this.#stored.written(), textOf(config))
         ? ["lux9.yaml has edits that were never applied: they would be replaced, and kept as a generation"]
@@ -113,6 +123,7 @@ export class Configuration {
           `Generation ${current} is on trial: lux9 apply --confirm keeps it, lux9 rollback goes back, and --try tries another one`,
         );
       }
+      this.#isDeclaration = candidate?.name === DECLARATION_NAME;
       const config = this.#completed(candidate);
       check?.(config);
       if (candidate && textOf(config).trim() === "") {

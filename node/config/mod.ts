@@ -19,7 +19,7 @@ export {
   type RetentionConfig,
 } from "./schema/config.ts";
 export { CONFIG_BYTES_MAX } from "./schema/config_file.ts";
-export { Configuration, endOfTrial } from "./configuration.ts";
+export { Configuration, DECLARATION_NAME, endOfTrial } from "./configuration.ts";
 export { unshare } from "./edits/aliases.ts";
 export { grantedIn, withdrawnIn } from "./edits/allow.ts";
 export { httpAddedIn } from "./edits/http.ts";

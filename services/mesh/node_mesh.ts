@@ -24,7 +24,7 @@ import {
   takesNewIdentity,
 } from "../../mesh/membership/mod.ts";
 import { MountedPeers } from "../../mesh/peers/mod.ts";
-import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
+import { MeshVolumes, type Occasion, type VolumeHost } from "../../mesh/volumes/mod.ts";
 import { ctl, splitWords } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";
@@ -32,6 +32,7 @@ import type { ComputedFiles } from "../translators/computed_files.ts";
 import { type Config, unsharedIn } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
+import { lostOperations } from "./lost_operations.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { computeMesh } from "./compute_mesh.ts";
 import { RemoteAdmin } from "./remote_admin.ts";
@@ -162,7 +163,7 @@ export class NodeMesh {
       case "unshare":
         await runCommand(line, mesh, volumes, by);
         if (!this.#node.config.shares?.some(({ volume }) => volume === line.at(0))) return;
-        // The entry would undo the command at the next start.
+        // The entry would undo the command at the next `lux9 apply`.
         return void await this.#node.configuration.edit(
           `${line.verb} ${line.at(0)}`,
           (text) => unsharedIn(text, line.at(0)),
@@ -173,10 +174,10 @@ export class NodeMesh {
   }
 
   /** Applies the keys `mesh`, `shares` and `subscriptions`. Subscribing goes on in the background. */
-  async configure(config: Config): Promise<void> {
+  async configure(config: Config, occasion: Occasion): Promise<void> {
     this.#names?.configure(config);
     this.#volumes?.declared.set(config.subscriptions ?? []);
-    this.#volumes?.shares.set(config.shares ?? []);
+    this.#volumes?.shares.set(config.shares ?? [], occasion);
     this.#attested?.changed();
     await this.#mesh?.configure(config.mesh);
     await this.#upnp?.set(config.mesh?.upnp === true);
@@ -297,6 +298,7 @@ export class NodeMesh {
       ...names.reused.length > 0 && { reusedNames: names.reused },
       ...this.#isCopy && { isCopy: true },
       ...volumes.shares.waiting.length > 0 && { waitingShares: volumes.shares.waiting },
+      ...volumes.shares.overruled.length > 0 && { overruledShares: volumes.shares.overruled },
       ...upnp.mapping && { upnp: upnp.mapping },
       ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
       ...attested.unmet.length > 0 && { unattested: attested.unmet },
@@ -335,12 +337,13 @@ export class NodeMesh {
     mesh.use(upnp);
     mesh.use(attested);
     mesh.use(volumes);
+    mesh.use(lostOperations(mesh, volumes, call, (thrown) => this.#trouble("mesh", thrown)));
     mesh.use(this.#admin = new RemoteAdmin(this.#node, mesh));
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
     this.#shareModules(mesh, volumes);
     this.#parts.onEntered(mesh);
     // The configuration may have changed while the node was joining.
-    await this.configure(this.#node.config);
+    await this.configure(this.#node.config, "start");
   }
 
   #shareModules(mesh: RunningMesh, shared: MeshVolumes): void {

@@ -96,12 +96,20 @@ export const mesh = declareService({
         }
         return [
           ...meshChanges(node.config, next, isInMesh(node.home)),
-          ...shareChanges(node.config, next),
+          ...shareChanges(
+            node.config,
+            next,
+            nodeMesh.value?.volumes?.shares.overruled ?? [],
+            node.configuration.isExplicit,
+          ),
           ...subscriptionChanges(node.config, next, isInMesh(node.home)),
         ];
       },
       async apply(config) {
-        await (await nodeMesh.settled())?.configure(config);
+        await (await nodeMesh.settled())?.configure(
+          config,
+          node.configuration.isExplicit ? "explicit" : "change",
+        );
       },
       async stop() {
         await (await nodeMesh.settled())?.close();
@@ -122,11 +130,18 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
   });
 }
 
-function shareChanges({ shares: now = [] }: Config, { shares: next = [] }: Config): Change[] {
+/** An explicit `apply` or `rollback` also restores the unchanged entries that are `overruled`. */
+function shareChanges(
+  { shares: now = [] }: Config,
+  { shares: next = [] }: Config,
+  overruled: readonly { volume: string }[],
+  isExplicit: boolean,
+): Change[] {
   const key = "shares";
   return [...new Set([...now, ...next].map(({ volume }) => volume))].flatMap((volume): Change[] => {
     const [before, after] = [now, next].map((shares) => shares.find((one) => one.volume === volume));
-    if (JSON.stringify(before) === JSON.stringify(after)) return [];
+    const isOverruled = overruled.some((one) => one.volume === volume);
+    if (JSON.stringify(before) === JSON.stringify(after) && !(isOverruled && isExplicit)) return [];
     if (!after) {
       return [{
         key,
@@ -140,7 +155,8 @@ function shareChanges({ shares: now = [] }: Config, { shares: next = [] }: Confi
     return [{
       key,
       action: before ? "change" : "add",
-      text: `share ${volume} with ${after.with?.join(", ") ?? "all members"}${terms}`,
+      text: `share ${volume} with ${after.with?.join(", ") ?? "all members"}${terms}` +
+        (isOverruled ? "; this undoes a later command, and grants again what that withdrew" : ""),
     }];
   });
 }

@@ -47,7 +47,8 @@ export function volumeHost(
     async mount(name, at) {
       const isMounted = () => service.placesOf(name).length > 0;
       const declared = node.config.subscriptions?.find(({ volume, as = volume }) => as === name)?.at;
-      if (!isMounted() && declared === undefined && at !== undefined && at !== DATA) {
+      const isUsual = name !== "data" && at === `/vol/${name}`;
+      if (!isMounted() && declared === undefined && at !== undefined && at !== DATA && !isUsual) {
         // The line in lux9.yaml keeps the mount point across restarts.
         await node.configuration.edit(`subscribe ${name}`, (text) => mountedIn(text, name, at));
       }

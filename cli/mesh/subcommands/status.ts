@@ -34,6 +34,7 @@ function statusLines(
     volumes,
     waiting = [],
     waitingShares = [],
+    overruledShares = [],
     unattested = [],
     agreed,
     upnp,
@@ -62,6 +63,9 @@ function statusLines(
     ...volumes.length === 0
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
+    ...overruledShares.map(({ volume, reason }) =>
+      visible(`The volume ${volume}: ${reason}. Edit the entry, or restore it with lux9 apply`)
+    ),
     ...waitingShares.map(({ volume, reason }) => visible(`Waiting to share ${volume}: ${reason}`)),
     ...waiting.map(({ volume, reason }) => visible(`Waiting to subscribe to ${volume}: ${reason}`)),
     ...unattested.map(unattestedText),

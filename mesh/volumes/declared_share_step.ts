@@ -1,0 +1,162 @@
+import type { AttestationLevel, Key, Member, Operation, OperationId, SharedVolume } from "../member/mod.ts";
+import type { StoredMembership } from "../membership/mod.ts";
+
+/** An entry of `shares` in lux9.yaml. */
+export interface Share {
+  readonly volume: string;
+  readonly with?: readonly string[];
+  readonly readOnly?: boolean;
+  readonly require?: AttestationLevel;
+}
+
+export interface ShareFacts {
+  readonly kept: StoredMembership;
+  readonly declared: Share;
+  /** The id of the local volume of that name, if there is one. */
+  readonly volumeId?: string;
+  /** The share of which the local volume is a copy. */
+  readonly held?: SharedVolume;
+  /** The entry was just edited or explicitly applied, so it is the user's latest decision. */
+  readonly isNew: boolean;
+  /** The nodes of `with` that had not joined when the entry was applied. Absent if this home has no record of that. */
+  readonly awaited?: readonly string[];
+}
+
+export type ShareStep =
+  | { readonly kind: "none" }
+  | { readonly kind: "share"; readonly terms: Share }
+  | { readonly kind: "subscribe"; readonly name: string }
+  /** A later command has decided otherwise. */
+  | { readonly kind: "overruled"; readonly difference: string }
+  | { readonly kind: "wait"; readonly reason: string };
+
+/**
+ * Decides the next step for a declared share.
+ *
+ * 1. A new entry sets the terms of the share, whatever they were.
+ * 2. Any other entry only begins a share that never existed, and adds nodes that never had the volume.
+ * 3. A node that has lost its copy of the share fetches it again, and does not share another volume of that name.
+ *
+ * Withdrawals are read from the mesh's history, since the home may be restored, reinstalled, or written by an older release.
+ */
+export function nextShareStep(facts: ShareFacts): ShareStep {
+  const { kept, declared, held, isNew } = facts;
+  if (held === undefined) return stepWithoutCopy(facts);
+  const wanted = presentTerms(kept, declared);
+  const actual = termsOf(kept, held, declared.volume);
+  const sharer = kept.membership.members.get(held.sharer)!.name;
+  if (termsText(wanted, sharer) === termsText(actual, sharer)) return { kind: "none" };
+  const terms = isNew ? wanted : termsWithoutRegrant(facts, held, wanted, actual);
+  if (termsText(terms, sharer) !== termsText(actual, sharer)) return { kind: "share", terms };
+  return {
+    kind: "overruled",
+    difference: `lux9.yaml shares it with ${termsText(wanted, sharer)}, but a later command shared it with ${
+      termsText(actual, sharer)
+    }`,
+  };
+}
+
+/** The member that a name in lux9.yaml stands for. */
+export function memberNamed(kept: StoredMembership, name: string): Member | undefined {
+  return kept.members.find((member) => member.name === name);
+}
+
+/** The terms in words, as "beta, gamma (read-only)". The sharer always has the volume, and is left out. */
+export function termsText({ with: nodes, readOnly, require }: Share, sharer?: string): string {
+  const whom = nodes && [...new Set(nodes)].filter((name) => name !== sharer).sort().join(", ");
+  const limits = [readOnly && "read-only", require && `require ${require}`].filter(Boolean).join(", ");
+  return ((whom ?? "all members") || "no other node") + (limits && ` (${limits})`);
+}
+
+function stepWithoutCopy({ kept, declared, volumeId, isNew }: ShareFacts): ShareStep {
+  const { members, volumes } = kept.membership;
+  const earlier = [...kept.operations].filter(({ id, author, body }) => {
+    if (body.kind !== "share" || body.changes !== undefined) return false;
+    const share = volumes.get(id);
+    const isSameVolume = body.volume === volumeId;
+    const isSameName = body.name === declared.volume;
+    // Anybody can share a volume of any id or name, so a share counts only if it is, or once was, this node's.
+    if (share?.sharer === kept.key) return isSameVolume || isSameName && author !== kept.key;
+    if (author === kept.key || lastHolding(kept, id) !== undefined) return isSameVolume;
+    return share === undefined && isSameName && isReplacement(kept, kept.self!) &&
+      !!members.get(author)?.removed;
+  });
+  const standing = earlier.flatMap(({ id }) => volumes.get(id) ?? []).at(0);
+  if (standing !== undefined) {
+    if (isNew || lastHolding(kept, standing.id) !== false) return { kind: "subscribe", name: standing.name };
+    return { kind: "overruled", difference: "lux9.yaml shares it, but this node later unsubscribed from it" };
+  }
+  if (earlier.length > 0 && !isNew) {
+    return { kind: "overruled", difference: "lux9.yaml shares it, but a later command unshared it" };
+  }
+  const { volume } = declared;
+  if (volumes.values().some(({ name }) => name === volume)) {
+    return {
+      kind: "wait",
+      reason:
+        `the mesh already shares a volume ${volume}: lux9 subscribe ${volume} --merge joins that one, ` +
+        `and lux9 share ${volume} shares this one under another name`,
+    };
+  }
+  return { kind: "share", terms: presentTerms(kept, declared) };
+}
+
+/** The terms that are closest to the entry and give back nothing that was withdrawn. */
+function termsWithoutRegrant(
+  { kept, awaited }: ShareFacts,
+  held: SharedVolume,
+  wanted: Share,
+  actual: Share,
+): Share {
+  const history = historyOf(kept, held.id);
+  const lists = history.map(({ body }) => body.kind === "share" ? body.with : []);
+  const everListed = new Set<Key>(lists.flatMap((keys = []) => keys));
+  const hasListedRemoved = everListed.values().some((key) => kept.membership.members.get(key)?.removed);
+  const newcomers = (wanted.with ?? []).filter((name) => {
+    const member = kept.named(name);
+    if (everListed.has(member.key)) return false;
+    if (awaited !== undefined) return awaited.some((one) => memberNamed(kept, one) === member);
+    // It may have had the volume as one of all members, or have taken the place of a node that lost it.
+    return !lists.includes(undefined) && !(hasListedRemoved && isReplacement(kept, member));
+  });
+  const nodes = actual.with && [...actual.with, ...newcomers];
+  if (awaited !== undefined || history.at(-1)?.author !== kept.key) return { ...actual, with: nodes };
+  // Without a record, the entry may have been edited along with an upgrade. Applying its limits is safe.
+  return {
+    volume: actual.volume,
+    with: wanted.with?.filter((name) => nodes?.includes(name) ?? true) ?? nodes,
+    readOnly: actual.readOnly || wanted.readOnly,
+    require: actual.require === "tpm" ? "tpm" : wanted.require ?? actual.require,
+  };
+}
+
+/** The entry with the current names of those of its nodes that are members. */
+function presentTerms(kept: StoredMembership, declared: Share): Share {
+  return { ...declared, with: declared.with?.flatMap((name) => memberNamed(kept, name)?.name ?? []) };
+}
+
+function termsOf(kept: StoredMembership, shared: SharedVolume, volume: string): Share {
+  const nodes = shared.with &&
+    kept.members.filter(({ key }) => shared.with!.has(key)).map(({ name }) => name);
+  return { volume, with: nodes, readOnly: shared.isReadOnly, require: shared.require };
+}
+
+/** The operations that have set the terms of a share, in causal order. */
+function historyOf(kept: StoredMembership, share: OperationId): Operation[] {
+  return [...kept.operations].filter(({ id, body }) =>
+    body.kind === "share" && (body.changes ?? id) === share
+  );
+}
+
+/** Whether this node last said that it has a copy of the share; undefined if it never said either. */
+function lastHolding(kept: StoredMembership, share: OperationId): boolean | undefined {
+  let isHeld: boolean | undefined;
+  for (const { author, body } of kept.operations) {
+    if (author === kept.key && body.kind === "copy" && body.share === share) isHeld = body.isHeld;
+  }
+  return isHeld;
+}
+
+function isReplacement(kept: StoredMembership, { invitation }: Member): boolean {
+  return invitation !== undefined && kept.membership.invitations.get(invitation)?.replaces !== undefined;
+}
