@@ -444,3 +444,48 @@ Deno.test("a replica that is killed while it yields a branch or merges a state h
     }
   });
 });
+
+type Change = (volume: Volume, peer: Volume) => Promise<unknown>;
+
+/** Syncs the changes of `lose` between two replicas, and then runs `act` with one of them rolled back to before that. */
+function withRollback(lose: Change, act: Change, options?: typeof SHORT): Promise<void> {
+  return withFolder(async (folder) => {
+    const [own, other, snapshot] = ["own", "other", "snapshot"].map((name) => `${folder}/${name}`);
+    await begun(own);
+    copyFolder(own, other);
+    await using peer = await Volume.open(other, options);
+    async function run(change?: Change): Promise<boolean> {
+      await using volume = await Volume.open(own);
+      await change?.(volume, peer);
+      await meet(volume, peer);
+      return volume.store.index.meta("rolledBack") !== undefined;
+    }
+    // The first session admits the peer's key, and the second one brings its statement.
+    await run(meet);
+    copyFolder(own, snapshot);
+    assert.equal(await run(lose), false);
+    Deno.removeSync(own, { recursive: true });
+    Deno.renameSync(snapshot, own);
+    asOriginal(own);
+    assert.equal(await run(act), true);
+    await run((volume) => volume.put("last", "last"));
+    assert.equal(peer.store.index.meta("rolledBack"), undefined);
+    assert.deepEqual(verify(own).problems, []);
+  });
+}
+
+Deno.test("a replica that only receives notices that it was rolled back", () =>
+  withRollback((_, peer) => peer.put("news", "news"), meet));
+
+Deno.test("a rolled-back replica keeps its new writes although the peer has pruned the records at the fork", () =>
+  withRollback(async (volume, peer) => {
+    await change(volume, "a");
+    await meet(volume, peer);
+    await shortened(peer);
+  }, async (volume, peer) => {
+    await volume.put("new", "after the rollback");
+    await assert.rejects(meet(volume, peer), /rolled back .* the next sync catches up/);
+    await meet(volume, peer);
+    check(volume, ["a"]);
+    assert.match(peer.tree().join("\n"), /new = after the rollback/);
+  }, SHORT));

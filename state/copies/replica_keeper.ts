@@ -1,7 +1,7 @@
 import { decodeDescriptor, type Descriptor, isSameId } from "../chunks/mod.ts";
 import { type FoundRow, type HeldFiles, type RecordTimes, ROOT_INO } from "../store/mod.ts";
-import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
-import type { NodeId } from "../tree/mod.ts";
+import { type DemandStore, type Refused, type Stored, type SyncStore, unpackStatement } from "../sync/mod.ts";
+import { compareBytes, type NodeId } from "../tree/mod.ts";
 import type { News } from "../volume/mod.ts";
 import { type ReplicaParts, ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
 import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents/mod.ts";
@@ -169,6 +169,21 @@ export class ReplicaKeeper {
       reconcile(nodes.union(ended), version, held);
     });
     return refused;
+  }
+
+  /** Notes for `lux9 status` that a peer has records which this replica wrote and lost. */
+  noteRollback(): void {
+    const { index, write, nowSec } = this.#options;
+    write(() => index.setMeta("rolledBack", Math.ceil(nowSec())));
+  }
+
+  /** The last of this replica's records that another replica has said it has; undefined if none has spoken. */
+  lastConfirmed(): number | undefined {
+    const { author, key } = this.#options.documents();
+    const numbers = this.#options.copies.statements().map(({ bytes }) => unpackStatement(bytes))
+      .filter((said) => compareBytes(said.key, key.publicKey) !== 0)
+      .map((said) => said.numbers.get(author) ?? 0);
+    return numbers.length > 0 ? Math.max(...numbers) : undefined;
   }
 
   /** Starts receiving another replica's state. */

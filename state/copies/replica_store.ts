@@ -265,6 +265,13 @@ export class ReplicaStore implements SyncStore, Disposable {
     return [said, ...others.map(({ said }) => said)];
   }
 
+  foundLoss({ time }: Statement): void {
+    const { index, write, nowSec } = this.#options;
+    // Yielding a branch also takes records away, and a rollback is noted only once.
+    const isExplained = ["yielded", "rolledBack"].some((key) => time <= Number(index.meta(key) ?? -1));
+    if (!isExplained) write(() => index.setMeta("rolledBack", Math.ceil(nowSec())));
+  }
+
   /** All go into one transaction: each is synced, and a change renews the statement of every replica. */
   learn(...statements: readonly Statement[]): void {
     const { copies, documents, write } = this.#options;

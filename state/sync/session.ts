@@ -69,6 +69,8 @@ export class Session {
   #meeting: Meeting | undefined;
   #pending: PendingRecords | undefined;
   #repairs: RepairBatches | undefined;
+  /** A pruned record that the peer lacks. The session ends with it, unless the peer has found a fork. */
+  #pruned: ReturnType<SyncStore["gone"]>;
   #acknowledged = 0;
   #isDoneSaid = false;
   #isDoneHeard = false;
@@ -174,7 +176,7 @@ export class Session {
 
   #nextRegular(): Exclude<Message, Stranger> | undefined {
     const meeting = this.#meeting;
-    if (!meeting || this.#forks.isOpen) return undefined;
+    if (!meeting || this.#forks.isOpen || this.#pruned) return undefined;
     if (this.#gossip.owes) return this.#gossip.next();
     const chunks = this.#serving.next();
     if (chunks) {
@@ -209,6 +211,9 @@ export class Session {
     }
     const meeting = this.#meeting;
     if (!meeting) throw new Malformed("It sent a message before hello");
+    if (this.#pruned && !this.#forks.isOpen && message.kind !== "probe") {
+      return this.#gone(this.#pruned, "theirs");
+    }
     switch (message.kind) {
       case "statements":
         return this.#gossip.receive(message);
@@ -255,6 +260,12 @@ export class Session {
     if (fork === "asked") return;
     if (fork) return this.#forked(fork);
     const gone = this.#store.gone(peerNumbers);
+    if (gone && [...ownNumbers].some(([author, number]) => number < (peerNumbers.get(author) ?? 0))) {
+      // Only the side with the longer chain can see a fork, and a state merge refuses forks. So the peer's next message
+      // decides. The empty acknowledgement is that message for a peer that waits in the same way.
+      this.#pruned = gone;
+      return void this.#urgent.push({ kind: "ack", count: 0 });
+    }
     if (gone) return this.#gone(gone, "theirs");
     this.#gossip.compare(peer.statements);
     this.#repairs = new RepairBatches(this.#store);
@@ -296,7 +307,7 @@ export class Session {
 
   /** Applies received records whose chunks are here, and requests the missing chunks. */
   async #advance(): Promise<void> {
-    while (this.#meeting && !this.#ending && !this.#forks.isOpen) {
+    while (this.#meeting && !this.#ending && !this.#forks.isOpen && !this.#pruned) {
       const { receiving } = this.#meeting;
       this.#pending ??= this.#nextRepair(this.#meeting);
       if (!this.#pending) {

@@ -218,6 +218,21 @@ Deno.test("both sides learn that one lacks records which the other has pruned", 
   assertEquals(kinds(await meet(a, b)), DONE);
 });
 
+Deno.test("a fork is found also if the side with the shorter branch would ask for a state merge", async () => {
+  const original = fixture();
+  const peer = new Copy(2);
+  const rolledBack = fixture();
+  for (const name of ["one", "two"]) {
+    original.tree.mkdir(name);
+    original.flush();
+  }
+  await meet(original, peer);
+  rolledBack.tree.mkdir("other");
+  rolledBack.flush();
+  rolledBack.gone = () => ({ author: rolledBack.self.author, number: 1 });
+  assertEquals(kinds(await meet(rolledBack, peer)), ["fork", "fork"]);
+});
+
 Deno.test("a key that a record vouches for may write from then on", async () => {
   const founder = [keyOf(1).publicKey];
   const a = Copy.first(1, { keys: founder });

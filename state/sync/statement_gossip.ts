@@ -13,7 +13,7 @@ import { AUTHORS_MAX } from "./protocol/vector.ts";
 
 /** Gossips statements within a session: if the two sides' digests differ, each sends all that it knows. */
 export class StatementGossip {
-  readonly #store: Pick<SyncStore, "self" | "authors" | "statements" | "learn">;
+  readonly #store: Pick<SyncStore, "self" | "authors" | "statements" | "learn" | "foundLoss">;
   /** The statements that this replica knew when it sent its hello. */
   #own: readonly Statement[] = [];
   #digest: Uint8Array | undefined;
@@ -22,7 +22,7 @@ export class StatementGossip {
   #awaits = true;
   #heard = 0;
 
-  constructor(store: Pick<SyncStore, "self" | "authors" | "statements" | "learn">) {
+  constructor(store: Pick<SyncStore, "self" | "authors" | "statements" | "learn" | "foundLoss">) {
     this.#store = store;
   }
 
@@ -94,6 +94,12 @@ export class StatementGossip {
       const before = known.get(speaker);
       const key = authors.get(each.author)?.key;
       if (key && compareBytes(key, each.key) !== 0) continue;
+      if (speaker === self) {
+        const hadMore = [...each.numbers].some(([author, number]) =>
+          number > (authors.get(author)?.number ?? 0)
+        );
+        if (hadMore && isSigned(each)) this.#store.foundLoss?.(each);
+      }
       if (speaker === self || before && !isNewer(each, before)) continue;
       if (!isSigned(each)) throw new Malformed("A statement of a copy is not signed by that copy");
       news.push(each);

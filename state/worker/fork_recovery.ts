@@ -1,6 +1,7 @@
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { Keeper } from "./keeper.ts";
+import type { RemoteState } from "../documents/mod.ts";
 
 /**
  * The recovery step, if any, after an exchange revealed a fork (two replicas wrote as one author) or that
@@ -27,4 +28,36 @@ export function recoveryAfter(
   // Yield only to a proven fork: anyone can make up a hash.
   if (!isProven || lower !== "theirs" || !keeper.hasRecord(author, number)) return undefined;
   return (last, held) => keeper.yieldBranch(author, number, last, held);
+}
+
+/** Whether the peer has shown signed records of this replica's author that this replica does not have. */
+export function showsRollback(ending: Ending): boolean {
+  return (ending.kind === "older" || ending.kind === "fork" && ending.isProven) && ending.whose === "mine";
+}
+
+/**
+ * Prepares a rolled-back replica for merging a state that has its lost records. Returns whether the state can be merged
+ * now; otherwise it must be fetched again.
+ *
+ * If the peer has pruned the record with this replica's last number, no session can find a fork, and the merge would mistake
+ * the writes since the rollback for the lost ones. So all records that no replica has confirmed move to a new author. At
+ * worst, a file from just before the snapshot then appears twice.
+ */
+export function recoverBeforeMerge(
+  keeper: Keeper,
+  { journal }: RemoteState,
+  last: number,
+  held: ReadonlySet<number>,
+): boolean {
+  const { author } = keeper;
+  const number = keeper.numberOf(author);
+  if ((journal.authors.get(author)?.number ?? 0) <= number) return true;
+  keeper.copy.noteRollback();
+  const firstUnconfirmed = (keeper.copy.lastConfirmed() ?? number) + 1;
+  if (journal.hashOf(author, number) === undefined && keeper.hasRecord(author, firstUnconfirmed)) {
+    keeper.yieldBranch(author, firstUnconfirmed, last, held);
+    return false;
+  }
+  keeper.becomeNewAuthor();
+  return true;
 }

@@ -350,6 +350,7 @@ export class Keeper implements Disposable {
       const { journal, key, author: self } = this.#incarnation.documents;
       this.#incarnation.documents.free();
       const renamed = yieldBranch({ db: this.#db, index: this.#index, journal, key, self }, author, number);
+      this.#index.setMeta("yielded", Math.ceil(this.#surroundings.nowSec()));
       this.#renew();
       this.#reconcile(this.#incarnation.documents.rename(renamed), version, (ino) => held.has(ino));
     });

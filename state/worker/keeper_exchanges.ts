@@ -1,10 +1,11 @@
+import { NineError } from "../../os/mod.ts";
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
 import { ExchangeSessions, type Next, StateSource } from "../copies/mod.ts";
 import type { ExclusiveWork } from "./exclusive_work.ts";
 import type { Keeper } from "./keeper.ts";
-import { recoveryAfter } from "./fork_recovery.ts";
+import { recoverBeforeMerge, recoveryAfter, showsRollback } from "./fork_recovery.ts";
 
 export interface KeeperExchangesOptions {
   /** The current Keeper. It is replaced after a failure. */
@@ -29,6 +30,7 @@ export function keeperExchanges(
   /** Recovers from a fork or from lost records, by giving one of the two replicas a new author. */
   const putRight = (ending: Ending, self: Author, id: number) => {
     if (ending.kind === "gone" && ending.whose === "mine") return Promise.resolve<Next>("rejoin");
+    if (showsRollback(ending)) keeper().copy.noteRollback();
     if (recoveryAfter(keeper(), ending, self) === undefined) return Promise.resolve(undefined);
     return exclusiveWork.run((keeper, last, held): Next => {
       // Another exchange may have done the recovery already.
@@ -69,12 +71,21 @@ export function keeperExchanges(
         keeper.share();
       }),
     rejoin: () => keeper().copy.rejoin(folder()),
-    merge: (state, absent, id) =>
-      exclusiveWork.run((keeper, last, held) => {
-        keeper.copy.merge(state, absent, last, held);
+    async merge(state, absent, id) {
+      const isMerged = await exclusiveWork.run((keeper, last, held) => {
+        const isReady = recoverBeforeMerge(keeper, state, last, held);
+        if (isReady) keeper.copy.merge(state, absent, last, held);
         // The other exchanges' view of this replica is now stale.
         exchanges.end(id);
-      }, { merges: true }),
+        return isReady;
+      }, { merges: true });
+      if (!isMerged) {
+        throw new NineError(
+          "EAGAIN",
+          "This copy was rolled back and has taken a new identity: the next sync catches up",
+        );
+      }
+    },
     // The job itself only syncs: running it settles all files, and reports the resulting changes.
     settle: () => exclusiveWork.run((keeper) => keeper.makeDurable()),
     take: (records, absent, replays) =>

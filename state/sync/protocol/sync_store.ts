@@ -141,6 +141,8 @@ export interface SyncStore {
    * (`acknowledged`).
    */
   learn(...statements: readonly Statement[]): void;
+  /** Called with a statement that this replica has signed, and that names records which it does not have. */
+  foundLoss?(statement: Statement): void;
 
   /** Stores a peer's display name. The peer has not proven that it holds the key. */
   met?(peer: Pick<Self, "key" | "name">): void;
