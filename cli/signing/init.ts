@@ -1,11 +1,9 @@
-import { dirname } from "node:path";
 import { InvalidArgumentError } from "commander";
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf, removeQuietly, resolvePath, syncFile } from "../../os/mod.ts";
+import { resolvePath } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
-import { newSecret, pemOf, signingKey } from "../../lib/signing/mod.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
@@ -18,6 +16,7 @@ import {
   requireOutside,
   withPublishOptions,
 } from "./publishing.ts";
+import { createRootKey } from "./root_key_file.ts";
 
 interface Options extends PublishOptions {
   readonly rootKey: string;
@@ -49,10 +48,9 @@ async function init(kind: RepositoryKind, given: Options): Promise<void> {
   const rootFile = resolvePath(given.rootKey);
   if (place.folder !== undefined) requireOutside(rootFile, place.folder);
   await Publisher.requireNew(options);
-  const secret = newSecret();
-  await writeNew(rootFile, pemOf(secret));
+  const rootKey = await createRootKey(rootFile, "--root-key");
   await keepPlace(options.keyFolder, { ...place, publisher: given.publisher });
-  const { root, keyFile } = stack.use(await Publisher.create(options, signingKey(secret)));
+  const { root, keyFile } = stack.use(await Publisher.create(options, rootKey));
   const wasShared = tree && await isShared(tree, kind);
   if (wasShared === false) await orderMesh(tree!, ["share", kind.volume, "read-only"]);
   const repository = options.store.label;
@@ -79,7 +77,12 @@ async function makeVolume(tree: Tree, { volume, command }: RepositoryKind): Prom
     const isAdmin = (node: string) =>
       mesh?.members.some(({ name, role }) => name === node && role === "admin");
     const other = mesh?.volumes.find(({ name, sharer }) => name === volume && isAdmin(sharer));
-    if (other) throw new Exit("failed", `${other.sharer} shares the volume ${volume} already: publish there`);
+    if (other) {
+      throw new Exit(
+        "failed",
+        `${other.sharer} shares the volume ${volume} already: publish there, or take over with lux9 ${command} rekey`,
+      );
+    }
     return await order(tree, ["volume", "create", volume], "/ctl");
   }
   const names = await Array.fromAsync(tree.list(there.at[0] ?? `/vol/${volume}`), ({ name }) => name);
@@ -88,23 +91,6 @@ async function makeVolume(tree: Tree, { volume, command }: RepositoryKind): Prom
     "failed",
     `This node has a volume ${volume} with other files: move them away, or use lux9 ${command} init --repository`,
   );
-}
-
-/** Never replaces a file, which may be the only copy of another root key. */
-async function writeNew(path: string, text: string): Promise<void> {
-  try {
-    await Deno.writeTextFile(path, text, { createNew: true, mode: 0o600 });
-    await syncFile(path);
-    await syncFile(dirname(path));
-  } catch (thrown) {
-    const isThere = errnoOf(thrown) === Errno.EEXIST;
-    if (!isThere) removeQuietly(path);
-    const reason = isThere ? "it exists" : reasonOf(thrown);
-    throw new NineError(
-      errnoOf(thrown),
-      `${path} cannot be written (${reason}): name another file with --root-key`,
-    );
-  }
 }
 
 function publisherName(text: string): string {

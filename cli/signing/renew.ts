@@ -1,7 +1,6 @@
 import type { Command } from "../command_line/command.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { exists, NineError, resolvePath } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
-import { secretInPem, type SigningKey, signingKey } from "../../lib/signing/mod.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import {
@@ -11,11 +10,18 @@ import {
   publishing,
   type PublishOptions,
   type RepositoryKind,
+  requireOutside,
   withPublishOptions,
 } from "./publishing.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { createRootKey, readRootKey } from "./root_key_file.ts";
+import { planTakeover, type Takeover } from "./take_over.ts";
 
-const KEY_BYTES_MAX = 4096;
+interface RekeyOptions extends PublishOptions {
+  readonly rootKey: string;
+  readonly newRootKey?: string;
+  readonly yes?: boolean;
+}
 
 export function defineRefresh(command: Command, kind: RepositoryKind): void {
   withPublishOptions(command, kind)
@@ -38,53 +44,63 @@ Examples:
 export function defineRekey(command: Command, kind: RepositoryKind): void {
   withPublishOptions(command, kind)
     .requiredOption("--root-key <file>", "the root key that init has written")
+    .option("--new-root-key <file>", "also replace the root key, and write the new one there")
     .option("-y, --yes", "where the old key's folder is lost: sign the repository's contents without asking")
     .option(...DRY_RUN)
     .details(`
 For a signing key that was stolen or lost, and for a root that expires after ten years. Nodes learn of the new key by
 themselves, and refuse the old one from then on. Only what was published from this key folder is signed again.
+On another admin, this command moves the publishing there.
 
 Examples:
-  lux9 ${kind.command} rekey --root-key /media/stick/root.key`)
-    .action((options: PublishOptions & { rootKey: string; yes?: boolean }) => rekey(kind, options));
+  lux9 ${kind.command} rekey --root-key /media/stick/root.key
+  lux9 ${kind.command} rekey --root-key root.key --new-root-key next.key`)
+    .action((options: RekeyOptions) => rekey(kind, options));
 }
 
 async function rekey(
   kind: RepositoryKind,
-  given: PublishOptions & { rootKey: string; yes?: boolean },
+  given: RekeyOptions,
 ): Promise<void> {
-  const rootKey = await readKey(given.rootKey);
+  const rootKey = await readRootKey(given.rootKey);
   await using stack = new AsyncDisposableStack();
-  const { options, place } = await openPlace(kind, given, stack);
+  let takeover: Takeover | undefined;
+  const { options, place } = await openPlace(kind, given, stack, async (tree) => {
+    takeover = await planTakeover(tree, kind);
+  });
+  const newRootFile = given.newRootKey === undefined ? undefined : resolvePath(given.newRootKey);
+  if (newRootFile !== undefined) {
+    if (place.folder !== undefined) requireOutside(newRootFile, place.folder);
+    if (exists(newRootFile)) {
+      throw new NineError("EEXIST", `${newRootFile} exists: name a new file with --new-root-key`);
+    }
+  }
+  const steps = {
+    takeOver: takeover?.run,
+    newRootKey: newRootFile === undefined ? undefined : () => createRootKey(newRootFile, "--new-root-key"),
+  };
   const { publisher, dropped } = await Publisher.rekey(options, rootKey, (targets) => {
     note(`This machine has no record of what was published. The repository lists:`);
     for (const [path, { sha256 }] of targets) note(`  ${visible(path)}  ${sha256}`);
     confirmed("Sign all of these with the new key?", given.yes || given.dryRun, "The key was not replaced");
-  });
+  }, steps);
   stack.use(publisher);
   if (given.dryRun) {
     return would([
+      ...takeover ? [`take the volume ${kind.volume} over from ${takeover.owner}`] : [],
       `replace the signing key of ${options.store.label}`,
+      ...newRootFile ? [`replace the root key, and write the new one to ${newRootFile}`] : [],
       ...dropped.map((path) => `stop signing ${path}`),
     ], given.json);
   }
   await keepPlace(options.keyFolder, place);
-  if (given.json) printJson({ signingKey: publisher.keyFile, dropped });
-  else print(`The new signing key is ${visible(publisher.keyFile)}. Nodes refuse the old one from now on`);
-  for (const path of dropped) warn(`${visible(path)} was not published from here, and is no longer signed`);
-}
-
-async function readKey(path: string): Promise<SigningKey> {
-  try {
-    // It may come through a pipe, as from a password manager.
-    using file = await Deno.open(path);
-    const bytes = new Uint8Array(KEY_BYTES_MAX);
-    let length = 0;
-    for (let count; length < bytes.length && (count = await file.read(bytes.subarray(length)));) {
-      length += count;
+  if (given.json) printJson({ signingKey: publisher.keyFile, rootKey: newRootFile, dropped });
+  else {
+    if (takeover) print(`This node has taken the volume ${kind.volume} over from ${visible(takeover.owner)}`);
+    print(`The new signing key is ${visible(publisher.keyFile)}. Nodes refuse the old one from now on`);
+    if (newRootFile) {
+      print(`The new root key is ${visible(newRootFile)}. Move it off this machine, and destroy the old one`);
     }
-    return signingKey(secretInPem(new TextDecoder().decode(bytes.subarray(0, length))));
-  } catch (thrown) {
-    throw new NineError("EINVAL", `${path} is no Ed25519 key in PEM, as init writes it: ${reasonOf(thrown)}`);
   }
+  for (const path of dropped) warn(`${visible(path)} was not published from here, and is no longer signed`);
 }

@@ -6,6 +6,7 @@ import { withdrawRelease } from "../../node/releases/client/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { serveFolder } from "./serve_folder.ts";
+import { newSecret, signingKey } from "../../lib/signing/mod.ts";
 
 const pathOf = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const PYTHONPATH = pathOf("../../.lux9/python-tuf");
@@ -14,7 +15,7 @@ const PYTHON_TUF = {
   reason: ".lux9/python-tuf is missing: .ci/run installs it",
 };
 
-Deno.test("python-tuf verifies a repository across a new key, and refuses an altered one", async ({ name }) => {
+Deno.test("python-tuf verifies a repository across new signing and root keys, and refuses an altered one", async ({ name }) => {
   if (!skipUnless(name, PYTHON_TUF)) return;
   using repository = await TestRepository.create();
   const { base, folder, options, rootKey } = repository;
@@ -22,6 +23,10 @@ Deno.test("python-tuf verifies a repository across a new key, and refuses an alt
   {
     using publisher = (await Publisher.rekey(options, rootKey, () => {})).publisher;
     await withdrawRelease(publisher, "0.2.0", 'naïve "quotes"\nand \\');
+  }
+  {
+    const newRootKey = () => Promise.resolve(signingKey(newSecret()));
+    using _ = (await Publisher.rekey(options, rootKey, () => {}, { newRootKey })).publisher;
   }
   await repository.publish("0.3.0");
   await using server = serveFolder(folder);

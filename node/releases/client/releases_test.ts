@@ -3,7 +3,7 @@ import { cpSync } from "node:fs";
 import { exists, NineError } from "../../../os/mod.ts";
 import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { differences, parseManifest, sha256 } from "../manifest/mod.ts";
-import { Publisher, type RepositoryStore } from "../repository/mod.ts";
+import { folderStore, Publisher, type RepositoryStore } from "../repository/mod.ts";
 import { TestRepository } from "./_releases.ts";
 import { publishRelease, withdrawRelease } from "./publish.ts";
 
@@ -203,4 +203,29 @@ Deno.test("withdrawals outlast a rekey from a backup, and hold for another archi
     publishRelease(publisher, base, { version: "0.2.0", arch, storageFormat: 7, files: [] }),
     /was withdrawn/,
   );
+});
+
+Deno.test("a node that was away follows two new root keys, and then refuses the first one", async () => {
+  using repository = await TestRepository.create();
+  const { options, base, folder } = repository;
+  const { root } = (await repository.open()).repository;
+  const stale = { keyFolder: `${base}/stale-keys`, store: folderStore(`${base}/stale`) };
+  cpSync(folder, `${base}/stale`, { recursive: true });
+
+  let { rootKey } = repository;
+  for (let round = 0; round < 2; round++) {
+    const newRootKey = () => Promise.resolve(rootKey = signingKey(newSecret()));
+    using _ = (await Publisher.rekey(options, rootKey, () => {}, { newRootKey })).publisher;
+  }
+  await repository.publish("0.3.0");
+  assert.equal((await repository.open({ root })).all[0].version, "0.3.0");
+  await assert.rejects(
+    Publisher.rekey(options, repository.rootKey, () => {}),
+    /not the root key .* any more/,
+  );
+
+  for (let round = 0; round < 3; round++) {
+    using _ = (await Publisher.rekey(stale, repository.rootKey, () => {})).publisher;
+  }
+  await assert.rejects(repository.open({ root, source: stale.store }), /4\.root\.json .* refused/);
 });

@@ -16,16 +16,18 @@ import type { Target } from "./verify.ts";
 
 const SPEC_VERSION = "1.0.31";
 
+/** A root with a new root key is signed by `formerRootKey` too, as clients trust only that one so far (6.1). */
 export function rootText(
   version: number,
   expiresMs: number,
   rootKey: SigningKey,
   signing: SigningKey,
+  formerRootKey?: SigningKey,
 ): string {
   const root = new Root({ ...common(version, expiresMs), consistentSnapshot: true });
   root.addKey(tufKey(rootKey), "root");
   for (const role of ["targets", "snapshot", "timestamp"]) root.addKey(tufKey(signing), role);
-  return signed(root, rootKey);
+  return formerRootKey ? signed(root, formerRootKey, rootKey) : signed(root, rootKey);
 }
 
 /** The files of one signing by name, in the order in which they must be written. */
@@ -82,8 +84,10 @@ function common(version: number, expiresMs: number) {
   };
 }
 
-function signed(contents: Root | Targets | Snapshot | Timestamp, key: SigningKey): string {
+function signed(contents: Root | Targets | Snapshot | Timestamp, ...keys: SigningKey[]): string {
   const metadata = new Metadata(contents);
-  metadata.sign((bytes) => new Signature({ keyID: keyId(key), sig: key.sign(bytes).toHex() }));
+  for (const key of keys) {
+    metadata.sign((bytes) => new Signature({ keyID: keyId(key), sig: key.sign(bytes).toHex() }), true);
+  }
   return `${JSON.stringify(metadata.toJSON(), null, 1)}\n`;
 }

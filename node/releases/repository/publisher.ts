@@ -29,6 +29,14 @@ export interface PublisherOptions {
   readonly isDry?: boolean;
 }
 
+/** Steps of a rekey that run once all checks have passed, and before anything is signed. A dry run skips them. */
+export interface RekeySteps {
+  /** Gets the right to write the repository. */
+  takeOver?(): Promise<void>;
+  /** Makes a key that replaces the root key, and stores it durably. */
+  newRootKey?(): Promise<SigningKey>;
+}
+
 const RECORD = z.object({
   roots: z.array(z.string()).min(1),
   version: z.number().int().min(0),
@@ -123,6 +131,7 @@ export class Publisher implements Disposable {
     options: PublisherOptions,
     rootKey: SigningKey,
     adopt: (targets: ReadonlyMap<string, Target>) => void | Promise<void>,
+    steps: RekeySteps = {},
   ): Promise<{ publisher: Publisher; dropped: string[] }> {
     return Publisher.#locked(options, async (kept, lock) => {
       const { store } = options;
@@ -130,7 +139,9 @@ export class Publisher implements Disposable {
       const known = kept?.roots ?? [(await firstRoot(store)).root];
       const roots = [...known, ...await laterRoots(store, known)];
       if (keyIdIn(roots.at(-1)!, "root") !== keyId(rootKey)) {
-        throw new NineError("EPERM", `This is not the root key of ${store.label}`);
+        const wasRootKey = roots.some((root) => keyIdIn(root, "root") === keyId(rootKey));
+        const advice = wasRootKey ? " any more: give the one that --new-root-key has written" : "";
+        throw new NineError("EPERM", `This is not the root key of ${store.label}${advice}`);
       }
       const reading = verifyRepository({ source: store, nowMs: 0 });
       let record = kept?.roots.length === roots.length ? kept : undefined;
@@ -143,7 +154,7 @@ export class Publisher implements Disposable {
       }
       const publisher = new Publisher(options, record, lock);
       publisher.#keepWithdrawals([...found?.targets ?? [], ...kept?.targets ?? []]);
-      await publisher.#withNewKey(rootKey);
+      await publisher.#withNewKey(rootKey, steps);
       const dropped = [...found?.targets ?? []]
         .filter(([path, { sha256 }]) => publisher.targets.get(path)?.sha256 !== sha256)
         .map(([path]) => path);
@@ -281,14 +292,22 @@ export class Publisher implements Disposable {
     }
   }
 
-  async #withNewKey(rootKey: SigningKey): Promise<this> {
+  async #withNewKey(rootKey: SigningKey, steps: RekeySteps = {}): Promise<this> {
     if (this.#options.isDry) return this;
+    await steps.takeOver?.();
+    const newRootKey = await steps.newRootKey?.();
     const { roots } = this.#record;
     const oldFile = roots.length > 0 ? this.keyFile : undefined;
     const secret = newSecret();
     const key = signingKey(secret);
     await replaceFile(this.#keyFile(keyId(key)), pemOf(secret));
-    const root = rootText(roots.length + 1, this.nowMs + ROOT_VALID_MS, rootKey, key);
+    const root = rootText(
+      roots.length + 1,
+      this.nowMs + ROOT_VALID_MS,
+      newRootKey ?? rootKey,
+      key,
+      newRootKey && rootKey,
+    );
     this.#record = { ...this.#record, roots: [...roots, root] };
     await this.sign();
     if (oldFile) removeQuietly(oldFile);
