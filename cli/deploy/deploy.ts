@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { Exit, EXITS } from "../exit.ts";
+import { homeOf } from "../home.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { copyOwnLux9 } from "../machine/lux9_copy.ts";
 import { runTool } from "../machine/tools.ts";
@@ -15,7 +16,8 @@ import { type Where, withWhere } from "../reach.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
 import { deployHost, type Outcome } from "./deploy_host.ts";
-import { type Entry, hostsOf, ROLES } from "./fleet.ts";
+import { type Entry, hostsOf, isFleetFile, isNodeOf, ROLES } from "./fleet.ts";
+import { FleetRecord } from "./fleet_record.ts";
 
 interface Options extends Where, Omit<Entry, "host"> {
   json?: boolean;
@@ -55,22 +57,37 @@ async function deploy(target: string, { name, role, config, json, ...where }: Op
   const archives: Partial<Record<Architecture, Promise<string>>> = {};
   const archiveFor = (arch: Architecture) => archives[arch] ??= pack(arch);
   const outcomes: Outcome[] = [];
+  let unlisted: string[] | undefined;
   await withMesh(where, async (tree) => {
-    const { role } = await meshStatusOf(tree);
+    const { role, id, members } = await meshStatusOf(tree);
     if (role !== "admin") throw new Exit("failed", `This node is a ${role}: run lux9 deploy on an admin`);
+    const fleet = isFleetFile(target) ? await FleetRecord.open(homeOf(where.home), id) : undefined;
+    unlisted = fleet &&
+      members.filter((one) => one.way !== "self" && !hosts.some((host) => isNodeOf(host, one))).map((
+        { name },
+      ) => name);
     // ssh may ask at the terminal.
     progress.end();
     const queue = hosts.entries();
     let printed = 0;
     await Promise.all(Array.from({ length: HOSTS_AT_ONCE }, async () => {
       for (const [i, host] of queue) {
-        outcomes[i] = await deployHost(host, { tree, dryRun, archiveFor });
+        outcomes[i] = await deployHost(host, { tree, dryRun, fleet, archiveFor });
         while (!json && outcomes[printed]) printOutcome(outcomes[printed++], dryRun);
       }
     }));
   });
   const changed = !dryRun && outcomes.some(({ steps }) => steps.length > 0);
-  if (json) printJson({ changed, dryRun, hosts: outcomes });
+  if (json) printJson({ changed, dryRun, hosts: outcomes, unlisted });
+  else if (unlisted?.length) {
+    print(
+      visible(
+        `Members that are not in ${target}: ${
+          unlisted.join(", ")
+        }. They keep their rights until lux9 mesh revoke NODE`,
+      ),
+    );
+  }
   const failed = outcomes.filter(({ error }) => error !== undefined).length;
   if (failed > 0) {
     throw new Exit("failed", `${failed} of ${plural(hosts.length, "host")} failed. Another run resumes`);

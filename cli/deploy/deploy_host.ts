@@ -4,13 +4,29 @@ import { pause } from "../../lib/async/pause.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../mesh/order_mesh.ts";
-import type { Host } from "./fleet.ts";
-import { init, install, probe, troubleLines, versionLines, waitingLines } from "./remote.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
+import { recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
+import { shellWord } from "../output.ts";
+import { type Host, isNodeOf } from "./fleet.ts";
+import type { FleetRecord } from "./fleet_record.ts";
+import {
+  homeFilesOn,
+  init,
+  type InitReport,
+  install,
+  probe,
+  troubleLines,
+  versionLines,
+  waitingLines,
+} from "./remote.ts";
+import { SshSession } from "./ssh_session.ts";
 
 export interface Deployment {
   /** Of the inviting node. */
   readonly tree: Tree;
   readonly dryRun?: boolean;
+  /** Absent for a host on the command line, whose options are always the user's latest decision. */
+  readonly fleet?: FleetRecord;
   archiveFor(arch: Architecture): Promise<string>;
 }
 
@@ -26,6 +42,8 @@ export interface Outcome {
 const INVITATION_SEC = 3600;
 const ANSWER_MS = 60_000;
 const LOOK_MS = 250;
+/** From the fewest rights to the most. */
+const RANKS = ["relay", "vault", "guest", "reader", "member", "admin"];
 
 /** Takes the steps that the host lacks. Never throws. */
 export async function deployHost(host: Host, deployment: Deployment): Promise<Outcome> {
@@ -36,18 +54,33 @@ export async function deployHost(host: Host, deployment: Deployment): Promise<Ou
 
 async function takeSteps(
   host: Host,
-  { tree, dryRun, archiveFor }: Deployment,
+  { tree, dryRun, fleet, archiveFor }: Deployment,
   { steps, notes }: Outcome,
 ): Promise<void> {
-  const { name, role } = host;
-  if (role === undefined) await refuseWiderRole(tree, name);
-  const { arch, isInstalled } = await probe(host.host);
+  const status = await meshStatusOf(tree);
+  const member = status.members.find((one) => isNodeOf(host, one));
+  const removed = member ? undefined : status.removed?.findLast((one) => isNodeOf(host, one));
+  const known = member ?? removed;
+  const name = known?.name ?? host.name;
+  if (name !== host.name) notes.push(`It is called ${name} now`);
+  if (removed) checkMayReturn(host, removed, fleet);
+  let { role } = host;
+  if (known && isPromotion(known.role, role, !member) && fleet?.isRoleNew(host, name) === false) {
+    notes.push(
+      `The fleet file says ${role}, but a later command made it a ${known.role}, and it stays one: ` +
+        `edit the file, or run lux9 mesh role ${name} ${role}`,
+    );
+    role = known.role as Host["role"];
+  }
+
+  await using ssh = await SshSession.open(host.host);
+  const { arch, isInstalled } = await probe(ssh);
   if (!isInstalled) {
-    if (!dryRun) await install(host.host, await archiveFor(arch));
+    if (!dryRun) await install(ssh, await archiveFor(arch));
     steps.push(`Install Lux9 for ${arch}`);
     if (dryRun) {
       // Only the program can tell whether the host still has that node's home.
-      if ((await meshStatusOf(tree)).members.some((one) => one.name === name)) {
+      if (member) {
         notes.push(
           `The name ${name} is taken: if this host has lost its home, first run lux9 mesh revoke ${name}`,
         );
@@ -56,24 +89,16 @@ async function takeSteps(
       return void steps.push(`Join the mesh as ${name}`, "Start the node");
     }
   }
-  let report = await init(host, false);
-  const status = await meshStatusOf(tree);
-  const member = status.members.find((one) => one.name === name);
-  if (report.id !== undefined && report.id !== status.id) {
-    throw new Error(`It is in another mesh, ${report.mesh}: run lux9 mesh leave there`);
-  }
-  if (member && member.key !== report.key) {
-    throw new Error(
-      `Another node has the name ${name}: choose another, or if that node is lost, run lux9 mesh revoke ${name}`,
-    );
-  }
-  if (!member && !report.isCopy && status.members.some(({ key }) => key === report.key)) {
-    throw new Error(`It is in this mesh as ${report.node}: give it that name, or run lux9 mesh leave there`);
-  }
-  if (!member && !report.isCopy && report.key !== undefined) {
-    // A routine run must not undo a removal.
-    throw new Error("It was removed from this mesh: to let it in again, run lux9 mesh leave there");
-  }
+  let report = await init(ssh, { name, yaml: host.yaml }, false);
+  checkIdentity(name, report, status);
+  // An older program does not keep withdrawals by itself.
+  const repeated = host.yaml && report.withheld === undefined
+    ? await repeatedConfig(homeFilesOn(ssh), host.yaml)
+    : undefined;
+  const declared = { name, yaml: repeated?.text ?? host.yaml };
+  if (declared.yaml !== host.yaml) report = await init(ssh, declared, false);
+  notes.push(...repeated?.notes ?? []);
+  if (removed) notes.push(`It takes the place of the removed ${name}, and inherits its shares`);
   if (member && role && member.role !== role) {
     if (!dryRun) await orderMesh(tree, ["role", name, role]);
     steps.push(`Change the role to ${role}`);
@@ -82,16 +107,23 @@ async function takeSteps(
     notes.push(...report.notes);
     return void steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
   }
+  if (member) await fleet?.save(host);
   if (!member || report.pending.length > 0) {
-    // With `replace`, the name of a removed node is free again.
     const terms = {
       role: role ?? "member",
       until: Math.floor(Date.now() / 1000) + INVITATION_SEC,
       uses: 1,
-      replace: status.removed?.some((one) => one.name === name) ? name : undefined,
+      replace: removed?.name,
     };
-    report = await init(host, true, member ? undefined : await createInvitation(tree, status, terms));
+    report = await init(
+      ssh,
+      declared,
+      true,
+      member ? undefined : await createInvitation(tree, status, terms),
+    );
   }
+  await fleet?.save(host);
+  if (host.yaml) await recordDeclared(homeFilesOn(ssh), host.yaml);
   steps.push(...report.steps);
   notes.push(...report.notes);
   if (report.startsAt === "login") throw new Error("The node would stop at logout");
@@ -99,18 +131,58 @@ async function takeSteps(
     notes.push("The user has no systemd, so nothing starts the node at boot");
   }
   if (member?.way !== "self") await awaitAnswer(tree, name);
-  notes.push(...await versionLines(host.host));
-  if (host.yaml) notes.push(...await waitingLines(host.host), ...await troubleLines(host.host));
+  notes.push(...await versionLines(ssh));
+  if (host.yaml) notes.push(...await waitingLines(ssh), ...await troubleLines(ssh));
 }
 
-/** The host inherits the shares of a removed node of its name, so the default role must not add rights. */
-async function refuseWiderRole(tree: Tree, name: string): Promise<void> {
-  const former = (await meshStatusOf(tree)).removed?.find((one) => one.name === name)?.role;
-  if (former !== "reader" && former !== "relay") return;
-  const was = former === "relay" ? "relay or vault" : former;
+/** Throws unless the host is the member of that name, or may join under it. */
+function checkIdentity(name: string, report: InitReport, { id, members }: MeshStatus): void {
+  if (report.id !== undefined && report.id !== id) {
+    throw new Error(`It is in another mesh, ${report.mesh}: run lux9 mesh leave there`);
+  }
+  const member = members.find((one) => one.name === name);
+  if (member && member.key !== report.key) {
+    throw new Error(
+      `Another node has the name ${name}: choose another, or if that node is lost, run lux9 mesh revoke ${name}`,
+    );
+  }
+  // A copy under its own name is a restored backup, not a clone.
+  const isClone = report.isCopy && report.node !== name;
+  if (member || isClone || report.key === undefined) return;
+  if (members.some(({ key }) => key === report.key)) {
+    throw new Error(
+      `It is in this mesh as ${report.node}: give it that name, or run lux9 mesh rename ${report.node} ${name}`,
+    );
+  }
+  // A routine run must not undo a removal.
+  throw new Error("It was removed from this mesh: to let it in again, run lux9 mesh leave there");
+}
+
+/** The host inherits the shares of a removed node of its name, so neither a routine run nor the default role may add rights. */
+function checkMayReturn(
+  host: Host,
+  { name, role }: { name: string; role: string },
+  fleet?: FleetRecord,
+): void {
+  if (fleet?.hasLeft(name)) {
+    throw new Error(
+      `It has left this mesh: take it out of the fleet file, or let it in again by lux9 deploy ${
+        shellWord(host.host)
+      } --name ${name} --role ${host.role ?? role}`,
+    );
+  }
+  if (role === "guest") throw new Error(`The removed ${name} was a guest: give the host another name`);
+  if (host.role !== undefined || role !== "reader" && role !== "relay") return;
+  const was = role === "relay" ? "relay or vault" : role;
   throw new Error(
     `The removed ${name} was a ${was}, and would come back as a member: give it a role, by --role or in the fleet file`,
   );
+}
+
+function isPromotion(actual: string, declared: string | undefined, isRemoved: boolean): boolean {
+  // The mesh shows a removed vault as a relay.
+  if (declared === undefined || isRemoved && actual === "relay" && declared === "vault") return false;
+  return RANKS.indexOf(declared) > RANKS.indexOf(actual);
 }
 
 async function awaitAnswer(tree: Tree, name: string): Promise<void> {

@@ -28,7 +28,7 @@ export interface Host extends Pick<Entry, "host" | "role"> {
 
 /** The hosts of a fleet file, or the one host that `target` names. Everything is checked before any host is asked. */
 export async function hostsOf(target: string, flags: Omit<Entry, "host">): Promise<Host[]> {
-  if (!/\.ya?ml$/.test(target)) {
+  if (!isFleetFile(target)) {
     const { data, error } = ENTRY.safeParse({ host: target, ...flags });
     if (error) throw new Exit("usage", `The ${error.issues[0].path.join()} ${error.issues[0].message}`);
     return [await hostOf(data, ".")];
@@ -49,6 +49,15 @@ export async function hostsOf(target: string, flags: Omit<Entry, "host">): Promi
     hosts.push(next);
   }
   return hosts;
+}
+
+export function isFleetFile(target: string): boolean {
+  return /\.ya?ml$/.test(target);
+}
+
+/** A fleet file may list a node under a name that it had before `lux9 mesh rename`. */
+export function isNodeOf(host: Host, node: { name: string; formerNames?: readonly string[] }): boolean {
+  return node.name === host.name || node.formerNames?.includes(host.name) === true;
 }
 
 export function parseFleet(text: string | Uint8Array, file: string): Checked<{ hosts: Entry[] }> {

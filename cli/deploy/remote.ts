@@ -1,17 +1,14 @@
-/** The steps on a host, each by one call of the system's ssh. They need sh, tar and gzip there. */
+/** The steps on a host, each a script in its ssh session. They need sh, head, tar and gzip there. */
 import { z } from "zod";
 import { pause } from "../../lib/async/pause.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
-import { EXITS } from "../exit.ts";
-import { shellWord } from "../output.ts";
+import type { HomeFiles } from "../init/repeated_config.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { VERSION } from "../version.ts";
 import type { Host } from "./fleet.ts";
+import { HostFailure, type SshSession } from "./ssh_session.ts";
 
-/** Room for the status of a large mesh. */
-const OUTPUT_LENGTH_MAX = 8 * 1024 * 1024;
-/** Separates a script's output from the output of the user's start files. */
-const BEGIN = "lux9-deploy-begins";
+const HOME = '"${XDG_DATA_HOME:-$HOME/.local/share}/lux9"';
 const PROGRAM = '"$HOME/.local/lib/lux9"';
 
 const REPORT = z.object({
@@ -24,10 +21,13 @@ const REPORT = z.object({
   node: z.string().optional(),
   key: z.string().optional(),
   isCopy: z.boolean().optional(),
+  /** Absent up to release 0.2.0, whose `init` gives withdrawn rights back. */
+  withheld: z.array(z.string()).optional(),
 });
+export type InitReport = z.output<typeof REPORT>;
 
 const WAITING = z.array(z.object({ volume: z.string(), reason: z.string() })).default([]);
-const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING });
+const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING, overruledShares: WAITING });
 const STATUS = z.looseObject({ version: z.string() });
 const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
@@ -37,14 +37,8 @@ const FOLDER_START_MS = 10_000;
 const BUSY_MS = 120_000;
 const LOOK_MS = 1000;
 
-class HostFailure extends Error {
-  constructor(message: string, readonly exitCode: number) {
-    super(message);
-  }
-}
-
-export async function probe(host: string): Promise<{ arch: Architecture; isInstalled: boolean }> {
-  const [system, installed] = (await ssh(host, ["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
+export async function probe(host: SshSession): Promise<{ arch: Architecture; isInstalled: boolean }> {
+  const [system, installed] = (await host.run(["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
     "\n",
   );
   const arch = /^Linux (x86_64|aarch64)$/.exec(system)?.[1] as Architecture | undefined;
@@ -53,8 +47,9 @@ export async function probe(host: string): Promise<{ arch: Architecture; isInsta
 }
 
 /** The program appears whole or not at all. */
-export async function install(host: string, archive: string): Promise<void> {
-  await ssh(host, [
+export async function install(host: SshSession, archive: string): Promise<void> {
+  const file = await Deno.open(archive);
+  await host.run([
     `rm -rf ${PROGRAM}.part.*`,
     `part=${PROGRAM}.part.$$ link="$HOME/.local/bin/lux9"`,
     `trap 'rm -rf "$part"' EXIT`,
@@ -64,28 +59,30 @@ export async function install(host: string, archive: string): Promise<void> {
     'sync -f "$part"',
     `[ -e "$link" ] || ln -sf ${PROGRAM}/lux9 "$link"`,
     `mv -T "$part/lux9" ${PROGRAM}`,
-  ], (await Deno.open(archive)).readable);
+  ], { size: (await file.stat()).size, stream: () => file.readable });
 }
 
 /** Runs `lux9 init`, which only plans unless `applies`. The invitation passes through pipes alone. */
 export async function init(
-  { host, name, yaml }: Host,
+  host: SshSession,
+  { name, yaml }: Pick<Host, "name" | "yaml">,
   applies: boolean,
   invitation = "",
-): Promise<z.output<typeof REPORT>> {
+): Promise<InitReport> {
   const flags = `${applies ? "--yes" : ""} ${invitation && `--join - --name ${name} --wait 30s`}`;
-  const output = await ssh(host, [
+  const output = await host.run([
     "read -r invitation",
-    "config=$(mktemp)",
-    `trap 'rm -f "$config"' EXIT`,
+    "sent=$(mktemp)",
+    'config="$sent"',
+    `trap 'rm -f "$sent"' EXIT`,
     // Without --config, init would add the folders and the page of a desktop.
-    'own="${XDG_DATA_HOME:-$HOME/.local/share}/lux9/lux9.yaml"',
-    yaml === undefined ? '[ ! -e "$own" ] || cat "$own" >"$config"' : 'cat >"$config"',
+    `own=${HOME}/lux9.yaml`,
+    yaml === undefined ? '[ ! -e "$own" ] || config="$own"' : 'cat >"$config"',
     'export PATH="$PATH:$HOME/.local/bin"',
     `echo "$invitation" | ${PROGRAM}/lux9 init --json --config "$config" ${flags}${
       applies ? "" : " || [ $? = 2 ]"
     }`,
-  ], new Blob([`${invitation}\n${yaml ?? ""}`]).stream());
+  ], new Blob([`${invitation}\n${yaml ?? ""}`]));
   // An unknown flag has the same exit code as a plan.
   if (output.trim() === "") {
     throw new Error(
@@ -95,17 +92,32 @@ export async function init(
   return REPORT.parse(JSON.parse(output));
 }
 
+export function homeFilesOn(host: SshSession): HomeFiles {
+  return {
+    read: (path) => host.run([`[ ! -e ${HOME}/${path} ] || cat ${HOME}/${path}`]),
+    async write(path, text) {
+      const commands = [`file=${HOME}/${path}`, "umask 77", 'cat >"$file.new"', 'mv "$file.new" "$file"'];
+      await host.run(commands, new Blob([text]));
+    },
+  };
+}
+
 /** A line for each subscription and share of the host's `lux9.yaml` that is not in force. */
-export async function waitingLines(host: string): Promise<string[]> {
-  const { waiting, waitingShares } = MESH_STATUS.parse(await askNode(host, "mesh status --json"));
+export async function waitingLines(host: SshSession): Promise<string[]> {
+  const { waiting, waitingShares, overruledShares } = MESH_STATUS.parse(
+    await askNode(host, "mesh status --json"),
+  );
   return [
     ...waiting.map(({ volume, reason }) => `Waiting to subscribe to ${volume}: ${reason}`),
+    ...overruledShares.map(({ volume, reason }) =>
+      `The volume ${volume}: ${reason}. Edit the entry, or run lux9 apply there`
+    ),
     ...waitingShares.map(({ volume, reason }) => `Waiting to share ${volume}: ${reason}`),
   ];
 }
 
 /** A line for each server, folder or other part of the host's node that does not work. */
-export async function troubleLines(host: string): Promise<string[]> {
+export async function troubleLines(host: SshSession): Promise<string[]> {
   const servers = await startedServers(host);
   const status = await settledStatus(host);
   return [
@@ -119,18 +131,18 @@ export async function troubleLines(host: string): Promise<string[]> {
 }
 
 /** A line if the host's node is older than this program. A node that already ran keeps its version, even after `install`. */
-export async function versionLines(host: string): Promise<string[]> {
+export async function versionLines(host: SshSession): Promise<string[]> {
   const { version } = await statusOf(host);
   if (compareVersions(version, VERSION) >= 0) return [];
   return [`The node still runs ${version}, not ${VERSION}: to upgrade it, see lux9 help update`];
 }
 
-async function statusOf(host: string): Promise<z.output<typeof STATUS>> {
+async function statusOf(host: SshSession): Promise<z.output<typeof STATUS>> {
   return STATUS.parse(await askNode(host, "cat /status.json"));
 }
 
 /** A new folder is in trouble until its Worker runs and its subscribed volume has arrived. */
-async function settledStatus(host: string): Promise<z.output<typeof STATUS>> {
+async function settledStatus(host: SshSession): Promise<z.output<typeof STATUS>> {
   for (const untilMs = performance.now() + FOLDER_START_MS;; await pause(LOOK_MS)) {
     const status = await statusOf(host);
     if (status.folderTrouble === undefined || performance.now() >= untilMs) return status;
@@ -138,7 +150,7 @@ async function settledStatus(host: string): Promise<z.output<typeof STATUS>> {
 }
 
 /** Waits for the first start of each server, which `lux9 apply` does not. */
-async function startedServers(host: string): Promise<z.output<typeof SERVERS>> {
+async function startedServers(host: SshSession): Promise<z.output<typeof SERVERS>> {
   for (const untilMs = performance.now() + SERVER_START_MS;; await pause(LOOK_MS)) {
     const servers = SERVERS.parse(await askNode(host, "server ls --json"));
     const isStarting = servers.some(({ state, restarts }) => state === "starting" && restarts === 0);
@@ -147,42 +159,13 @@ async function startedServers(host: string): Promise<z.output<typeof SERVERS>> {
 }
 
 /** Repeats a command that only reads, since a first start can keep a slow host's node from answering in time. */
-async function askNode(host: string, command: string): Promise<unknown> {
+async function askNode(host: SshSession, command: string): Promise<unknown> {
   for (const untilMs = performance.now() + BUSY_MS;; await pause(LOOK_MS)) {
     try {
-      return JSON.parse(await ssh(host, [`${PROGRAM}/lux9 ${command}`]));
+      return JSON.parse(await host.run([`${PROGRAM}/lux9 ${command}`]));
     } catch (thrown) {
-      const isUnreachable = thrown instanceof HostFailure && thrown.exitCode === EXITS.unreachable.code;
+      const isUnreachable = thrown instanceof HostFailure && thrown.isNodeUnreachable;
       if (!isUnreachable || performance.now() >= untilMs) throw thrown;
     }
   }
-}
-
-async function ssh(
-  host: string,
-  lines: readonly string[],
-  input?: ReadableStream<Uint8Array>,
-): Promise<string> {
-  const script = shellWord([`echo ${BEGIN}`, ...lines].join("; "));
-  const child = new Deno.Command("ssh", {
-    args: ["-T", "-o", "ConnectTimeout=30", "-o", "ServerAliveInterval=15", "--", host, `sh -ec ${script}`],
-    ...{ stdin: input ? "piped" : "null", stdout: "piped", stderr: "piped" },
-  }).spawn();
-  // A script that ends without reading has printed why.
-  const [output, errors, { code }] = await Promise.all([
-    endOf(child.stdout),
-    endOf(child.stderr),
-    child.status,
-    input?.pipeTo(child.stdin).catch(() => {}),
-  ]);
-  if (code === 0) return output.split(`${BEGIN}\n`).at(-1)!;
-  throw new HostFailure(errors.trim().split(/\r?\n/).slice(-3).join(" ") || `ssh exited with ${code}`, code);
-}
-
-async function endOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {
-  let text = "";
-  for await (const piece of stream.pipeThrough(new TextDecoderStream())) {
-    text = (text + piece).slice(-OUTPUT_LENGTH_MAX);
-  }
-  return text;
 }

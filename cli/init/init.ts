@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import type { Command } from "../command_line/command.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -6,6 +7,7 @@ import { agrees, askAtTerminal, wishesOf } from "./questions.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { standingIn } from "../mesh/joining.ts";
 import { declarationOf, declaredWishes, type Flags } from "./declaration.ts";
+import { homeFiles, recordDeclared, repeatedConfig } from "./repeated_config.ts";
 import { shortPath } from "./short_path.ts";
 import { plannedChanges, type Report, type Step, stepsFor } from "./steps.ts";
 import { type Survey, survey } from "./survey.ts";
@@ -49,7 +51,12 @@ const UNCONFIRMED = "Nothing was changed: pass --yes, or run the command in a te
 async function init({ home: option, yes, json, ...flags }: Options): Promise<void> {
   const home = homeOf(option);
   const declaration = await declarationOf(flags);
-  const found = await survey(home, declaration?.yaml);
+  // `deploy` without a configuration passes the home's own file, which declares nothing.
+  const repeated = declaration?.yaml && resolve(flags.config!) !== resolve(home, "lux9.yaml")
+    ? await repeatedConfig(homeFiles(home), declaration.yaml)
+    : undefined;
+  const yaml = repeated?.text ?? declaration?.yaml;
+  const found = await survey(home, yaml);
   progress.end();
   if (!json) printSurvey(found);
   const isAsking = !yes && !json && Deno.stdin.isTerminal();
@@ -57,11 +64,13 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
     print("serve: the tree shows a folder as it is. sync: the node also keeps a copy with");
     print("history, which a mesh shares. Enter takes the answer in brackets.\n");
   }
-  const report: Report = { steps: [], notes: [] };
+  const report: Report = { steps: [], notes: [...repeated?.notes ?? []], withheld: repeated?.withheld };
   const wishes = declaration
-    ? declaredWishes(found, declaration, report)
+    ? declaredWishes(found, { ...declaration, yaml }, report)
     : wishesOf(found, isAsking ? askAtTerminal : () => "");
-  const steps = stepsFor(found, wishes, report, json);
+  const record = () => repeated && recordDeclared(homeFiles(home), declaration!.yaml!);
+  const steps = stepsFor(found, wishes, report, json, record);
+  if (yes && wishes.config === undefined) await record();
   if (!yes && wishes.config !== undefined) report.notes.push(...await plannedChanges(home, wishes.config));
   if (json) return await applyForJson(found, steps, report, yes);
   const printNotes = () => printLines(report.notes.splice(0).map((line) => visible(line)));

@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
-import { httpAddedIn } from "../../node/config/mod.ts";
+import { DECLARATION_NAME, httpAddedIn } from "../../node/config/mod.ts";
 import { errnoName, errnoOf, exists, LAUNCHER, reasonOf } from "../../os/mod.ts";
+import { requestWith } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
 import { freePath, meshSyncWords } from "../folders/default_place.ts";
 import { parseInvitation } from "../../mesh/member/mod.ts";
@@ -32,6 +33,8 @@ export interface Step {
 export interface Report {
   readonly steps: string[];
   readonly notes: string[];
+  /** The entries of `--config` that were withdrawn on this node, and stay so. */
+  readonly withheld?: readonly string[];
   invitation?: "used" | "unused";
   recovery?: string;
   /** Absent if nothing starts the node again. */
@@ -44,7 +47,13 @@ const RETRY_MS = 2000;
 const FINAL_ERRORS = ["EACCES", "EBUSY", "EEXIST", "EINVAL", "ENOSPC", "EROFS"];
 
 /** The steps that work on a home without a node come first. Most run the command that a user would. */
-export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson = false): Step[] {
+export function stepsFor(
+  found: Survey,
+  wishes: Wishes,
+  report: Report,
+  isJson = false,
+  onConfigured: () => Promise<void> | void = () => {},
+): Step[] {
   const { home, listeners, address, unit } = found;
   const steps: Step[] = [];
   const add = (text: string, run: Step["run"]) => steps.push({ text, run });
@@ -55,9 +64,8 @@ export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson =
 
   if (wishes.config !== undefined) {
     add("Apply the configuration", async () => {
-      const { changes, warnings }: Answer = JSON.parse(
-        await lux9(home, ["apply", "-", "--json"], { input: wishes.config }),
-      );
+      const { changes, warnings } = await declare(home, "apply", wishes.config!);
+      await onConfigured();
       report.notes.push(...changeLines(changes), ...warnings);
       if (!changes.some(({ needsRestart }) => needsRestart)) return;
       report.notes.push("A change needs a restart of the node: see lux9 plan");
@@ -147,16 +155,18 @@ export function stepsFor(found: Survey, wishes: Wishes, report: Report, isJson =
   return steps;
 }
 
-/** The changes that `config` would make. It replaces `lux9.yaml`, so it can give withdrawn rights back. */
+/** The changes that `config` would make. */
 export async function plannedChanges(home: string, config: string): Promise<string[]> {
   try {
-    const { changes, warnings }: Answer = JSON.parse(
-      await lux9(home, ["plan", "-", "--json"], { input: config }),
-    );
+    const { changes, warnings } = await declare(home, "plan", config);
     return [...changeLines(changes), ...warnings];
-  } catch {
-    return ["The configuration would be refused: lux9 plan FILE on this node says why"];
+  } catch (thrown) {
+    return [`The configuration would be refused: ${reasonOf(thrown)}`];
   }
+}
+
+function declare(home: string, verb: "plan" | "apply", text: string): Promise<Answer> {
+  return requestWith({ home }, [verb], DECLARATION_NAME, new TextEncoder().encode(text));
 }
 
 function freePort(hostname: string, first: number): number {
@@ -170,11 +180,9 @@ function freePort(hostname: string, first: number): number {
   }
 }
 
-function addListener(home: string, listener: string): Promise<string> {
+function addListener(home: string, listener: string): Promise<Answer> {
   const file = join(home, "lux9.yaml");
-  return lux9(home, ["apply", "-"], {
-    input: httpAddedIn(exists(file) ? readFileSync(file, "utf8") : "", listener),
-  });
+  return declare(home, "apply", httpAddedIn(exists(file) ? readFileSync(file, "utf8") : "", listener));
 }
 
 /** Waits for an inviter that is not up yet. Returns the node's name. */
@@ -202,16 +210,13 @@ async function syncInMesh(home: string, folder: string): Promise<void> {
 async function lux9(
   home: string,
   words: readonly string[],
-  { input }: { input?: string } = {},
 ): Promise<string> {
   const child = new Deno.Command("/bin/sh", {
     args: [LAUNCHER, ...words, "--home", home],
     cwd: childFolder(),
-    stdin: input === undefined ? "null" : "piped",
+    stdin: "null",
     stdout: "piped",
   }).spawn();
-  // A command that ends without reading has printed why.
-  if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
   const output = await new Response(child.stdout).text();
   if (!(await child.status).success) throw new Exit("failed", `lux9 ${words[0]} failed`);
   return output;

@@ -9,8 +9,8 @@ import type { Candidate, Change, ConfigurationStatus, Configured, Outcome, Purpo
 import { Steps } from "./steps.ts";
 import { StoredTexts } from "./stored_texts.ts";
 
-/** The name of a text that `init --config` applies. Scripts and `deploy` repeat it, so it is no new decision of the user. */
-export const DECLARATION_NAME = "init --config";
+/** The name of a text that `lux9 init` applies. Scripts and `deploy` repeat it, so it is no new decision of the user. */
+export const DECLARATION_NAME = "(lux9 init)";
 
 /** The one owner of a home's configuration. It queues requests, turns each into a step, and ends trials. */
 export class Configuration {

@@ -43,3 +43,4 @@ export {
   type WantedServer,
   wantedServers,
 } from "./schema/wanted_servers.ts";
+export { keepWithdrawals } from "./kept_withdrawals.ts";

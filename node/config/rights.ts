@@ -48,6 +48,8 @@ const RIGHTS: Readonly<Record<string, (config: WithRights) => string[]>> = {
     }),
 };
 
+export const RIGHT_KEYS: readonly string[] = Object.keys(RIGHTS);
+
 /** The keys in which `next` lacks a right that `before` gives. */
 export function narrowedKeys(before: Config, next: Config): string[] {
   return Object.keys(RIGHTS).filter((key) =>

@@ -27,6 +27,28 @@ interopTest("a fleet", missing, (t) =>
         await shows(command, expected);
       }
     });
+    await t.step("one login is enough, with settings of ssh that are meant for a shell", () =>
+      shows(
+        `cp .ssh/config plain-config
+        printf '%s\\n' 'Host pi' 'RemoteCommand tmux' 'RequestTTY force' 'SessionType none' 'PermitLocalCommand yes' \\
+          'LocalCommand touch ran' 'ExitOnForwardFailure yes' 'RemoteForward 22 localhost:22' >> .ssh/config
+        echo 'echo login >> logins; echo welcome' > ann/.ssh/rc
+        lux9 deploy ann@pi --config copy.yaml
+        cp plain-config .ssh/config; rm ann/.ssh/rc; [ ! -e ran ]; [ "$(cat ann/logins)" = login ]`,
+        "pi: unchanged…",
+      ));
+    await t.step("a repeated run keeps withdrawals, an edit grants, and unlisted members are named", () =>
+      shows(
+        `(cat copy.yaml; echo 'export: [{path: /data, to: [nas]}]') > pi.yaml
+        echo 'hosts: [{host: ann@pi, role: member, config: pi.yaml}]' > one.yaml
+        lux9 deploy one.yaml > /dev/null
+        lux9 mesh role pi reader; ssh ann@pi .local/bin/lux9 mesh deny nas /data
+        lux9 deploy one.yaml
+        sed -i s/member/admin/ one.yaml; sed -i 's/nas]/nas], write: true/' pi.yaml
+        lux9 deploy one.yaml`,
+        "…pi: unchanged…made it a reader, and it stays one…export: /data to nas was later withdrawn…not in one.yaml: …gate…" +
+          "pi: changed…role to admin…export: …nas…",
+      ));
     await t.step("failed hosts do not stop another, which resumes", () =>
       shows(
         `ssh bob@nas .local/bin/lux9 down

@@ -1,0 +1,152 @@
+import { Serial } from "../../lib/async/serial.ts";
+import { EXITS } from "../exit.ts";
+
+/** Room for the status of a large mesh. */
+const OUTPUT_LENGTH_MAX = 8 * 1024 * 1024;
+
+/** The options that scp forces (`main` in OpenSSH's scp.c). They turn off the settings that are meant for a login shell. */
+const SCP_OPTIONS = [
+  "-x",
+  "-oPermitLocalCommand=no",
+  "-oClearAllForwardings=yes",
+  "-oRemoteCommand=none",
+  "-oRequestTTY=no",
+  "-oControlMaster=no",
+  "-oForwardAgent=no",
+];
+
+/** At a terminal, hosts log in one at a time, so that a typed password goes to the ssh that asked for it. */
+const prompts = new Serial();
+
+/** The standard input of a script. */
+export type Input = Pick<Blob, "size" | "stream">;
+
+/** A script has failed, or the connection has ended. */
+export class HostFailure extends Error {
+  constructor(message: string, readonly exitCode: number) {
+    super(message);
+  }
+
+  get isNodeUnreachable(): boolean {
+    return this.exitCode === EXITS.unreachable.code;
+  }
+}
+
+/**
+ * One login to a host, in which scripts run one after the other. A loop in the host's sh reads them. Unlike a ControlMaster
+ * of our own, this needs no socket, and still uses a master that the user has opened.
+ */
+export class SshSession implements AsyncDisposable {
+  /** Ends each part of an answer, and the output of the user's start files. */
+  readonly #mark = `lux9-${crypto.randomUUID()}`;
+  readonly #child: Deno.ChildProcess;
+  readonly #output: ReadableStreamDefaultReader<string>;
+  readonly #errors: Promise<string>;
+  #unread = "";
+
+  private constructor(host: string, options: readonly string[]) {
+    // The login shell may be csh or fish, so this is one line without backslashes, single quotes or "!".
+    const loop = [
+      `printf ${this.#mark}`,
+      'while read -r size script; do head -c "$size" | { errors=$(sh -ec "$script" 2>&1 >&3 3>&-)',
+      "code=$?",
+      "cat >/dev/null",
+      `printf %s ${this.#mark} "$errors" ${this.#mark} $code ${this.#mark}`,
+      "} 3>&1",
+      "done",
+    ].join("; ");
+    this.#child = new Deno.Command("ssh", {
+      args: [...options, "--", host, `sh -c '${loop}'`],
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+    this.#output = this.#child.stdout.pipeThrough(new TextDecoderStream()).getReader();
+    this.#errors = endOf(this.#child.stderr);
+  }
+
+  static async open(host: string): Promise<SshSession> {
+    const options = await optionsFor(host);
+    async function logIn(): Promise<SshSession> {
+      const session = new SshSession(host, options);
+      await session.#readPart();
+      return session;
+    }
+    return await (Deno.stdin.isTerminal() ? prompts.run(logIn) : logIn());
+  }
+
+  /** Runs commands of one line each, up to the first that fails. Returns their output. */
+  async run(commands: readonly string[], input: Input = new Blob()): Promise<string> {
+    const sending = this.#send([new Blob([`${input.size} ${commands.join("; ")}\n`]), input]);
+    const output = await this.#readPart();
+    const errors = await this.#readPart();
+    const code = Number(await this.#readPart());
+    await sending;
+    if (code !== 0) throw failure(errors, code);
+    return output;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#endInput();
+    await this.#child.status;
+  }
+
+  async #send(parts: readonly Input[]): Promise<void> {
+    try {
+      for (const part of parts) await part.stream().pipeTo(this.#child.stdin, { preventClose: true });
+    } catch {
+      // The pipe is closed either way, so ssh ends, and `#readPart` reports its reason.
+    }
+  }
+
+  async #endInput(): Promise<void> {
+    try {
+      await this.#child.stdin.close();
+    } catch {
+      // ssh has ended already.
+    }
+  }
+
+  async #readPart(): Promise<string> {
+    for (;;) {
+      const end = this.#unread.indexOf(this.#mark);
+      if (end !== -1) {
+        const part = this.#unread.slice(0, end);
+        this.#unread = this.#unread.slice(end + this.#mark.length);
+        return part;
+      }
+      const { value, done } = await this.#output.read();
+      if (done) {
+        await this.#endInput();
+        // A host that allows only SFTP says so on the standard output.
+        throw failure(this.#unread + await this.#errors, (await this.#child.status).code);
+      }
+      this.#unread = (this.#unread + value).slice(-OUTPUT_LENGTH_MAX);
+    }
+  }
+}
+
+/** Adds timeouts where the user has set none. `ssh -G` prints the configuration, and does not connect. */
+async function optionsFor(host: string): Promise<string[]> {
+  const { stdout } = await new Deno.Command("ssh", { args: ["-G", ...SCP_OPTIONS, "--", host, "true"] })
+    .output();
+  const settings = new TextDecoder().decode(stdout);
+  const options = [...SCP_OPTIONS];
+  if (!/^connecttimeout \d/m.test(settings)) options.push("-oConnectTimeout=30");
+  if (!/^serveraliveinterval [1-9]/m.test(settings)) options.push("-oServerAliveInterval=15");
+  // scp overrides this setting by asking for a subsystem. An older ssh does not know it.
+  if (/^sessiontype /m.test(settings)) options.push("-oSessionType=default");
+  return options;
+}
+
+function failure(errors: string, code: number): HostFailure {
+  return new HostFailure(errors.trim().split(/\r?\n/).slice(-3).join(" ") || `ssh exited with ${code}`, code);
+}
+
+async function endOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<string> {
+  let text = "";
+  for await (const piece of stream.pipeThrough(new TextDecoderStream())) {
+    text = (text + piece).slice(-OUTPUT_LENGTH_MAX);
+  }
+  return text;
+}
