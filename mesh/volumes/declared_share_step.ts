@@ -1,4 +1,13 @@
-import type { AttestationLevel, Key, Member, Operation, OperationId, SharedVolume } from "../member/mod.ts";
+import {
+  accessTo,
+  type AttestationLevel,
+  type Key,
+  lineOf,
+  type Member,
+  type Operation,
+  type OperationId,
+  type SharedVolume,
+} from "../member/mod.ts";
 import type { StoredMembership } from "../membership/mod.ts";
 
 /** An entry of `shares` in lux9.yaml. */
@@ -12,6 +21,8 @@ export interface Share {
 export interface ShareFacts {
   readonly kept: StoredMembership;
   readonly declared: Share;
+  /** The member that a name in lux9.yaml stands for. */
+  memberOf(written: string): Member | undefined;
   /** The id of the local volume of that name, if there is one. */
   readonly volumeId?: string;
   /** The share of which the local volume is a copy. */
@@ -42,7 +53,7 @@ export type ShareStep =
 export function nextShareStep(facts: ShareFacts): ShareStep {
   const { kept, declared, held, isNew } = facts;
   if (held === undefined) return stepWithoutCopy(facts);
-  const wanted = presentTerms(kept, declared);
+  const wanted = presentTerms(facts);
   const actual = termsOf(kept, held, declared.volume);
   const sharer = kept.membership.members.get(held.sharer)!.name;
   if (termsText(wanted, sharer) === termsText(actual, sharer)) return { kind: "none" };
@@ -56,11 +67,6 @@ export function nextShareStep(facts: ShareFacts): ShareStep {
   };
 }
 
-/** The member that a name in lux9.yaml stands for. */
-export function memberNamed(kept: StoredMembership, name: string): Member | undefined {
-  return kept.members.find((member) => member.name === name);
-}
-
 /** The terms in words, as "beta, gamma (read-only)". The sharer always has the volume, and is left out. */
 export function termsText({ with: nodes, readOnly, require }: Share, sharer?: string): string {
   const whom = nodes && [...new Set(nodes)].filter((name) => name !== sharer).sort().join(", ");
@@ -68,8 +74,9 @@ export function termsText({ with: nodes, readOnly, require }: Share, sharer?: st
   return ((whom ?? "all members") || "no other node") + (limits && ` (${limits})`);
 }
 
-function stepWithoutCopy({ kept, declared, volumeId, isNew }: ShareFacts): ShareStep {
-  const { members, volumes } = kept.membership;
+function stepWithoutCopy(facts: ShareFacts): ShareStep {
+  const { kept, declared, volumeId, isNew } = facts;
+  const { successors, volumes } = kept.membership;
   const earlier = [...kept.operations].filter(({ id, author, body }) => {
     if (body.kind !== "share" || body.changes !== undefined) return false;
     const share = volumes.get(id);
@@ -78,8 +85,7 @@ function stepWithoutCopy({ kept, declared, volumeId, isNew }: ShareFacts): Share
     // Anybody can share a volume of any id or name, so a share counts only if it is, or once was, this node's.
     if (share?.sharer === kept.key) return isSameVolume || isSameName && author !== kept.key;
     if (author === kept.key || lastHolding(kept, id) !== undefined) return isSameVolume;
-    return share === undefined && isSameName && isReplacement(kept, kept.self!) &&
-      !!members.get(author)?.removed;
+    return share === undefined && isSameName && lineOf(successors, author).includes(kept.key);
   });
   const standing = earlier.flatMap(({ id }) => volumes.get(id) ?? []).at(0);
   if (standing !== undefined) {
@@ -98,26 +104,28 @@ function stepWithoutCopy({ kept, declared, volumeId, isNew }: ShareFacts): Share
         `and lux9 share ${volume} shares this one under another name`,
     };
   }
-  return { kind: "share", terms: presentTerms(kept, declared) };
+  return { kind: "share", terms: presentTerms(facts) };
 }
 
 /** The terms that are closest to the entry and give back nothing that was withdrawn. */
 function termsWithoutRegrant(
-  { kept, awaited }: ShareFacts,
+  { kept, awaited, memberOf }: ShareFacts,
   held: SharedVolume,
   wanted: Share,
   actual: Share,
 ): Share {
   const history = historyOf(kept, held.id);
   const lists = history.map(({ body }) => body.kind === "share" ? body.with : []);
-  const everListed = new Set<Key>(lists.flatMap((keys = []) => keys));
-  const hasListedRemoved = everListed.values().some((key) => kept.membership.members.get(key)?.removed);
+  // A replacement also inherits the withdrawals of its predecessor.
+  const everListed = new Set<Key>(
+    lists.flatMap((keys = []) => keys.flatMap((key) => lineOf(kept.membership.successors, key))),
+  );
   const newcomers = (wanted.with ?? []).filter((name) => {
     const member = kept.named(name);
-    if (everListed.has(member.key)) return false;
-    if (awaited !== undefined) return awaited.some((one) => memberNamed(kept, one) === member);
-    // It may have had the volume as one of all members, or have taken the place of a node that lost it.
-    return !lists.includes(undefined) && !(hasListedRemoved && isReplacement(kept, member));
+    if (everListed.has(member.key) || member.only) return false;
+    if (awaited !== undefined) return awaited.some((one) => memberOf(one) === member);
+    // It may have had the volume as one of all members.
+    return !lists.includes(undefined);
   });
   const nodes = actual.with && [...actual.with, ...newcomers];
   if (awaited !== undefined || history.at(-1)?.author !== kept.key) return { ...actual, with: nodes };
@@ -130,9 +138,11 @@ function termsWithoutRegrant(
   };
 }
 
-/** The entry with the current names of those of its nodes that are members. */
-function presentTerms(kept: StoredMembership, declared: Share): Share {
-  return { ...declared, with: declared.with?.flatMap((name) => memberNamed(kept, name)?.name ?? []) };
+/** The entry with the current names of those of its nodes that are members. Guests come by invitation, and stay. */
+function presentTerms({ kept, declared, held, memberOf }: ShareFacts): Share {
+  const guests = kept.members.filter((member) => member.only && held && accessTo(held, member));
+  const members = declared.with?.flatMap((name) => memberOf(name) ?? []).concat(guests);
+  return { ...declared, with: members?.map(({ name }) => name) };
 }
 
 function termsOf(kept: StoredMembership, shared: SharedVolume, volume: string): Share {
@@ -155,8 +165,4 @@ function lastHolding(kept: StoredMembership, share: OperationId): boolean | unde
     if (author === kept.key && body.kind === "copy" && body.share === share) isHeld = body.isHeld;
   }
   return isHeld;
-}
-
-function isReplacement(kept: StoredMembership, { invitation }: Member): boolean {
-  return invitation !== undefined && kept.membership.invitations.get(invitation)?.replaces !== undefined;
 }

@@ -1,11 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { Serial } from "../../lib/async/serial.ts";
 import { reasonOf } from "../../os/mod.ts";
+import type { Member, SharedVolume } from "../member/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
-import { memberNamed, nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
+import { nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
 
 export interface DeclaredSharesOptions {
   mesh(): Pick<RunningMesh, "kept" | "settings">;
+  /** The present name of the member that has the rights which lux9.yaml gives to this name. */
+  holderOf(written: string): string | undefined;
   /** The id of a local volume; undefined if there is none of that name. */
   volumeId(name: string): Promise<string | undefined>;
   share(terms: Share): Promise<void>;
@@ -87,8 +90,7 @@ export class DeclaredShares {
     }
     entry.difference = step.kind === "overruled" ? step.difference : undefined;
     if (step.kind === "wait") return void (entry.reason = step.reason);
-    const { kept } = this.#options.mesh();
-    const missing = share.with?.filter((name) => !memberNamed(kept, name)) ?? [];
+    const missing = share.with?.filter((name) => !this.#memberOf(name)) ?? [];
     entry.reason = missing.length > 0 ? `the mesh has no member ${missing.join(", ")}` : undefined;
     this.#record(entry, missing);
   }
@@ -100,6 +102,7 @@ export class DeclaredShares {
     return nextShareStep({
       kept,
       declared: share,
+      memberOf: (name) => this.#memberOf(name),
       volumeId,
       held: this.#held(share),
       isNew: this.#isNew(entry),
@@ -121,9 +124,11 @@ export class DeclaredShares {
     const records = mesh.settings.declared ?? [];
     const isNew = this.#isNew(entry);
     if (!isNew && records.some((one) => one.volume === volume)) return;
-    const known = [...mesh.kept.membership.members.values()].map(({ name }) => name);
+    const removed = [...mesh.kept.membership.members.values()].filter((one) => one.removed).map(({ name }) =>
+      name
+    );
     // A removed node may have lost the volume first. If it had not, its replacement inherits it anyway.
-    const awaited = missing.filter((name) => isNew || !known.includes(name));
+    const awaited = missing.filter((name) => isNew || !removed.includes(name));
     const record = { volume, terms: termsText(entry.share), awaited };
     mesh.settings = {
       ...mesh.settings,
@@ -132,7 +137,12 @@ export class DeclaredShares {
     entry.occasion = "change";
   }
 
-  #held({ volume }: Share) {
+  #memberOf(written: string): Member | undefined {
+    const holder = this.#options.holderOf(written);
+    return this.#options.mesh().kept.members.find(({ name }) => name === holder);
+  }
+
+  #held({ volume }: Share): SharedVolume | undefined {
     const { kept, settings } = this.#options.mesh();
     return kept.membership.volumes.values().find(({ id }) => settings.copies[id]?.name === volume);
   }

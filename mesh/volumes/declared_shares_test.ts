@@ -45,6 +45,7 @@ class Sharer {
   async start(entry = NOTES): Promise<DeclaredShares> {
     const shares = new DeclaredShares({
       mesh: () => this,
+      holderOf: (name) => name,
       volumeId: () => Promise.resolve(VOLUME_ID),
       share: (terms) => Promise.resolve(this.share(terms)),
       subscribe: () => Promise.resolve(this.hold()),

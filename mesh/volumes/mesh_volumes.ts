@@ -52,6 +52,7 @@ export class MeshVolumes implements MeshPart {
   });
   readonly shares: DeclaredShares = new DeclaredShares({
     mesh: () => this.#mesh,
+    holderOf: (written) => this.#host.holderOf(written),
     volumeId: async (name) =>
       this.#host.has(name) ? String((await this.#host.store(name)).index.meta("volume")) : undefined,
     subscribe: (volume, as) => this.subscribe({ volume, as }),

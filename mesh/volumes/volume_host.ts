@@ -36,6 +36,8 @@ export interface VolumeHost {
   copyFromVault?(id: OperationId, name: string, signal: AbortSignal): Promise<Key | undefined>;
   /** Whether the policies let this node exchange the volume with that node. */
   maySync(node: string, name: string): boolean;
+  /** The present name of the member that has the rights which lux9.yaml gives to this name. */
+  holderOf(written: string): string | undefined;
   /** Tells the policies each member's role, and which volumes are shared. */
   setMesh(facts: { roles: ReadonlyMap<string, Role>; shared: readonly string[] }): void;
 }

@@ -17,6 +17,8 @@ export interface Health {
   readonly translators?: readonly VersionDifference[];
   /** The live tokens that have scopes. */
   readonly tokens: readonly TokenHealth[];
+  /** When the membership or a token last showed that the home had gone back in time. */
+  readonly rolledBackMs?: number;
   readonly hasUnappliedEdits: boolean;
   /** The computed files that were read without their notes, newest first. */
   readonly unseenNotes?: readonly {
@@ -50,6 +52,8 @@ export interface VolumeHealth {
   readonly cache?: CacheStatus & { readonly vault?: string };
   /** Writes stay in the log without a version, so no copy or vault gets them. */
   readonly hasStuckWrites?: boolean;
+  /** When a peer or vault last showed that this copy had gone back in time. */
+  readonly rolledBackMs?: number;
   /** It has local folders, which no copy or vault gets. */
   readonly hasLocalFiles?: boolean;
   /** Its folder is a link or a mount that leads off the disk of the home. */

@@ -24,6 +24,7 @@ import type { Crashes, DiskHealth, Health, MeshHealth, QuorumHealth, TokenHealth
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
 import type { VotersStatus } from "../../mesh/agreed/mod.ts";
 import { metadataOf } from "./metadata_of.ts";
+import { tokensRestoredMs } from "./restored_tokens.ts";
 
 /** The parts of a node that are measured. */
 export interface Gauged {
@@ -120,6 +121,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...facts,
           ...place,
           ...cache,
+          rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           gaps,
@@ -135,6 +137,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
       ...mesh && effort !== "passive" && { translators: await node.translatorDifferences(isQuick) },
       metadata: await metadataOf(home, node.takesUpdates(), mesh && otherPublisher(mesh)),
       tokens: tokensOf(node),
+      rolledBackMs: Math.max(mesh?.settings.rolledBackMs ?? 0, await tokensRestoredMs(home)) || undefined,
       hasUnappliedEdits: node.hasUnappliedEdits(),
       unseenNotes: node.unseenNotes(),
       rulesChangedMs: rulesChangedMs(home),

@@ -20,6 +20,7 @@ import { translatorVersions } from "./checks/translator_versions.ts";
 import { unappliedEdits } from "./checks/unapplied_edits.ts";
 import type { Health } from "./health.ts";
 import { unseenNotes } from "./checks/unseen_notes.ts";
+import { rolledBack } from "./checks/rolled_back.ts";
 
 /** Findings of one severity are shown in this order. */
 export const CHECKS: readonly Check[] = [
@@ -29,6 +30,7 @@ export const CHECKS: readonly Check[] = [
   certificateExpiring,
   notSynced,
   onlyCopy,
+  rolledBack,
   nodeUnseen,
   metadataExpiring,
   unsetClock,

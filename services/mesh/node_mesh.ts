@@ -146,7 +146,7 @@ export class NodeMesh {
         return await this.#grant(line);
       case "inherit":
         this.#names!.inherit(line.at(0));
-        return await this.configure(this.#node.config);
+        return await this.configure(this.#node.config, "change");
       case "revoke":
       case "role":
       case "invite": {

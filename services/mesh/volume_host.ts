@@ -80,6 +80,7 @@ export function volumeHost(
       });
     },
     maySync: (node, name) => policies.maySync(node, name),
+    holderOf: (written) => policies.holderOf(written),
     setMesh: (facts) => policies.setMesh(facts),
   };
 }

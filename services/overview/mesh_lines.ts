@@ -33,6 +33,14 @@ export function meshLines(
       text,
       command,
     })) ?? [],
+    ...[...mesh.waitingShares ?? [], ...mesh.overruledShares ?? []].map(({ volume: name, reason }): Line => ({
+      kind: "volume",
+      name,
+      level: "ok",
+      isWarning: true,
+      text: `is not shared as declared: ${reason}`,
+      command,
+    })),
     ...own
       ? [
         {

@@ -31,6 +31,8 @@ export async function carry(
       for (const frame of reader.add(bytes)) {
         if (frame.kind === FRAME.word) {
           told[side] = JSON.parse(new TextDecoder().decode(frame.payload));
+          // The other side would wait for its answer for ever.
+          if (wish.do === "rejoin" && "failed" in told[side]) to.close();
         } else if (++messages <= cutAfter) {
           try {
             await to.write(packFrame(frame));
