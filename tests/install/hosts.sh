@@ -8,6 +8,9 @@ mount -t tmpfs -o mode=755 run /run
 mkdir /run/sshd .ssh
 printf '%s\n' "root:*:0:0::$1:/bin/sh" 'sshd:*:99:99::/run/sshd:/bin/false' >passwd
 mount --bind passwd /etc/passwd
+# sshd would take a locked account of this machine for the test's user of the same name.
+: >shadow
+[ ! -e /etc/shadow ] || mount --bind shadow /etc/shadow
 for key in host_key .ssh/id_ed25519; do ssh-keygen -q -t ed25519 -N '' -f $key; done
 echo "* $(cat host_key.pub)" >.ssh/known_hosts
 ip link set lo up
