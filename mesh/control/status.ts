@@ -3,6 +3,7 @@ import {
   type AttestationLevel,
   type Invitation,
   type Key,
+  lineOf,
   type Member,
   type Membership,
   whyClosed,
@@ -21,7 +22,7 @@ export interface MemberStatus {
   readonly name: string;
   readonly key: Key;
   readonly role: ShownRole;
-  /** The names that it had before it was renamed. */
+  /** The names that it, or a node that it has replaced, had before a rename. */
   readonly formerNames?: readonly string[];
   /** The shared volume of a guest. */
   readonly only?: string;
@@ -168,7 +169,7 @@ function removedMembers(mesh: RunningMesh): Required<MeshStatus>["removed"] {
   return [...members.values()].filter(({ removed }) => removed).map((member) => ({
     name: member.name,
     role: shownRole(member),
-    ...member.formerNames && { formerNames: member.formerNames },
+    ...formerNamesOf(mesh.kept.membership, member),
     ...member.removed!.isReversible && { isReversible: true },
     ...overruled.has(member.key) && { overruledBy: mesh.nameOf(member.removed!.by) },
   }));
@@ -181,7 +182,7 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
     const { key, name, isForked } = member;
     const role = shownRole(member);
     const extras = {
-      ...member.formerNames && { formerNames: member.formerNames },
+      ...formerNamesOf(mesh.kept.membership, member),
       ...guestVolume(mesh.kept.membership, member),
     };
     const forked = isForked || twins.has(key) ? forkedText(name) : undefined;
@@ -214,6 +215,16 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       ...trouble !== undefined && { trouble },
     };
   });
+}
+
+function formerNamesOf(
+  { members, successors }: Membership,
+  { key, name }: Member,
+): Pick<MemberStatus, "formerNames"> {
+  const predecessors = [...successors.keys()].filter((former) => lineOf(successors, former).includes(key));
+  const names = new Set([...predecessors, key].flatMap((each) => members.get(each)?.formerNames ?? []));
+  names.delete(name);
+  return names.size > 0 ? { formerNames: [...names] } : {};
 }
 
 function shownRole({ role, isVault, only }: Member): ShownRole {
