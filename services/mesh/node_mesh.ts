@@ -448,5 +448,5 @@ export class NodeMesh {
 /** Whether a line can take a node out of the exchange of a volume. */
 function mayCutOff(line: ControlLine): boolean {
   return ["leave", "revoke", "role", "pause", "unshare", "unsubscribe", "contents"].includes(line.verb) ||
-    line.has("replaces") || line.has("with");
+    line.has("replaces") || line.verb === "share" && (line.has("with") || line.has("require"));
 }

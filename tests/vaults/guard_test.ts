@@ -43,6 +43,7 @@ Deno.test("the guard for the last copy warns beforehand", async (t) => {
 
   await t.step("of a requirement", async () => {
     assert.match(await printed("share", "data", "--require", "tpm"), LOSS);
+    assert.match(await printed("cat", "/log/errors"), /If laptop cannot attest as tpm/);
   });
 
   await t.step("of volume rm on a stopped node", async () => {
