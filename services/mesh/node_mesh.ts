@@ -160,14 +160,17 @@ export class NodeMesh {
         return await runCommand(line, mesh, volumes, by);
       }
       case "share":
-      case "unshare":
+      case "unshare": {
+        const namesShare = line.verb === "unshare" || line.has("owner");
+        const local = namesShare ? mesh.settings.copies[volumes.find(line.at(0)).id]?.name : line.at(0);
         await runCommand(line, mesh, volumes, by);
-        if (!this.#node.config.shares?.some(({ volume }) => volume === line.at(0))) return;
+        if (!this.#node.config.shares?.some(({ volume }) => volume === local)) return;
         // The entry would undo the command at the next `lux9 apply`.
         return void await this.#node.configuration.edit(
-          `${line.verb} ${line.at(0)}`,
-          (text) => unsharedIn(text, line.at(0)),
+          `${line.verb} ${local}`,
+          (text) => unsharedIn(text, local),
         );
+      }
       default:
         return await runCommand(line, mesh, volumes, by);
     }
