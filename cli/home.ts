@@ -43,13 +43,13 @@ export function placementsFolder(home: string): string {
 }
 
 /** Exit code 2 for a folder that is no home, before anything is written to it. */
-export function checkHome(folder: string): void {
+export function checkHome(folder: string, advice = ""): void {
   if (isHome(folder)) return;
   const above = [joinPath(folder, ".."), joinPath(folder, "../..")].find(isHome);
   throw new Exit(
     "usage",
     `${folder} is not a home of lux9: it has none of ${PARTS.join(", ")}${
-      above === undefined ? "" : `; did you mean ${above}`
+      above === undefined ? advice : `; did you mean ${above}`
     }`,
   );
 }

@@ -41,7 +41,7 @@ export function withWhere(command: Command, flag = "-a, --addr <address>"): Comm
       flag,
       "the 9P server, as tcp!host!port, unix!/path, host:port or mesh!NODE (default: this user's node)",
     )
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .option("--aname <tree>", "the name of the server's tree");
 }
 

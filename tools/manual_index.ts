@@ -25,7 +25,7 @@ if (import.meta.main) {
 export async function manualIndex(): Promise<ManualIndex> {
   const read = (path: string) => Deno.readTextFileSync(new URL(path, ROOT));
   const links = [
-    ...read("docs/README.md").matchAll(/\[([^\]]+)\]\(((?:how-to|reference|tutorials)\/[\w-]+\.md)/g),
+    ...read("docs/README.md").matchAll(/\[([^\]]+)\]\(((?:how-to|reference|guide)\/[\w-]+\.md)/g),
   ];
   const pages = [...Map.groupBy(links, ([, , path]) => `docs/${path}`)]
     .map(([path, links]) => ({
@@ -47,7 +47,16 @@ export async function manualIndex(): Promise<ManualIndex> {
         ...lines,
       ]]),
     ),
+    sections: weighed(pages.filter(({ path }) => path.startsWith("docs/guide/")).flatMap(sectionsOf)),
   };
+}
+
+/** The lines of each section of a page, under the key `PATH#HEADING`. */
+function sectionsOf({ path, lines }: { path: string; lines: string[] }): [string, string[]][] {
+  return lines.join("\n").split(/^## /m).slice(1).map((section) => {
+    const [heading, ...body] = section.split("\n");
+    return [`${path}#${heading}`, [...stressed(stressed([heading])), ...body]];
+  });
 }
 
 /** The terms of each command's help and intents, and of the sections that name it. A section is divided among its commands. */

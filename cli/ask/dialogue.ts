@@ -6,11 +6,12 @@ import { Exit } from "../exit.ts";
 import { print, printLines } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 
-export function printAnswer({ question, plans, page }: Answer, only?: number): void {
+export function printAnswer({ question, plans, page, section }: Answer, only?: number): void {
   if (question !== undefined) print(question);
   printLines(plans.flatMap((plan, i) => only === undefined || only === i + 1 ? linesOf(plan, i + 1) : []));
   if (page !== undefined && only === undefined) {
     print(escapeText(`In the manual: ${joinPath(PROGRAM_ROOT, page)}`));
+    if (section !== undefined) print(escapeText(`Section: ${section}`));
   }
 }
 

@@ -1,4 +1,4 @@
-import { Command as Commander, type Option } from "commander";
+import { Command as Commander, Help, type Option } from "commander";
 import process from "node:process";
 import { styled, styledError } from "../terminal/style.ts";
 
@@ -6,6 +6,9 @@ const COLUMNS_MAX = 80;
 
 /** Letters that also stand for other options in some commands. The help shows them only with this meaning. */
 const MEANINGS: Readonly<Record<string, string>> = { "-a": "--addr", "-n": "--no-clobber" };
+
+/** Most commands have these options, so the help lists them last, in this order. */
+const COMMON_OPTIONS = ["--json", "--addr", "--home", "--aname", "--help"];
 
 /** A command whose help fits a terminal, and has colours there. */
 export class Command extends Commander {
@@ -25,7 +28,12 @@ export class Command extends Commander {
       getErrHasColors: () => true,
       outputError: (text, write) => write(text.replace(/^error:/, styledError("red", "error:"))),
     });
-    this.configureHelp({ minWidthToWrap: 20, styleTitle: (title) => styled("bold", title), optionTerm });
+    this.configureHelp({
+      minWidthToWrap: 20,
+      styleTitle: (title) => styled("bold", title),
+      optionTerm,
+      visibleOptions,
+    });
   }
 
   override createCommand(name?: string): Command {
@@ -40,6 +48,11 @@ export class Command extends Commander {
   details(text: string | (() => string)): this {
     return this.addHelpText("after", () => fitted(typeof text === "function" ? text() : text));
   }
+}
+
+function visibleOptions(this: Help, command: Commander): Option[] {
+  const rank = ({ long = "" }: Option) => COMMON_OPTIONS.indexOf(long);
+  return Help.prototype.visibleOptions.call(this, command).toSorted((a, b) => rank(a) - rank(b));
 }
 
 function optionTerm({ short = "", long, flags }: Option): string {

@@ -58,7 +58,11 @@ async function apply(
     confirm ? ["confirm"] : ["apply", ...seconds ? [`try=${seconds}`] : []],
     file,
   );
-  printAnswer(answer, json, confirm ? [`Generation ${answer.generation} is confirmed`] : summaryOf(answer));
+  printAnswer(
+    answer,
+    json,
+    confirm ? [`Configuration confirmed (generation ${answer.generation})`] : summaryOf(answer),
+  );
 }
 
 function trialSeconds(text: string): number {

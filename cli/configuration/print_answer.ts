@@ -15,14 +15,14 @@ export function summaryOf({ generation, changes, snapshot, trial, isEdited, isRu
   const waiting = changes.filter(({ needsRestart }) => needsRestart).length;
   const seconds = trial && Math.max(0, Math.round((Date.parse(trial.until) - Date.now()) / 1000));
   const state = !isRunning
-    ? "is in lux9.yaml. No node runs: it takes effect at the next lux9 up"
+    ? `saved (generation ${generation}). No node runs: it takes effect at the next lux9 up`
     : trial
-    ? `is on trial: it goes back to ${trial.back} in ${seconds} s, unless lux9 apply --confirm follows`
-    : "is in force";
+    ? `on trial (generation ${generation}): it goes back to ${trial.back} in ${seconds} s, unless lux9 apply --confirm follows`
+    : `applied (generation ${generation})`;
   const restart = trial ? "lux9 apply --confirm, lux9 down, lux9 up" : "lux9 down, then lux9 up";
   return [
     ...snapshot === undefined ? [] : [`The volumes have the snapshot ${snapshot}`],
-    `${changes.length === 0 ? "No changes. " : ""}Generation ${generation} ${state}`,
+    `${changes.length === 0 ? "No changes. " : ""}Configuration ${state}`,
     ...waiting === 0 ? [] : [`A restart is needed for ${plural(waiting, "change")}: ${restart}`],
     ...isEdited ? ["lux9.yaml has other edits that are not applied: see lux9 plan"] : [],
   ];

@@ -38,9 +38,9 @@ const COMMANDS: readonly SubcommandRow[] = [
   [
     "pause",
     "stop syncing a folder for now",
-    edit("pause", (folder) => `is paused: lux9 folder resume ${shellWord(folder)} continues`),
+    edit("pause", (folder) => `is paused. To continue: lux9 folder resume ${shellWord(folder)}`),
   ],
-  ["resume", "go on syncing a paused folder", edit("resume", () => "is resumed")],
+  ["resume", "continue syncing a paused folder", edit("resume", () => "is resumed")],
   [
     "scan",
     "look for changes now, and wait until they are synced",

@@ -39,7 +39,7 @@ export async function syncFolder(
   const bytes = row?.bytes ?? 0;
   if (bytes > 0) {
     print(
-      `The volume keeps its own copy of up to ${bytesText(bytes)}, and the history: lux9 du ${
+      `The volume keeps its own copy (up to ${bytesText(bytes)}) and the history. To see its size: lux9 du ${
         shellWord(path)
       }`,
     );

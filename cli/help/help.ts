@@ -19,7 +19,7 @@ ${styled("bold", "Mount the tree")}
   history, restore  earlier versions, and getting them back
   vault             encrypted backups
 ${styled("bold", "Run nodes in a mesh")}
-  mesh init         found a mesh
+  mesh init         create a mesh
   invite, join      add a machine to it
   share, subscribe  keep a folder (--sync) or a volume on several machines
 ${styled("bold", "Write translators")}
@@ -30,10 +30,13 @@ lux9 help TOPIC: ${TOPICS.join(", ")}, plugins
 `) + "lux9 help COMMAND has examples, help --all lists all, ask takes plain words.\n";
 
 const WAYS = `Serve, sync, mount or link?
-  lux9 serve DIR PATH  shows a folder in the tree as it is: no copy, no history
-  lux9 folder add DIR  syncs it with a volume: history, backups, other machines
-  lux9 mount DIR       shows the whole tree as a folder, while the node runs
-  lux9 link FILE       keeps single dotfiles the same on your machines`;
+  lux9 share DIR --sync    keeps a folder the same on several machines
+  lux9 folder add DIR      gives a folder a history; in a mesh, also shares it
+  lux9 vault add DIR DISK  backs a folder up
+  lux9 serve DIR PATH      shows a folder in the tree, without copy or history
+  lux9 mount DIR           shows the whole tree as a folder, while the node runs
+  lux9 share-link PATH     makes a link that you can send to somebody
+  lux9 link FILE           keeps single dotfiles the same on your machines`;
 
 export const FLAG_RULES =
   "--home DIR chooses the node, anywhere before a child command's words. -y is --yes. Reports take --json. " +

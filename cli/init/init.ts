@@ -25,19 +25,22 @@ interface Options extends Flags {
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
+    .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .option("-y, --yes", "take the defaults, and ask nothing")
-    .option("--found <mesh>", "found this mesh, unless the node is in it")
-    .option("--join <file>", "join by the invitation in this file; - is the standard input")
+    .option("--found <mesh>", "create this mesh, unless the node is in it")
+    .option("--join <file>", "join with the invitation in this file; - is the standard input")
     .option("--name <node>", "the name of this node in the mesh (default: the name of this machine)")
     .option("--config <file>", "apply this file as lux9.yaml")
     .option("--wait <time>", "how long to wait for the inviting node (default: 10m)", secondsOf)
     .option("--json", "as JSON, which says whether anything changed")
     .details(`
 Looks at the machine, asks a few questions, shows its plan and applies it.
-The defaults serve Documents, Pictures and Music, serve the web page to this
-machine, and start the node now and at boot. Run it again to add more.
-With --found, --join or --config it adds no folder and no page.
+It offers to keep the history of your folders, and to back them up. Run it again
+to add more.
+
+--yes serves Documents, Pictures and Music without history, serves the web UI to
+this machine, and starts the node now and at boot. With --found, --join or
+--config, it adds no folder and no web UI.
 
 Examples:
   lux9 init
@@ -61,13 +64,15 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
   if (!json) printSurvey(found);
   const isAsking = !yes && !json && Deno.stdin.isTerminal();
   if (isAsking && !declaration) {
-    print("serve: the tree shows a folder as it is. sync: the node also keeps a copy with");
-    print("history, which a mesh shares. Enter takes the answer in brackets.\n");
+    print("sync:  keeps a folder's history, so that you can restore files and back them up.");
+    print("       The folder takes twice its size, and a mesh shares it.");
+    print("serve: only shows the folder in the tree, without history or backup.");
+    print("Press Enter to take the answer in brackets.\n");
   }
   const report: Report = { steps: [], notes: [...repeated?.notes ?? []], withheld: repeated?.withheld };
   const wishes = declaration
     ? declaredWishes(found, { ...declaration, yaml }, report)
-    : wishesOf(found, isAsking ? askAtTerminal : () => "");
+    : wishesOf(found, isAsking ? askAtTerminal : () => "", isAsking ? "sync" : "serve");
   const record = () => repeated && recordDeclared(homeFiles(home), declaration!.yaml!);
   const steps = stepsFor(found, wishes, report, json, record);
   if (yes && wishes.config === undefined) await record();

@@ -10,6 +10,8 @@ import type { Survey } from "./survey.ts";
 export interface Wishes {
   readonly serve: readonly string[];
   readonly sync: readonly string[];
+  /** The folder in which the synced folders are backed up. */
+  readonly vault?: string;
   readonly mesh?:
     | { readonly found: string; readonly node: string }
     | { readonly invitation: string; readonly node: string; readonly waitSec?: number };
@@ -19,6 +21,8 @@ export interface Wishes {
   readonly phone: boolean;
   readonly login: boolean;
 }
+
+type FolderUse = "serve" | "sync" | "skip";
 
 /** Returns the typed line; "" takes the default. */
 export type Ask = (question: string) => string;
@@ -32,13 +36,16 @@ export function askAtTerminal(question: string): string {
 }
 
 /** Leaves out the questions that the survey has answered. With an `ask` that answers "", this gives the defaults. */
-export function wishesOf(found: Survey, ask: Ask): Wishes {
-  const folders = askFolders(found, ask);
+export function wishesOf(found: Survey, ask: Ask, defaultUse: FolderUse = "serve"): Wishes {
+  const folders = askFolders(found, ask, defaultUse);
+  const vault = folders.sync.length > 0 ? askVault(found, folders.sync, ask) : undefined;
   const mesh = found.isInMesh ? undefined : askMesh(ask);
   const hasPage = found.listeners.some(({ tls }) => tls.by === "nobody");
   return {
-    ...{ ...folders, mesh },
-    page: !hasPage && agrees(ask, "Serve the web page to this machine?", true),
+    ...folders,
+    vault,
+    mesh,
+    page: !hasPage && agrees(ask, "Serve the web UI to this machine?", true),
     login: found.unit !== undefined && !(found.unit.isEnabled && found.unit.text === undefined) &&
       agrees(ask, "Start the node at boot?", true),
     phone: found.address !== undefined && agrees(ask, "Link a phone in this network by a QR code?", false),
@@ -49,10 +56,14 @@ export function agrees(ask: Ask, question: string, usual: boolean): boolean {
   return choose(ask, question, ["yes", "no"], usual ? "yes" : "no") === "yes";
 }
 
-function askFolders({ folders, knownFolders, home }: Survey, ask: Ask): Pick<Wishes, "serve" | "sync"> {
+function askFolders(
+  { folders, knownFolders, home }: Survey,
+  ask: Ask,
+  defaultUse: FolderUse,
+): Pick<Wishes, "serve" | "sync"> {
   const chosen = { serve: [] as string[], sync: [] as string[], skip: [] as string[] };
   const askUse = (folder: string) =>
-    chosen[choose(ask, `${visible(shortPath(folder))}:`, ["serve", "sync", "skip"], "serve")].push(folder);
+    chosen[choose(ask, `${visible(shortPath(folder))}:`, ["serve", "sync", "skip"], defaultUse)].push(folder);
   const holdsHome = (folder: string) => isWithin(home, folder) || isWithin(folder, home);
   folders.filter((folder) => !holdsHome(folder)).forEach(askUse);
   for (let typed; (typed = ask("A folder to add (Enter for no more):")) !== "";) {
@@ -66,13 +77,27 @@ function askFolders({ folders, knownFolders, home }: Survey, ask: Ask): Pick<Wis
   return { serve: chosen.serve, sync: chosen.sync };
 }
 
+function askVault({ home }: Survey, synced: readonly string[], ask: Ask): string | undefined {
+  for (;;) {
+    const typed = ask("Back up the synced folders to which disk or folder? (Enter for none)");
+    if (typed === "") return undefined;
+    const vault = resolve(withUserFolder(typed));
+    const parent = [home, ...synced].find((folder) => isWithin(vault, folder));
+    if (parent !== undefined) print(`The backup must be outside ${visible(shortPath(parent))}`);
+    else if (statIfThere(vault)?.isDirectory) return vault;
+    else print(`There is no folder ${visible(shortPath(vault))}: mount the disk, or create the folder`);
+  }
+}
+
 function askMesh(ask: Ask): Wishes["mesh"] {
-  const how = choose(ask, "A mesh with your other machines:", ["found", "join", "none"], "none");
+  // The flag for this is --found, so that word is accepted too.
+  const askHow: Ask = (question) => ask(question).replace(/^f(ound)?$/i, "create");
+  const how = choose(askHow, "A mesh with your other machines:", ["create", "join", "none"], "none");
   if (how === "none") return undefined;
   const askNode = () => askName(ask, "The name of this node", usualNodeName());
-  if (how === "found") return { found: askName(ask, "The name of the mesh", "home"), node: askNode() };
+  if (how === "create") return { found: askName(ask, "The name of the mesh", "home"), node: askNode() };
   for (;;) {
-    const typed = ask("The line that lux9 invite printed there (Enter for no mesh):");
+    const typed = ask("The invitation that lux9 invite printed there (Enter for no mesh):");
     if (typed === "") return undefined;
     const invitation = typed.replace(/^lux9 join /, "").replace(/\s+/g, "");
     if (/^lux9\w{20,}$/i.test(invitation)) return { invitation, node: askNode() };

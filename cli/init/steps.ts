@@ -8,7 +8,7 @@ import { Exit } from "../exit.ts";
 import { freePath, meshSyncWords } from "../folders/default_place.ts";
 import { parseInvitation } from "../../mesh/member/mod.ts";
 import { joinMesh, otherNameText } from "../mesh/joining.ts";
-import { note, print } from "../output.ts";
+import { note, print, shellWord, visible } from "../output.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { startUnit } from "./start_unit.ts";
@@ -19,6 +19,7 @@ import type { Wishes } from "./questions.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 import { enableLinger, installUnit } from "./unit.ts";
+import { runAttached } from "../command_line/attached.ts";
 
 /** A line of the plan. */
 export interface Step {
@@ -149,6 +150,14 @@ export function stepsFor(
       add(`Keep ${shortPath(folder)} in sync with ${at}`, () => lux9(home, ["folder", "add", folder, at]));
     }
   }
+  const { vault } = wishes;
+  if (vault !== undefined) {
+    steps.push({
+      text: `Back up the synced folders to ${shortPath(vault)}`,
+      run: () => backUp(home, wishes.sync, vault),
+      pause: "Press Enter when you have written the paper key down.",
+    });
+  }
   if (wishes.phone) {
     add("Show the QR code for the phone", () => printPhoneLink(home, `https://${address}:${phonePort}`));
   }
@@ -199,6 +208,18 @@ async function joinWithin(seconds: number, home: string, invitation: string, nam
       await pause(RETRY_MS);
     }
   }
+}
+
+/** The commands print to the terminal, so that the user sees the paper key even if the upload fails. */
+async function backUp(home: string, folders: readonly string[], vault: string): Promise<void> {
+  const retries = [];
+  for (const folder of folders) {
+    const words = ["vault", "add", folder, vault, "--home", home];
+    if (await runAttached("/bin/sh", [LAUNCHER, ...words]) === 0) continue;
+    retries.push(`lux9 ${words.map((word) => shellWord(word)).join(" ")}`);
+  }
+  if (retries.length === 0) return;
+  throw new Exit("failed", visible(`The backup is not complete. To finish it: ${retries.join("; ")}`));
 }
 
 async function syncInMesh(home: string, folder: string): Promise<void> {

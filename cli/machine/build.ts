@@ -39,7 +39,7 @@ devices:
 export function defineBuild(command: Command): void {
   command
     .argument("[folder]", "where the image goes", USUAL_FOLDER)
-    .option("--join <invitation>", "the line that lux9 invite printed; - reads the standard input")
+    .option("--join <invitation>", "the invitation that lux9 invite printed; - reads the standard input")
     .option("--name <node>", `the machine's name in the mesh (default: ${USUAL_NAME})`)
     .option("--config <file>", "its first lux9.yaml (default: stable updates, /dev/sys and /dev/sensors)")
     .option("--disk-size <size>", "as 32GB (default: 4GB)", diskBytesOf)

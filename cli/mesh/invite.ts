@@ -38,11 +38,11 @@ export function define(command: Command): void {
     )
     .option(
       "--expires <time>",
-      "how long the invitation holds, as 30m or 7d (default: 1h)",
+      "when the invitation expires, such as 30m or 7d (default: 1h)",
       secondsOf,
       HOUR_SEC,
     )
-    .option("--uses <count>", "how many nodes may join by it", numberWithin(1, USES_MAX), 1)
+    .option("--uses <count>", "how many nodes may join with it", numberWithin(1, USES_MAX), 1)
     .option("--replace <node>", "remove this node, and give its name to the new one")
     .option("--only <volume>", "admit a guest, who gets this shared volume and nothing else")
     .addOption(new Option("--list", "show the open invitations").conflicts([...TERMS, "cancel"]))
@@ -50,8 +50,8 @@ export function define(command: Command): void {
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
-Prints one line for lux9 join. Whoever has it can join: send it by a way that
-nobody else reads. An admin may invite and remove nodes; a member changes and
+Prints an invitation for lux9 join. Anybody who has it can join, so send it
+privately. An admin may invite and remove nodes; a member changes and
 shares volumes; a reader only reads; a relay connects others and gets no files.
 A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 

@@ -11,11 +11,11 @@ interface Options extends Where {
 
 export function define(command: Command): void {
   withWhere(command)
-    .argument("<invitation>", "the line that lux9 invite printed; - reads it from the standard input")
+    .argument("<invitation>", "the invitation that lux9 invite printed; - reads it from the standard input")
     .option("--name <node>", "the name of this node in the mesh (default: the name of this machine)")
     .details(`
-It works on a node that runs, which needs no restart, and on a home without
-one. lux9 up --join INVITATION joins and starts a node.
+This works whether or not the node is running, and needs no restart.
+To join and start a node in one step, use lux9 up --join INVITATION.
 
 Examples:
   lux9 join lux9aeakx…

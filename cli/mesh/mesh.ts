@@ -15,7 +15,7 @@ import { defineStatus } from "./subcommands/status.ts";
 import { defineVoters } from "./subcommands/voters.ts";
 
 const COMMANDS: readonly SubcommandRow[] = [
-  ["init", "found a mesh with this node", defineInit],
+  ["init", "create a mesh with this node", defineInit],
   ["status", "show the mesh, its nodes and its volumes", defineStatus],
   ["peers", "list the other nodes and how they are reached", definePeers],
   ["ping", "measure how long a node takes to answer", definePing],
@@ -23,7 +23,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["allow", "let a node use files, network, processor or devices", defineAllow],
   ["allowed", "list what other nodes may use of this one", defineAllowed],
   ["deny", "take back what a node was allowed", defineDeny],
-  ["pause", "disconnect from the other nodes, or hold one volume", definePause],
+  ["pause", "disconnect from the other nodes, or pause one volume", definePause],
   ["resume", "connect again after a pause", defineResume],
   ["revoke", "remove a node from the mesh", defineRevoke],
   ["rename", "give a node another name", defineRename],

@@ -9,7 +9,7 @@ export function define(command: Command): void {
   withWhere(command)
     .argument("<dir>", "an empty folder of this machine")
     .option("--with <way>", "fuse, 9pfuse or v9fs (default: fuse where it works, else v9fs)")
-    .option("--wait <seconds>", "how long programs wait for a node that is away (default: 60)")
+    .option("--wait <seconds>", "how long programs wait for an offline node (default: 60)")
     .option("--allow-other", "let other users in, as far as permission bits allow")
     .option("--read-only", "refuse all changes")
     .option("-f, --foreground", "stay until it is unmounted, and print the reasons for I/O errors")

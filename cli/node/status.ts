@@ -15,9 +15,9 @@ const loadSummary = (): Promise<typeof import("./summary.ts")> => import(import.
 
 export function define(command: Command): void {
   withWhere(command)
-    .option("--short", "only the summary: is all in sync and backed up?")
-    .option("--check", "the summary; exit with 1 unless all is confirmed")
-    .option("--wait", "the summary, once all is sent; exit with 1 if it cannot be")
+    .option("--short", "only show whether everything is in sync and backed up")
+    .option("--check", "like --short, but exit with 1 if anything is wrong or unconfirmed")
+    .option("--wait", "wait until all changes are sent, and exit with 1 if that fails")
     .option("--json", "as JSON")
     .details(
       "\nExamples:\n  lux9 status\n  lux9 status --short\n  lux9 status --wait --check\n  lux9 status --json | jq .connections",

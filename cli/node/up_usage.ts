@@ -8,7 +8,7 @@ import type { UpOptions } from "./up.ts";
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
+    .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .option(
       "--listen <address>",
       "another address to listen on, as 'tcp!127.0.0.1!5640,users=none'; can be given several times",
@@ -17,7 +17,7 @@ export function define(command: Command): void {
     )
     .option(
       "--http <address>",
-      "serve the page, the API and WebDAV there, as 127.0.0.1:8090; can be given several times",
+      "serve the web UI, the API and WebDAV there, such as 127.0.0.1:8090; can be given several times",
       collect,
       [],
     )
@@ -26,7 +26,7 @@ export function define(command: Command): void {
     .option("--in-process", "serve that mount in the node: faster, but it ends if the node crashes")
     .option("--allow-other", "let other users into that mount, as far as permission bits allow")
     .option("--demo", "add example files to /data")
-    .option("--join <invitation>", "join a mesh first, with the line that lux9 invite printed")
+    .option("--join <invitation>", "join a mesh first, with an invitation from lux9 invite")
     .option("--name <node>", "the name of this node in that mesh (default: the name of this machine)")
     .option("--remote-admin", "let the mesh's admins act as the owner of this node, by --addr 'mesh!NODE'")
     .details(`

@@ -45,7 +45,7 @@ interface Options extends Where {
 export function define(command: Command): void {
   withWhere(command)
     .argument("<volume>", "a volume of this node, or a folder of this machine")
-    .option("--with <nodes>", "only with these nodes, as beta,gamma (default: all)")
+    .option("--with <nodes>", "only with these nodes, such as beta,gamma (default: all)")
     .option("--read-only", "the others cannot change it")
     .addOption(requireOption("only with nodes that attest at this level"))
     .addOption(
@@ -65,17 +65,20 @@ export function define(command: Command): void {
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
     .details(`
-Others get a copy with lux9 subscribe. A folder, written with a slash in it, is
-copied into a new volume; the folder stays as it is, and is not shared.
-With --sync it stays an ordinary folder, and follows the volume both ways.
-With --in-place the folder shows the volume whenever lux9 up runs;
-lux9 unshare --restore makes it a plain folder again.
+To keep a folder the same on several machines, run lux9 share DIR --sync here,
+and lux9 subscribe NAME --sync DIR on the others.
+
+Without --sync, a folder (written with a slash) is copied into a new volume only
+once, and later changes in the folder are not shared.
+
+Advanced: --in-place replaces the folder with a mount of the volume, which works
+while the node runs. lux9 unshare --restore makes it an ordinary folder again.
 
 Examples:
+  lux9 share ~/Documents --sync
   lux9 share notes
   lux9 share notes --with beta,gamma --read-only
   lux9 share notes --owner beta
-  lux9 share ~/Documents --sync
   lux9 share ~/Documents --in-place
   lux9 share ~/code --local node_modules --local /target`)
     .action(share);
@@ -223,7 +226,7 @@ async function shareVolume(
   const { volumes } = await meshStatusOf(tree);
   const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
   const how = `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
-  print(`The volume ${visible(name)} is shared with ${visible(whom)}: ${how} copies it there`);
+  print(`The volume ${visible(name)} is shared with ${visible(whom)}. To get it there: ${how}`);
   if (before) noteDroppedTerms(before, { with: nodes, readOnly, require });
   const other = volumes.find((one) => one.name === name && one.name !== known);
   if (other === undefined) return;
@@ -268,6 +271,10 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   await keepLocal(tree, name, local);
   await transfer(source, { side: remoteSide(tree), path: `/vol/${name}` }, { archive: true });
   print(`Copied ${visible(folder)} into the volume ${name}, at /vol/${name}`);
-  print(`Only the volume is shared: what changes in ${visible(folder)} from now on stays there`);
+  print(`Only the volume is shared: later changes in ${visible(folder)} will not reach it`);
+  if (Deno.stderr.isTerminal()) {
+    const command = `lux9 folder add ${shellWord(path)} /vol/${name}`;
+    warn(visible(`Without --sync, the folder is copied only once. To keep it in sync: ${command}`));
+  }
   return name;
 }

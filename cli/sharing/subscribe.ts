@@ -68,7 +68,7 @@ export function define(command: Command): void {
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
     .details(`
-The copy is complete: it works while the other nodes are away, and exchanges
+The copy is complete: it works while the other nodes are offline, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
 put beside the shared ones as FILE.before. --in-place does the same with a
@@ -76,7 +76,7 @@ folder of this machine, which stays as DIR.before. With --sync, the folder and
 the volume each get the files of the other, and follow each other from then on.
 
 For a copy that is here already, --contents changes the setting: whole fetches
-what is missing, and on-demand frees the room of files larger than 64 KiB.
+what is missing, and on-demand frees the space of files larger than 64 KiB.
 --receive-only and --no-receive-only change such a copy too.
 
 Examples:

@@ -25,7 +25,7 @@ export function define(command: Command): void {
     .option("--restore", "after --in-place: make the folder a plain one, with the volume's files")
     .option(...DRY_RUN)
     .details(`
-The copy stays unless --drop is given, and no longer changes with the others.
+The replica stops syncing, and stays on this node unless you pass --drop.
 --drop also removes a folder that shows the volume, unless --restore is given.
 
 Examples:

@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { plural, print, printJsonLine, visible, warn } from "../output.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { plural, print, printJsonLine, shellWord, visible, warn } from "../output.ts";
+import { exists, reasonOf, statIfThere } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { type Carried, carry } from "./carry.ts";
@@ -16,6 +16,7 @@ import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
+import { checkHome, homeOf } from "../home.ts";
 
 interface Options extends Where {
   volume: string[];
@@ -56,6 +57,9 @@ export function define(command: Command): void {
     )
     .option("--json", "as JSON, one line for each volume")
     .details(`
+This is an advanced command for replicas outside a mesh. To sync an ordinary
+folder, use lux9 share DIR --sync, or lux9 folder add DIR on a single machine.
+
 Both copies of a volume end up with the same tree. A change made on one side is copied to the other. Text files that
 both sides changed are merged by lines. Where both changed the same lines, or a file that is not text, one version wins,
 and the other one stays beside it as NAME.conflict-…; lux9 conflicts lists these. No version is lost. An exchange that
@@ -108,6 +112,7 @@ async function bringTogether(
   signal: AbortSignal,
   onDone: () => void,
 ): Promise<void> {
+  refuseOrdinaryFolder(other);
   await using mine = await ownSide(options, signal);
   await using theirs = await otherSide(other, signal);
   await using relays = new FetchRelays(mine, theirs);
@@ -295,4 +300,15 @@ async function exchanged(
 /** A side's name for its peer, cut to the longest allowed length. */
 function nameOf({ name }: Side): string {
   return name.slice(-NAME_LENGTH_MAX);
+}
+
+/** New users try `lux9 sync DIR` to sync a folder, so the error names the commands for that. */
+function refuseOrdinaryFolder(other: string): void {
+  if (other === "" || !exists(other) || !statIfThere(other)?.isDirectory) return;
+  const folder = visible(shellWord(other));
+  checkHome(
+    homeOf(other),
+    `. To sync this folder with other machines: lux9 share ${folder} --sync. ` +
+      `To keep its history on a single machine: lux9 folder add ${folder}`,
+  );
 }

@@ -30,7 +30,7 @@ export function defineAdd(command: Command): void {
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
-    .option("--without-mesh", "go on with the vault of a mesh that is gone")
+    .option("--without-mesh", "keep using the vault of a mesh that no longer exists")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`

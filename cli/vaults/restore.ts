@@ -38,9 +38,10 @@ export function defineRestore(command: Command): void {
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
-It needs only the vault and the paper key, and also works in a new home. It never replaces a volume that has files. It
-prints the date of the state: a vault could have kept a later one back. A vault node has its folder at vaults/stored in
-its home.
+It needs only the vault and the paper key, so it also works on a new machine. It
+never replaces a volume that has files. Check the date that it prints, because
+an untrusted vault could serve an outdated backup. A vault node keeps its vault
+in vaults/stored of its data directory.
 With --to it needs no node, fetches only the chosen files, and replaces none. After an interruption, run the same command again.
 
 Examples:
@@ -113,10 +114,10 @@ async function restore(
       ...retention ? [`It has the vault's retention, of up to ${plural(retention.daily, "day")}`] : [],
       bytes
         ? "Its contents stay in the vault until they are read. An older lux9 cannot open that vault now"
-        : `${next} goes on storing it there`,
+        : `To continue backing it up: ${next}`,
       ...bytes || at.length === 0
         ? []
-        : [`lux9 folder add FOLDER ${shellWord(at[0])} keeps its files in an ordinary folder`],
+        : [`To get its files into an ordinary folder: lux9 folder add FOLDER ${shellWord(at[0])}`],
     ].join("\n");
   });
 }

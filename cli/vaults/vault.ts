@@ -20,9 +20,9 @@ Examples:
   lux9 vault check /media/usb/backup
   lux9 vault restore /media/usb/backup`);
   addSubcommands(command, [
-    ["add", "keep an encrypted copy of a volume in a folder, a bucket or a node", defineAdd],
+    ["add", "back up a folder or volume to a disk, a bucket or a node", defineAdd],
     ["ls", "list the vaults, and whether they are up to date", defineList],
-    ["sync", "exchange with the vaults now", defineSync],
+    ["sync", "bring the vaults up to date now", defineSync],
     ["check", "rehearse a restore, and read everything in the vault", defineCheck],
     ["history", "list the restore points of a vault", defineHistory],
     ["restore", "bring volumes back from a vault and the paper key", defineRestore],

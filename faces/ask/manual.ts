@@ -5,13 +5,15 @@ import stored from "./manual_index.json" with { type: "json" };
 import type { Reading } from "./reading.ts";
 import { isKnown } from "./vocabulary.ts";
 
-/** For each command and page, its terms as `term:weight`, with spaces between. */
-export type ManualIndex = Record<"commands" | "pages", Record<string, string>>;
+/** For each command, page and section of the guide, its terms as `term:weight`, with spaces between. */
+export type ManualIndex = Record<"commands" | "pages" | "sections", Record<string, string>>;
 
 const INDEX: ManualIndex = stored;
 /** Brings weights to the scale of cues, where a keyword counts about 1. */
 const SCALE = 0.05;
 const PAGE_WEIGHT_MIN = 12;
+/** A request that did not ask for the manual needs a closer match. */
+const UNASKED_WEIGHT_MIN = 20;
 const HOW_TO =
   /\b(how (to|(do|can|could|would|should) (i|we|you|one)|do(es)?(?= .* work))|is (there a way|it possible) to|where can i read|(documentation|manual|guide|tutorial) (on|for|about))\b/i;
 
@@ -51,12 +53,18 @@ export function manualScores(reading: Reading): Map<string, number> {
   );
 }
 
-/** The page of the manual that answers a how-to question. Undefined for other requests. */
-export function pageFor(request: string): string | undefined {
-  if (!HOW_TO.test(request)) return undefined;
+/** Where the manual answers a how-to question, or a request for which there is no plan. */
+export function placeInManual(request: string, hasPlans: boolean): { page?: string; section?: string } {
+  const isHowTo = HOW_TO.test(request);
+  if (hasPlans && !isHowTo) return {};
   const terms = termsOf(request.replace(HOW_TO, ""));
-  return Object.entries(INDEX.pages).map(([path, entry]) => ({ path, weight: weightIn(entry, terms) }))
-    .filter(({ weight }) => weight >= PAGE_WEIGHT_MIN).sort((a, b) => b.weight - a.weight).at(0)?.path;
+  const best = Object.entries(isHowTo ? { ...INDEX.sections, ...INDEX.pages } : INDEX.sections)
+    .map(([place, entry]) => ({ place, weight: weightIn(entry, terms) }))
+    .filter(({ weight }) => weight >= (isHowTo ? PAGE_WEIGHT_MIN : UNASKED_WEIGHT_MIN))
+    .sort((a, b) => b.weight - a.weight).at(0);
+  if (best === undefined) return {};
+  const [page, section] = best.place.split("#");
+  return section === undefined ? { page } : { page, section };
 }
 
 function weightIn(entry: string, terms: readonly string[]): number {

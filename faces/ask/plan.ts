@@ -38,8 +38,10 @@ export interface Answer {
   readonly request: string;
   /** Present if the request is asked back. There are no plans then. */
   readonly question?: string;
-  /** The page of the manual for a how-to question, as a path in the program's folder. */
+  /** The page of the manual for a how-to question or a request without a plan, as a path in the program's folder. */
   readonly page?: string;
+  /** The heading of the section to read, if the page is a chapter of the guide. */
+  readonly section?: string;
   /** The best one first. */
   readonly plans: readonly Plan[];
 }

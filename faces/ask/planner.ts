@@ -7,7 +7,7 @@ import { canHarm } from "./harm/wordings.ts";
 import { INTENTS } from "./intents/catalogue.ts";
 import type { Intent } from "./intents/intent.ts";
 import { wordsOf } from "./language/words.ts";
-import { hasForeignWord, manualScores, pageFor } from "./manual.ts";
+import { hasForeignWord, manualScores, placeInManual } from "./manual.ts";
 import { type FindLocal, type Mention, mentionsIn } from "./names/mentions.ts";
 import { goneEntries, isThere, withEarlier } from "./names/past.ts";
 import { type Surroundings, survey } from "./names/surroundings.ts";
@@ -73,8 +73,7 @@ export async function planRequest(
     throw new NineError("EINVAL", "The request has control characters: remove them");
   }
   const { answer, traits } = await plansFor(request, options);
-  const page = pageFor(request);
-  return { answer: { ...answer, ...page && { page } }, traits };
+  return { answer: { ...answer, ...placeInManual(request, answer.plans.length > 0) }, traits };
 }
 
 async function plansFor(request: string, options: PlanOptions): ReturnType<typeof planRequest> {

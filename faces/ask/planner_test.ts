@@ -242,10 +242,10 @@ Deno.test("every intent that can harm has a wording", () => {
 
 Deno.test("a how-to question gets its page, and an order none", async () => {
   const pages = {
-    "how do I back up to S3": "docs/how-to/vaults.md",
-    "how can I move over from Syncthing?": "docs/how-to/from-syncthing.md",
+    "how do I back up to S3": "docs/guide/backup.md",
+    "how can I move over from Syncthing?": "docs/guide/sync.md",
     "how to use WebDAV on Windows": "docs/how-to/webdav.md",
-    "how do I get a deleted file back": "docs/how-to/restore.md",
+    "how do I get a deleted file back": "docs/guide/recovery.md",
     "how do quotas work": "docs/reference/quotas.md",
     "how do I bake bread": undefined,
     "back up photos": undefined,
@@ -254,6 +254,12 @@ Deno.test("a how-to question gets its page, and an order none", async () => {
     Object.keys(pages).map(async (request) => [request, (await ask(request)).page]),
   );
   assert.deepEqual(Object.fromEntries(got), pages);
+});
+
+Deno.test("a request without a plan gets a section of the guide", async () => {
+  const { plans, page, section } = await ask("my machines do not connect");
+  assert.deepEqual([plans, page, section], [[], "docs/guide/troubleshooting.md", "Machines do not connect"]);
+  assert.equal((await ask("what is the weather")).page, undefined);
 });
 
 Deno.test("asking for a deleted file is no order to remove one", async () => {

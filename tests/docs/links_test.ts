@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 const ROOT = new URL("../..", import.meta.url).pathname;
 
 const namesIn = (folder: string) => [...Deno.readDirSync(join(ROOT, folder))].map(({ name }) => name);
-const SECTIONS = ["tutorials", "how-to", "reference", "design"];
+const SECTIONS = ["guide", "how-to", "reference", "design"];
 /** The changelog also describes earlier releases, so its names may be gone. */
 const PAGES = [
   "",

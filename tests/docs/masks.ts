@@ -20,6 +20,9 @@ const MASKS: Readonly<Record<string, Mask>> = {
   omission: { shown: /…/, printed: /[^]*/ },
   invitation: { shown: /lux9a(?:[a-z2-7]+…[a-z2-7]+|[a-z2-7]{100,})/, printed: /lux9a[a-z2-7]{100,}/ },
   temporaryFolder: { shown: /\/home\/ada(?:\/\.local\/share)?\b/, printed: /\/\S+/ },
+  // A socket whose path would be too long lies outside the data directory.
+  socket: { shown: /unix!\/home\/ada\S*\/run\/9p/, printed: /unix!\S+/ },
+  moduleSize: { shown: /\b\d+ B(?=, sha256)/, printed: /\d+ B/ },
   user: { shown: /\bada\b/, printed: /[\w.-]+/ },
   date: { shown: /\b\d{4}-\d\d-\d\d(?:[T ]\d\d[:.-]?\d\d(?:[:.-]?\d\d)?(?:\.\d+)?Z?)?/ },
   compactDate: { shown: /\b\d{8}[T-]\d{6}Z?/ },

@@ -9,7 +9,8 @@ import { matches, SHOWN_INVITATION } from "./masks.ts";
 /** Nobody outside this machine is asked, and each node has a port of its own. */
 const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
-const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|mesh voters|link ls|link diff)\b/;
+const LOOKS =
+  /^(sleep 1; )?lux9 (cat|ls|subscribe|status --wait|mesh status|mesh voters|link ls|link diff)\b/;
 /** Commands that read a synced folder, which another node may still be changing. */
 const READS_FOLDER = /^(cat|ls|sort) ~\S*$/;
 /** Pages name this backup disk. The test puts a temporary folder in its place. */

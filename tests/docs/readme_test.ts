@@ -1,14 +1,5 @@
-import { ROOT } from "./page.ts";
-import { checkReadme } from "./readme.ts";
+import { checkMeshPage } from "./mesh_page.ts";
 
-for (const page of ["README.md", "docs/tutorials/first-mount.md"]) {
-  Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
-    const home = await Deno.makeTempDir({ prefix: "lux9-readme-" });
-    try {
-      const env = { HOME: home, XDG_DATA_HOME: "", PATH: `${ROOT}:${Deno.env.get("PATH")}` };
-      await checkReadme(t, { cwd: home, env }, page);
-    } finally {
-      await Deno.remove(home, { recursive: true });
-    }
-  });
-}
+// guide_test.ts runs the README's sessions of one machine.
+Deno.test("README.md on several machines: every command prints what it shows", (t) =>
+  checkMeshPage(t, "README.md", {}, { hasUserFolders: true }));

@@ -22,8 +22,9 @@ interopTest("a fleet", missing, (t) =>
       assert.ok(exit === code && matches(expected, printed), `${script}\nexits with ${exit}:\n${printed}`);
     }
 
-    await t.step("the tutorial", async () => {
-      for (const { command, expected } of sessionsOf(page("tutorials/first-fleet.md")).flat()) {
+    await t.step("the guide", async () => {
+      const steps = sessionsOf(page("guide/machines.md")).flat().filter(({ host }) => host === undefined);
+      for (const { command, expected } of steps) {
         await shows(command, expected);
       }
     });

@@ -1,4 +1,4 @@
-/** The recipes of "When something is lost" in docs/how-to/mesh.md. */
+/** The recipes of "When something is lost" in docs/reference/mesh.md. */
 import assert from "node:assert/strict";
 import { parseAddress, Tree } from "../../9p/mod.ts";
 import { order as orderOn } from "../../faces/client/control/mod.ts";

@@ -106,6 +106,7 @@ Deno.test("copies: a folder that is no home is told, and nothing is written to i
     for (const words of [["sync", docs, "--home", a], ["sync", a, "--home", docs]]) {
       await fails(2, words, /\/docs is not a home of lux9/);
     }
+    await fails(2, ["sync", docs, "--home", a], /lux9 share \S+docs --sync.*lux9 folder add /);
     await fails(2, ["volume", "rm", "data", "--yes", "--home", docs], /\/docs is not a home of lux9/);
     assert.deepEqual(names(docs), []);
     for (const inside of [`${a}/volumes`, `${a}/volumes/data`]) {

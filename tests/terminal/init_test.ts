@@ -34,7 +34,7 @@ case $* in *enable-linger) echo yes > "$HOME/lingers" ;; *) cat "$HOME/lingers" 
 
 async function asUser(act: (terminal: Terminal, user: string) => Promise<void>): Promise<void> {
   await inFolder(async (user) => {
-    for (const name of ["bin", "Documents", "Bilder", "notes", ".config"]) {
+    for (const name of ["bin", "Documents", "Bilder", "notes", "usb", ".config"]) {
       await Deno.mkdir(`${user}/${name}`);
     }
     await Deno.writeTextFile(`${user}/.config/user-dirs.dirs`, 'XDG_PICTURES_DIR="$HOME/Bilder"\n');
@@ -75,17 +75,19 @@ Deno.test(
       await terminal.type('clear; lux9 init; echo "exit $?"');
       await answer(
         terminal,
-        ["Documents: serve/sync/skip", ""],
+        ["Documents: serve/sync/skip", "serve"],
         ["Bilder: serve/sync/skip", "s"],
         ["Write one of serve, sync, skip\n", "sk"],
         ["A folder to add", "~/nowhere"],
         ["There is no folder .*\n", "~/notes"],
-        ["notes: serve/sync/skip", "sync"],
+        ["notes: serve/sync/skip", ""],
         ["A folder to add", ""],
-        ["found/join/none", "found"],
+        ["Back up the synced", "~/notes/usb"],
+        ["must be outside .*\n", "~/usb"],
+        ["create/join/none", "create"],
         ["name of the mesh", "lab"],
         ["name of this node", "alpha"],
-        ["web page", "no"],
+        ["web UI", "no"],
         ["at boot\\?", ""],
         ["Link a phone", "y"],
       );
@@ -95,9 +97,9 @@ Deno.test(
         "nothing happens before the yes",
       );
       await terminal.type("");
-      await answer(terminal, ["written the key down", ""]);
+      await answer(terminal, ["written the key down", ""], ["written the paper key down", ""]);
       const screen = await terminal.shows(/exit \d/, "-J", "-S", "-200");
-      assert.match(screen, /Recovery key.*exit 0/s);
+      assert.match(screen, /Recovery key.*AGE-SECRET-KEY.*usb is up to date.*exit 0/s);
       assert.match(
         await Deno.readTextFile(`${user}/calls`),
         /daemon-reload\n.*enable lux9.service\n.*start lux9/,
@@ -118,6 +120,9 @@ Deno.test(
       await terminal.type(`clear; ${signIn}; ${signIn}; echo`);
       await terminal.shows(/"isOwner":true.*EACCES/s, "-J");
 
+      await terminal.type("clear; lux9 share ./Documents");
+      await terminal.shows(/copied only once.*lux9 folder add \S+ \/vol\/Documents.*is shared with/s, "-J");
+
       // A second machine of the same user: it joins, and its folder meets the first one's.
       await Deno.mkdir(`${user}/other/notes`, { recursive: true });
       await Deno.writeTextFile(`${user}/no-systemd`, "");
@@ -130,10 +135,11 @@ Deno.test(
         ["A folder to add", "other/notes"],
         ["notes: serve/sync/skip", "sync"],
         ["A folder to add", ""],
-        ["found/join/none", "join"],
+        ["Back up the synced", ""],
+        ["create/join/none", "join"],
         ["lux9 invite printed", invitation],
         ["name of this node", "beta"],
-        ["web page", "no"],
+        ["web UI", "no"],
         ["Link a phone", ""],
         ["Apply it", "yes"],
       );

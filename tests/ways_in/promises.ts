@@ -48,7 +48,7 @@ const INBOXES: Record<string, { path: string; take(tree: Tree): Promise<string[]
 
 const NO_LENGTH = {
   clients: ["9pfuse", "v9fs"],
-  page: "how-to/mounting",
+  page: "guide/limitations",
   words: "`tar` packs it empty",
 } as const;
 

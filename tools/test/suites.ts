@@ -3,8 +3,8 @@ import { cpuSecOf } from "./times.ts";
 
 /** An end-to-end test of each feature. Most run the feature's page of the manual, which takes one node for all of its examples. */
 const FEATURES: readonly string[] = [
-  ...`advice agreed ask attestation borrow copies cpu devices dotfiles encryption exec hosting http kv_and_queue mcp mesh monitoring net
-  plain_folders policies readme releases restore_points search servers supervisor trees typescript vaults views volumes`
+  ...`advice agreed ask attestation borrow copies cpu devices dotfiles encryption exec guide hosting http kv_and_queue mcp monitoring net
+  policies releases search servers supervisor trees typescript views volumes`
     .split(/\s+/).map((page) => `tests/docs/${page}_test.ts`),
   "tests/configuration/commands_test.ts",
   "tests/exec/enter_test.ts",

@@ -178,7 +178,7 @@ async function deny(node: string, typed: string | undefined, options: Options): 
   }
   if (noEntry) throw noEntry;
   if (options.dryRun) return would([`take ${taken} from ${node}`]);
-  print(`${visible(node)} is not allowed ${taken} any more`);
+  print(`${visible(node)} may no longer use ${taken}`);
   // Whether another range has these addresses can depend on name lookups, so all are named.
   const ranges = { net: options.net && left?.net, listen: options.listen && left?.listen };
   for (

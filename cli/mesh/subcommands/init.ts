@@ -20,9 +20,9 @@ export function defineInit(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 Prints the recovery key once. Write it on paper: with it you can remove a
-stolen node, even if that was the first one. It works on a node that runs, and
-on a home without one. If one machine has a public address, found the mesh
-there: new nodes must reach the node that invites them.
+stolen node, even if that was the first one. This works whether or not the node
+is running. If one machine has a public address, create the mesh there, because
+new nodes must reach the node that invites them.
 
 Examples:
   lux9 mesh init lab
@@ -44,10 +44,10 @@ async function init(mesh: string, { name = usualNodeName(), json, ...where }: Op
     },
   );
   if (json) return printJson({ mesh, node: name, recovery });
-  print(`The mesh ${mesh} is founded, and this node is ${name}`);
+  print(`Created the mesh ${mesh}. This node is called ${name}`);
   print("");
   print("Recovery key, to write down and keep on paper. It is not shown again:");
   print(`  ${recovery}`);
   print("");
-  print("lux9 invite lets another node in");
+  print("To add another machine: lux9 invite");
 }

@@ -29,7 +29,7 @@ Examples:
       });
       print(
         volume === undefined ? "Paused: lux9 mesh resume connects again" : visible(
-          `The volume ${volume} is paused on this node: lux9 mesh resume ${shellWord(volume)} continues`,
+          `The volume ${volume} is paused on this node. To continue: lux9 mesh resume ${shellWord(volume)}`,
         ),
       );
     });

@@ -21,7 +21,10 @@ const Plan = z.object({
 const Plans = z.object({
   request: z.string(),
   question: z.string().optional().describe("The request is asked back, and has no plans"),
-  page: z.string().optional().describe("The page of the manual for a how-to question"),
+  page: z.string().optional().describe(
+    "The page of the manual for a how-to question or a request without a plan",
+  ),
+  section: z.string().optional().describe("The heading of the section to read on that page"),
   plans: z.array(Plan).describe("Up to three, the best one first"),
 }).openapi("Plans");
 
