@@ -22,6 +22,7 @@ const MASKS: Readonly<Record<string, Mask>> = {
   temporaryFolder: { shown: /\/home\/ada(?:\/\.local\/share)?\b/, printed: /\/\S+/ },
   // A socket whose path would be too long lies outside the data directory.
   socket: { shown: /unix!\/home\/ada\S*\/run\/9p/, printed: /unix!\S+/ },
+  architecture: { shown: /(?<=Lux9 for )x86_64/, printed: /\w+/ },
   moduleSize: { shown: /\b\d+ B(?=, sha256)/, printed: /\d+ B/ },
   user: { shown: /\bada\b/, printed: /[\w.-]+/ },
   date: { shown: /\b\d{4}-\d\d-\d\d(?:[T ]\d\d[:.-]?\d\d(?:[:.-]?\d\d)?(?:\.\d+)?Z?)?/ },
