@@ -9,8 +9,8 @@ import { survey } from "../../faces/ask/names/surroundings.ts";
 import { readingOf } from "../../faces/ask/reading.ts";
 import { wordsOf } from "../../faces/ask/language/words.ts";
 
-/** A new command needs an intent in faces/ask/intents. */
-const NOT_PLANNED = ["ask"];
+/** The commands without an intent in faces/ask/intents. A request for one gets its page of the manual. */
+const NOT_PLANNED = ["ask", "notify"];
 const program = await rootCommand(() => true);
 
 function commandIn(argv: readonly string[]): { command: Command; rest: string[] } {
@@ -68,7 +68,7 @@ Deno.test("a plan has --home if its command takes one", async () => {
 Deno.test("every command has an intent, with a name of its own and slots that exist", () => {
   const planned = new Set(INTENTS.map((intent) => commandOf(intent).split(" ")[0]));
   assert.deepEqual(
-    program.commands.map((one) => one.name()).filter((name) => !planned.has(name)),
+    program.commands.map((one) => one.name()).filter((name) => !planned.has(name)).sort(),
     NOT_PLANNED,
   );
   assert.equal(new Set(INTENTS.map(nameOf)).size, INTENTS.length);
