@@ -25,6 +25,7 @@ import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { OUTDATED, VersionGate } from "./version_gate.ts";
+import { MemberStandings } from "./member_standings.ts";
 
 /** The default port for connections of members. */
 const MESH_PORT = 5641;
@@ -130,8 +131,7 @@ export class RunningMesh {
   readonly #announced = new Map<Key, readonly string[]>();
   /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
-  /** The name of each of them and the verdict on its version, as of the last `#renew`. */
-  #standings = new Map<Key, { readonly name: string; readonly isAdmitted: boolean | undefined }>();
+  readonly #standings: MemberStandings;
   #announcedVersion = "";
   #isClosed = false;
   /** Keeps the connections open until the others have received this node's `leave`. */
@@ -155,6 +155,7 @@ export class RunningMesh {
       remembered: () => this.#settings.ruleSets ?? {},
       remember: (ruleSets) => this.#remember({ ruleSets }),
     });
+    this.#standings = new MemberStandings(this.versions, options.onTrouble);
     this.#streams = new MemberStreams({
       isOutdated: (key) => this.versions.admits(key) === false,
       kept,
@@ -211,19 +212,13 @@ export class RunningMesh {
 
   /** The other members and how each is reached; empty while paused. */
   get peers(): readonly Peer[] {
-    return this.#net?.peers().map((peer) => this.#asAdmitted(peer)) ?? [];
+    return this.#net?.peers().map((peer) => this.#standings.shown(peer)) ?? [];
   }
 
   /** Another member, as in `peers`. */
   peer(key: Key): Peer | undefined {
     const peer = this.#net?.peer(key);
-    return peer && this.#asAdmitted(peer);
-  }
-
-  /** A member with an older version stays linked, so that its upgrade is noticed. For all parts of the node it is away. */
-  #asAdmitted(peer: Peer): Peer {
-    if (this.#standings.get(peer.key)?.isAdmitted !== false) return peer;
-    return { ...peer, way: "away", isNeighbour: false, isUnchecked: undefined, reason: OUTDATED };
+    return peer && this.#standings.shown(peer);
   }
 
   /** Tries a direct route to the members that are `isUnchecked`, so that `peers` can say more of them. */
@@ -439,7 +434,7 @@ export class RunningMesh {
     if (version !== this.#announcedVersion) this.#net?.aboutChanged();
     this.#announcedVersion = version;
     if (this.versions.ruleSet === 1) return this.versions.noteVersions();
-    if (this.#standings.entries().some(([key, { isAdmitted }]) => isAdmitted !== this.versions.admits(key))) {
+    if (this.#standings.isStale) {
       this.#renew();
     }
   }
@@ -572,7 +567,7 @@ export class RunningMesh {
     this.#net?.allow(self.removed ? [] : others.map(({ key }) => key));
     this.#held.renew();
     this.#tellOfMembers(self.removed ? [] : others);
-    const { cut, upgraded } = this.#renewStandings(others);
+    const { cut, upgraded } = this.#standings.renew(others);
     this.#resumable.allow(this.#known.difference(cut));
     for (const key of cut) this.#net?.closeStreams(key);
     for (const member of upgraded) for (const part of this.#parts) part.met?.(member);
@@ -581,27 +576,6 @@ export class RunningMesh {
       this.#options.onTrouble("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);
       // The node keeps listening: a concurrent operation may annul the removal, and a member would then say so.
     }
-  }
-
-  /** The streams of the members in `cut` must end: a session acts under the name and the version with which it began. */
-  #renewStandings(others: readonly Member[]): { cut: Set<Key>; upgraded: Member[] } {
-    const before = this.#standings;
-    this.#standings = new Map(
-      others.map(({ key, name }) => [key, { name, isAdmitted: this.versions.admits(key) }]),
-    );
-    const cut = new Set<Key>();
-    for (const [key, { name, isAdmitted }] of this.#standings) {
-      const former = before.get(key);
-      const isNewlyRefused = isAdmitted === false && former?.isAdmitted !== false;
-      if (isNewlyRefused) this.#options.onTrouble(name, OUTDATED);
-      if (isNewlyRefused || former && former.name !== name) cut.add(key);
-    }
-    return {
-      cut,
-      upgraded: others.filter(({ key }) =>
-        before.get(key)?.isAdmitted === false && this.versions.admits(key)
-      ),
-    };
   }
 
   #tellOfMembers(others: readonly Member[]): void {

@@ -31,7 +31,7 @@ import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredP
 import type { ComputedFiles } from "../translators/computed_files.ts";
 import { type Config, unsharedIn } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { allowedNodes, runGrantLine } from "./grant_lines.ts";
+import { allowedNodes } from "./grant_lines.ts";
 import { lostOperations } from "./lost_operations.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { computeMesh } from "./compute_mesh.ts";
@@ -40,7 +40,7 @@ import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import { inNoMesh } from "./mesh_access.ts";
-import { allowedIn, deniedIn } from "./export_edits.ts";
+import { changeExport, changeGrant } from "./right_lines.ts";
 import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 import { BoundNames } from "./bound_names.ts";
 
@@ -127,6 +127,7 @@ export class NodeMesh {
       const namesShare = ["pause", "unshare", "unsubscribe"].includes(line.verb) && words.length > 1;
       await this.#parts.guardLastCopy(namesShare ? words.with(1, volumes.find(words[1]).name) : words);
     }
+    const rights = { context: this.#node, mesh, boundNames: this.#names!, attested: this.#attested! };
     switch (line.verb) {
       case "leave":
         return await this.#leave(mesh, volumes);
@@ -140,10 +141,10 @@ export class NodeMesh {
         return await this.#admin!.open(line.at(0));
       case "allow":
       case "deny":
-        return await this.#export(mesh, line);
+        return await changeExport(line, rights);
       case "grant":
       case "withdraw":
-        return await this.#grant(line);
+        return await changeGrant(line, rights);
       case "inherit":
         this.#names!.inherit(line.at(0));
         return await this.configure(this.#node.config, "change");
@@ -390,49 +391,6 @@ export class NodeMesh {
     MeshFolder.of(this.#node.home).remove();
     await this.#parts.agreed.enter(undefined);
     this.#node.policies.setMesh({ roles: new Map(), shared: [] });
-  }
-
-  async #grant(line: ControlLine): Promise<void> {
-    const { config: { allow = {} }, configuration } = this.#node;
-    const node = line.at(0);
-    const names = this.#names!.writtenNames(node);
-    if (line.verb === "grant" || names.length === 0) this.#names!.checkMayGrant(node);
-    const written = names.filter((name) => Object.hasOwn(allow, name));
-    await runGrantLine(line, configuration, written.length > 0 ? written : names.slice(0, 1));
-  }
-
-  async #export(mesh: RunningMesh, line: ControlLine): Promise<void> {
-    const [node, path] = [line.at(0), line.at(1)];
-    if (line.verb === "allow") this.#names!.checkMayGrant(node);
-    const written = this.#names!.writtenNames(node);
-    if (line.verb === "allow" && mesh.kept.named(node).role === "relay") {
-      throw new NineError("EINVAL", `${node} is a relay or a vault, which gets no files: see lux9 mesh role`);
-    }
-    if (!path.startsWith("/")) {
-      throw new NineError(
-        "EINVAL",
-        `${JSON.stringify(path)} is no path of this node's tree: write it as /data`,
-      );
-    }
-    const outcome = await this.#node.configuration.edit(
-      `mesh ${line.verb} ${node} ${path}`,
-      (text) =>
-        line.verb === "deny"
-          ? deniedIn(text, written, path)
-          : allowedIn(deniedIn(text, written.slice(1), path) ?? text, node, path, {
-            write: line.has("write"),
-            compute: line.has("compute"),
-            require: line.level,
-          }),
-    );
-    // So that the export is in force when the command returns, or `/mesh/status` says why not.
-    if (line.level) await this.#attested?.pending(mesh.kept.named(node).key);
-    if (outcome === undefined && line.verb === "deny") {
-      throw new NineError(
-        "ENOENT",
-        `${node} has no entry for ${path}, so nothing changed: lux9 mesh allowed lists the entries`,
-      );
-    }
   }
 
   #trouble(about: string, thrown: unknown): void {
