@@ -11,7 +11,12 @@ export async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> 
   if (text === undefined) return;
   const { voters, quorum }: VotersStatus = JSON.parse(text);
   const staying = voters.filter(({ name }) => name !== node).length;
-  if (staying === voters.length || staying >= quorum) return;
+  if (staying === voters.length) return;
+  if (staying >= quorum) {
+    return warn(
+      `${node} is a voter, and a replacement does not inherit that. ${staying} voters stay: lux9 mesh voters add NODE adds another`,
+    );
+  }
   warn(
     `${node} is ${staying === 0 ? "the only voter" : "a voter that the quorum needs"}. ` +
       "Without it, locks, updates and changes of /agreed stop until you run lux9 mesh voters --reset on an admin",

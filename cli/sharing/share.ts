@@ -112,6 +112,11 @@ async function handOver(tree: Tree, typed: string, owner: string): Promise<void>
     ),
   );
   if (!holders.includes(owner)) note(`${owner} has no copy yet: run lux9 subscribe ${name} there`);
+  else if (isReadOnly && sharer !== owner) {
+    warn(
+      `If ${owner} syncs this volume with a folder, that folder is still receive-only. To send its changes, run there: lux9 folder add FOLDER /vol/${name}`,
+    );
+  }
   if (isReadOnly && sharer !== owner && members.some((one) => one.name === sharer)) {
     warn(
       `Changes that ${sharer} has not sent yet stay on that node. To get them, hand the volume back until it is in sync`,

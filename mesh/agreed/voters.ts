@@ -31,7 +31,9 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
   const reset = needOfReset(replica);
   let trouble: string | undefined;
   if (kept.self?.removed) trouble = "This node is removed from the mesh, so it reaches no voter";
-  else if (!replica.hasEra) {
+  else if (kept.self?.role === "relay") {
+    trouble = "This node takes no part in /agreed, so it does not know the voters: ask a member";
+  } else if (!replica.hasEra) {
     trouble = `Era ${kept.membership.era?.number ?? 0} stands, and no member in reach has its state`;
   } else if (reset) trouble = `Nothing becomes final: ${reset}`;
   else if (missing.length > tolerates.away) {

@@ -85,6 +85,8 @@ export interface MeshStatus {
     readonly expires: number;
   }[];
   readonly volumes: readonly VolumeStatus[];
+  /** The local names of volumes whose share has ended; absent if there are none. */
+  readonly unshared?: readonly string[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
   /** The same for its shares. */
@@ -113,6 +115,9 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   const self = kept.self!;
   const yggdrasil = mesh.addresses.find(isInYggdrasil);
   const removed = removedMembers(mesh);
+  const unshared = Object.values(mesh.settings.copies).map(({ name }) => name).filter((name) =>
+    !volumes.some(({ here }) => here?.name === name)
+  );
   const invitations = openInvitations(kept.membership).map((invitation) => {
     const { by, role, only, replaces, expires, joined, uses } = invitation;
     return {
@@ -121,7 +126,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
       expires,
       id: invitationId(invitation),
       by: mesh.nameOf(by),
-      ...guestVolume(kept.membership, invitation),
+      ...guestVolume(kept.membership, { only }),
       ...replaces !== undefined && { replaces },
     };
   });
@@ -138,6 +143,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     entrances: mesh.entrances,
     ...forwardOf(mesh),
     members: memberStatus(mesh),
+    ...unshared.length > 0 && { unshared },
     ...removed.length > 0 && { removed },
     ...invitations.length > 0 && { invitations },
     volumes,
@@ -153,9 +159,12 @@ export function invitationId({ id }: Invitation): string {
   return id.slice(0, 10);
 }
 
-function guestVolume({ volumes }: Membership, { only }: Pick<Member, "only">): Pick<MemberStatus, "only"> {
+function guestVolume(
+  { volumes }: Membership,
+  { only, key }: Pick<Member, "only"> & { key?: Key },
+): Pick<MemberStatus, "only"> {
   const volume = only && volumes.get(only.share);
-  return volume ? { only: volume.name } : {};
+  return volume && (key === undefined || volume.guests?.has(key)) ? { only: volume.name } : {};
 }
 
 function removedMembers(mesh: RunningMesh): Required<MeshStatus>["removed"] {

@@ -76,12 +76,19 @@ export function ruleSetOfRequest(request: Uint8Array): number {
 }
 
 /** Why no further node can join by an invitation; undefined while it is open. */
-export function whyClosed(invitation: Invitation, { members }: Membership, now: number): string | undefined {
+export function whyClosed(
+  invitation: Invitation,
+  { members, volumes }: Membership,
+  now: number,
+): string | undefined {
   const { isVoid, isCancelled, expires, joined, uses, replaces, predecessor } = invitation;
   if (isVoid) return "Whoever made this invitation is no admin any more";
   if (isCancelled) return "This invitation was cancelled";
   if (expires < now) return "This invitation has expired";
   if (joined.length >= uses) return `This invitation was for ${uses}, and has been used`;
+  if (invitation.only && !volumes.get(invitation.only.share)?.guestInvitations?.has(invitation.id)) {
+    return "The volume of this invitation was restricted or unshared after it was made";
+  }
   if (replaces === undefined) return undefined;
   const holder = members.values().find(({ name }) => name === replaces) ??
     members.values().find(({ formerNames }) => formerNames?.includes(replaces));

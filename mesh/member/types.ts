@@ -144,6 +144,9 @@ export interface SharedVolume {
   readonly sharer: Key;
   /** The members that may have it; absent for all. */
   readonly with?: ReadonlySet<Key>;
+  /** The guests that may have it, and the invitations that still give it. */
+  readonly guests?: ReadonlySet<Key>;
+  readonly guestInvitations?: ReadonlySet<OperationId>;
   readonly isReadOnly: boolean;
   readonly require?: AttestationLevel;
   /** The members that have a replica. */

@@ -150,8 +150,10 @@ export class MeshVolume {
   /** The status of this replica and of the other holders, which are asked for it. `isPassive`: none is dialled for that. */
   async status(isPassive = false): Promise<CopyReport> {
     const { mesh, id } = this.#options;
-    const holders = mesh.kept.membership.volumes.get(id)?.holders;
-    const others = mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key));
+    const shared = mesh.kept.membership.volumes.get(id);
+    const others = mesh.kept.members.filter((member) =>
+      member.key !== mesh.kept.key && shared?.holders.has(member.key) && accessTo(shared, member)
+    );
     await this.#antiEntropy.survey.run(isPassive);
     const lacks = new Map<Key, Amount | undefined>();
     const same = this.#antiEntropy.peers().flatMap(({ peer, hasSameRecords }) =>

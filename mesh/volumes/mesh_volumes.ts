@@ -328,7 +328,9 @@ export class MeshVolumes implements MeshPart {
       [...volumes.values()].map(async (
         { id, volume, name, sharer, with: others, isReadOnly, require, holders },
       ) => ({
-        ...{ name, volume, sharer: nameOf(sharer), isReadOnly, holders: [...holders].map(nameOf) },
+        ...{ name, volume, sharer: nameOf(sharer), isReadOnly },
+        // A node that lost the share keeps its files, but is no replica any more.
+        holders: [...holders].filter((key) => accessTo(volumes.get(id)!, members.get(key)!)).map(nameOf),
         ...others !== undefined && { with: [...others].filter(getsFiles).map(nameOf) },
         ...require && { require },
         ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },

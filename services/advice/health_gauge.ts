@@ -182,7 +182,9 @@ function meshOf(
       const seen = lastSeen.of(key);
       return seen && !present.has(key) ? [{ name, sinceMs: seen.timeMs }] : [];
     }),
-    ...voters && { voters: voters.voters.map(({ name }) => name), quorum: quorumOf(voters) },
+    // Relays, vault nodes and guests hear nothing of /agreed, so they would always find the voters missing.
+    ...voters && kept.self!.role !== "relay" &&
+      { voters: voters.voters.map(({ name }) => name), quorum: quorumOf(voters) },
   };
 }
 

@@ -43,6 +43,7 @@ import { inNoMesh } from "./mesh_access.ts";
 import { changeExport, changeGrant } from "./right_lines.ts";
 import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 import { BoundNames } from "./bound_names.ts";
+import { endOwnFork } from "./end_own_fork.ts";
 
 /** The services that the mesh needs. */
 export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
@@ -306,12 +307,17 @@ export class NodeMesh {
       ...upnp.mapping && { upnp: upnp.mapping },
       ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
       ...attested.unmet.length > 0 && { unattested: attested.unmet },
-      ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
+      ...agreed.loaded?.links && mesh.kept.self!.role !== "relay" && { agreed: agreed.loaded.voters },
     });
     const files = ctl(
       meshFiles({
         status: () => status(false),
-        voters: async () => (await agreed.load()).voters,
+        async voters() {
+          if (mesh.kept.self!.only) {
+            throw new NineError("EACCES", "A guest takes no part in /agreed: ask a member for the voters");
+          }
+          return (await agreed.load()).voters;
+        },
         allowed: () => allowedNodes(policies.inForce(this.#node.config), mesh.kept.members),
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
@@ -341,6 +347,7 @@ export class NodeMesh {
     mesh.use(upnp);
     mesh.use(attested);
     mesh.use(volumes);
+    mesh.use(endOwnFork(mesh, (thrown) => this.#trouble("mesh", thrown)));
     mesh.use(lostOperations(mesh, volumes, call, (thrown) => this.#trouble("mesh", thrown)));
     mesh.use(this.#admin = new RemoteAdmin(this.#node, mesh));
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));

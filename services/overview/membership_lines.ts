@@ -1,5 +1,8 @@
 import type { MeshStatus } from "../mesh/mod.ts";
 import { commandOf, type Line } from "./line.ts";
+import { counted } from "../../lib/text/counted.ts";
+import { isWithin } from "../../os/mod.ts";
+import type { Facts } from "./facts.ts";
 
 const WARNING = { kind: "check", level: "ok", isWarning: true } as const;
 
@@ -29,5 +32,34 @@ export function membershipLines(
         : `stay with the node that is called ${holder} now. Another node has its name, so write ${holder} in lux9.yaml and in policies`,
       command: holder === undefined ? commandOf("mesh", "allow", name, "--inherit") : "lux9 mesh allowed",
     })),
+  ];
+}
+
+/** Shares that have ended or changed hands, while the folders of this node go on as before. */
+export function shareLines({ mesh, folders = [], volumes = [] }: Facts): Line[] {
+  const ownPlaces = mesh?.volumes.filter(({ isReadOnly, access }) => isReadOnly && access === "write")
+    .flatMap(({ here }) => here?.at ?? []);
+  const holdingBack = folders.filter(({ direction, path, unsynced }) =>
+    direction === "receive-only" && unsynced.count > 0 && ownPlaces?.some((place) => isWithin(path, place))
+  );
+  return [
+    ...holdingBack.map(({ folder, path, unsynced }): Line => ({
+      kind: "check",
+      name: `direction of ${folder}`,
+      level: "attention",
+      text:
+        `is receive-only, although only this node can change that share. No other node or vault gets its ${
+          counted(unsynced.count, "change")
+        }`,
+      command: commandOf("folder", "add", folder, path),
+    })),
+    ...volumes.filter((name) => mesh?.unshared?.includes(name)).map((name): Line => (
+      {
+        kind: "check",
+        name: `share of ${name}`,
+        level: "ok",
+        text: "has ended, so this volume no longer syncs with other nodes",
+      }
+    )),
   ];
 }

@@ -18,7 +18,7 @@ import {
 import { meshLines } from "./mesh_lines.ts";
 import { cacheLines } from "./cache_lines.ts";
 import { withoutConsequences } from "./problems.ts";
-import { membershipLines } from "./membership_lines.ts";
+import { membershipLines, shareLines } from "./membership_lines.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
@@ -85,6 +85,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     )),
     ...waitingLines(facts),
     ...warningLines(facts),
+    ...shareLines(facts),
     ...mesh ? membershipLines(mesh) : [],
     ...findingLines(facts, backups),
     ...facts.failures,

@@ -140,11 +140,38 @@ interopTest(
       await desk.run("share", "photos", "--owner", "garage");
       await shows(pi, /"sharer":"garage"/);
       await pi.run("share", "photos", "--with", "desk", "--read-only");
+      assert.deepEqual((await pi.status()).volumes[0].holders.toSorted(), ["desk", "garage"]);
       await shows(friend, /"alone"/);
       await put(pi, "/vol/photos/last", "last");
       await reads(desk, "/vol/photos/last", "last");
       await assert.rejects(put(desk, "/vol/photos/last", "no"));
       assert.equal(await read(friend, "/vol/photos/last"), undefined);
+      assert.doesNotMatch((await friend.try("status", "--check")).out, /quorum/);
+      await refuses(desk, `vault add photos ${lab.network.folder}/usb`, /only reads photos/);
+    });
+
+    await test.step("a new owner's receive-only folder does not hold changes back unnoticed", async () => {
+      const folder = `${lab.network.folder}/photos`;
+      await desk.run("subscribe", "photos", "--sync", folder);
+      await desk.run("share", "photos", "--owner", "desk");
+      await Deno.writeTextFile(`${folder}/new`, "new");
+      await refuses(desk, "status --wait", /direction of/);
+      await desk.run("folder", "add", folder, "/vol/photos");
+      await reads(pi, "/vol/photos/new", "new");
+    });
+
+    await test.step("a rolled-back node that has signed too early ends its own fork", async () => {
+      await pi.run("mesh", "pause");
+      const snapshot = await Deno.readFile(`${pi.home}/mesh/operations`);
+      await pi.run("mesh", "resume");
+      await pi.run("subscribe", "dotfiles");
+      await pi.run("mesh", "ping", "desk", "-c", "1");
+      await pi.run("mesh", "pause");
+      await restartPi(LAUNCHER, () => Deno.writeFile(`${pi.home}/mesh/operations`, snapshot));
+      await pi.run("share", "data");
+      await pi.run("mesh", "resume");
+      await shows(desk, /Two homes/);
+      await shows(desk, /^(?!.*Two homes)/);
     });
   },
 );

@@ -57,9 +57,13 @@ export class History {
     return this.#byId.get(id);
   }
 
-  /** Whether a key has signed two concurrent operations. */
+  /** Whether a key has signed two concurrent operations, and none yet that has seen both. */
   isForked(author: Key): boolean {
-    return this.#forked.has(author);
+    if (!this.#forked.has(author)) return false;
+    const last = this.#last.get(author)!;
+    return this.#entries.some((entry) =>
+      entry.operation.author === author && entry !== last && !this.hasSeen(last, entry)
+    );
   }
 
   /** An author's last operation. For a forked key, the one with the highest number, and then the lowest id. */

@@ -259,3 +259,15 @@ Deno.test("Operations: the recovery key is no member", () => {
   assert.throws(() => alpha.found(), { code: "EEXIST" });
   assert.equal(secretOf("a").length, 16);
 });
+
+Deno.test("Membership: a fork ends when its key signs an operation that has seen both branches", () => {
+  const nas = new Node("nas").found();
+  const restored = new Node("nas", nas.operations);
+  nas.invite();
+  restored.write({ kind: "merge" });
+  meet(nas, restored);
+  const isForked = () => restored.operations.membership.members.get(nas.key)!.isForked;
+  assert.equal(isForked(), true);
+  restored.write({ kind: "merge" });
+  assert.equal(isForked(), false);
+});

@@ -40,13 +40,16 @@ export function sharedVolumesOf(
   const changes = (["share", "unshare", "owner-share", "owner-unshare"] as const).flatMap((kind) =>
     counting.of(kind)
   );
+  /** The last `unshare` or list of members of each share. */
+  const restrictions = new Map<OperationId, { change: Entry; listed: readonly Key[] }>();
   for (const change of changes.sort(compareAge)) {
     const { body } = change.operation;
-    if ("share" in body) {
-      if (mayChange(change, body.share)) standing.delete(body.share);
-    } else if (body.changes && mayChange(change, body.changes)) {
-      standing.set(body.changes, change as Of<"share">);
-    }
+    const share = "share" in body ? body.share : body.changes;
+    if (share === undefined || !mayChange(change, share)) continue;
+    if ("share" in body) standing.delete(share);
+    else standing.set(share, change as Of<"share">);
+    const listed = "share" in body ? [] : body.with;
+    if (listed) restrictions.set(share, { change, listed });
   }
 
   const shareWishes = new Map<OperationId, string>();
@@ -55,16 +58,25 @@ export function sharedVolumesOf(
   }
   const names = uniqueNames(shareWishes);
   const holders = holdersOf(counting, members);
-  const guests = Map.groupBy(members.values(), ({ only }) => only?.share);
+  const allGuests = Map.groupBy(members.values(), ({ only }) => only?.share);
+  const invitations = Map.groupBy(counting.of("invite"), ({ operation }) => operation.body.only?.share);
   const volumes = new Map<OperationId, SharedVolume>();
   for (const { operation: { id, author, body: { volume } } } of firsts) {
     const terms = standing.get(id);
     if (terms === undefined || terms.operation.body.isEnded) continue;
     const { with: listed, isReadOnly, require } = terms.operation.body;
-    // A guest and a former owner are added to the list that the admin saw. Any other list has to name them.
-    const added = (guests.get(id) ?? [])
-      .filter(({ invitation }) => invitation && history.hasSeen(history.get(invitation)!, terms))
+    // A restriction ends the guests that it does not name. Sharing with all nodes again does not bring them back.
+    const restriction = restrictions.get(id);
+    const guestInvitations = new Set(
+      invitations.get(id)?.filter((entry) => !restriction || history.hasSeen(entry, restriction.change)).map((
+        { operation },
+      ) => operation.id),
+    );
+    const guests = (allGuests.get(id) ?? [])
+      .filter(({ key, invitation }) => guestInvitations.has(invitation!) || restriction?.listed.includes(key))
       .map(({ key }) => key);
+    // A former owner is added to the list that the hand-over saw. Any other list has to name it.
+    const added = [...guests];
     let owner = author;
     for (const handOver of handOvers.get(id) ?? []) {
       if (history.hasSeen(handOver, terms)) added.push(owner);
@@ -78,6 +90,7 @@ export function sharedVolumesOf(
       name: names.get(id) as string,
       sharer: latest(owner),
       ...listed && { with: new Set([...listed, ...added].map(latest)) },
+      ...invitations.has(id) && { guests: new Set(guests), guestInvitations },
       isReadOnly,
       ...require && { require },
       holders: new Set([...held].flatMap(([key, isHeld]) => isHeld ? [key] : [])),
@@ -117,7 +130,7 @@ function isPresent(members: ReadonlyMap<Key, Member>, key: Key): boolean {
  * as do all but the sharer if the share is read-only.
  */
 export function accessTo(volume: SharedVolume, member: Member): "write" | "read" | undefined {
-  if (member.removed || member.role === "relay" && member.only?.share !== volume.id) return undefined;
+  if (member.removed || member.role === "relay" && !volume.guests?.has(member.key)) return undefined;
   if (member.key !== volume.sharer && volume.with?.has(member.key) === false) return undefined;
   if (member.role === "reader" || member.only?.mayWrite === false) return "read";
   return volume.isReadOnly && member.key !== volume.sharer ? "read" : "write";

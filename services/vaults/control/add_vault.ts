@@ -13,6 +13,7 @@ import { recognize } from "../identity/recognize.ts";
 import { watchForNews } from "./watch_for_news.ts";
 import { homePaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
+import { accessTo } from "../../../mesh/member/mod.ts";
 
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {
@@ -39,11 +40,26 @@ export async function planVault(
   const store = await connect(vaults.host, place, signal);
   try {
     const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
+    if (heads.length === 0) checkMayCreate(vaults, volume);
     const isKnown = vaults.backups.get({ place, folder })?.file.memory.head !== undefined;
     return { needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined };
   } finally {
     store.close();
   }
+}
+
+/** Only a node that may change a volume can sign the first head of its vault. */
+function checkMayCreate({ host }: VaultParts, volume: string): void {
+  const mesh = host.mesh();
+  const share = shareOf(mesh, volume);
+  if (!mesh || !share || accessTo(share, mesh.kept.self!) === "write") return;
+  throw new NineError(
+    "EACCES",
+    `This node only reads ${volume}, so it cannot start a vault for it. Run lux9 vault add on ${
+      mesh.nameOf(share.sharer)
+    }, ` +
+      `or have an admin hand the volume over: lux9 share ${share.name} --owner ${mesh.kept.self!.name}`,
+  );
 }
 
 /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
