@@ -57,7 +57,27 @@ export type Wish = {
   contents?: ContentsChoice;
   /** With `choose`: evict the contents of files that have not changed since this transaction. */
   evictsUpTo?: number;
+  /** With `rejoin`, if the state is a vault's. */
+  vault?: VaultRejoin;
 };
+
+/** A vault makes no statements, so the carrier supplies the facts that a rolled-back replica needs to recover. */
+export interface VaultRejoin {
+  /** The number of this replica's last record that the vault had at their last exchange, or 0. */
+  readonly confirmed: number;
+  /** That record's hash, in hexadecimal. */
+  readonly hash?: string;
+  /** The vault has a head that this node wrote and has forgotten. */
+  readonly isRolledBack: boolean;
+  /** A session could not resolve a fork of this replica's author, so the replica yields its branch. */
+  readonly yieldsFork: boolean;
+}
+
+/** The failure of a rejoin that no further step can help. */
+export const UNMERGEABLE_ROLLBACK: string =
+  "This volume was rolled back, and no longer has the records to tell its changes from those in the vault, so nothing was merged. " +
+  "Get the vault's files with lux9 vault restore VOLUME VAULT --to FOLDER, and copy those that you need into the volume. " +
+  "Then add another vault with lux9 vault add, and remove this one with lux9 vault rm";
 
 const wish = object<Wish>({
   do: oneOf(KINDS),
@@ -74,6 +94,9 @@ const wish = object<Wish>({
   replays: optional(flag),
   contents: optional(oneOf(CONTENTS)),
   evictsUpTo: optional(count),
+  vault: optional(
+    object<VaultRejoin>({ confirmed: count, hash: optional(hexKey), isRolledBack: flag, yieldsFork: flag }),
+  ),
 });
 
 /**

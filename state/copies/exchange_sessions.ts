@@ -20,7 +20,7 @@ import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_keeper.ts";
 import { type PackPlace, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
-import { type Next, parseWish, type Told, type Wish } from "./exchange_messages.ts";
+import { type Next, parseWish, type Told, type VaultRejoin, type Wish } from "./exchange_messages.ts";
 
 export interface ExchangeSessionsOptions {
   /** Opens this replica's store for one exchange. */
@@ -46,9 +46,9 @@ export interface ExchangeSessionsOptions {
   /** A snapshot for a peer that rejoins. */
   state(): Promise<StateSource>;
   /** Starts receiving another replica's state. */
-  rejoin(): Rejoin;
+  rejoin(yieldsFork: boolean): Rejoin;
   /** Merges a received state. `absent` lists the contents that were not fetched. */
-  merge(state: RemoteState, absent: readonly Stored[], id: number): Promise<void>;
+  merge(state: RemoteState, absent: readonly Stored[], id: number, vault?: VaultRejoin): Promise<void>;
   /**
    * Recovers from a session's ending, such as a fork, and returns the next step. `self` is the author that
    * the session ran as.
@@ -170,7 +170,7 @@ export class ExchangeSessions {
     }
     if (wish.do === "choose") return await this.#choose(exchange, wish);
     if (wish.do === "state") return this.#sendState(exchange);
-    if (wish.do === "rejoin") return this.#rejoin(exchange);
+    if (wish.do === "rejoin") return this.#rejoin(exchange, wish);
     if (wish.do === "fetch") return this.#serveDemands(exchange, wish.isVault);
     const { name, peer, heals, isBrief, isDry, contents, settles, yields } = wish;
     // If that fails, as on a full disk, exchange the versions that exist.
@@ -329,8 +329,8 @@ export class ExchangeSessions {
     }).catch(this.#failing(exchange));
   }
 
-  #rejoin(exchange: ExchangeSession): void {
-    const rejoin = this.#options.rejoin();
+  #rejoin(exchange: ExchangeSession, { vault }: Wish): void {
+    const rejoin = this.#options.rejoin(vault?.yieldsFork ?? false);
     exchange.whenForgotten = () => rejoin[Symbol.dispose]();
     let bytes = 0;
     this.#tellProgress(exchange, () => ({ bytes }));
@@ -340,7 +340,7 @@ export class ExchangeSessions {
       const { state } = rejoin;
       if (state === undefined) return;
       const { absent, later } = rejoin;
-      await this.#options.merge(state, [...absent, ...later], exchange.id);
+      await this.#options.merge(state, [...absent, ...later], exchange.id, vault);
       this.#post(exchange, FRAME.message, stateMessage(STATE.end));
       this.#end(exchange, { rejoined: { bytes, absent: absent.length } });
     };

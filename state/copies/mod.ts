@@ -12,6 +12,8 @@ export {
   nextStep,
   type Step,
   type Told,
+  UNMERGEABLE_ROLLBACK,
+  type VaultRejoin,
   type Wish,
 } from "./exchange_messages.ts";
 export { Eviction } from "./eviction.ts";

@@ -28,6 +28,8 @@ export interface RejoinOptions {
   readonly self: { readonly author: Author; readonly key: CopyKey };
   readonly store: SyncStore & Disposable;
   readonly journal: Journal;
+  /** Accept a fork of this replica's own author, which the caller resolves before the merge. */
+  readonly yieldsFork: boolean;
 }
 
 /**
@@ -115,9 +117,9 @@ export class Rejoin implements Disposable {
 
   #endRows(): Uint8Array[] {
     run(this.#db, "COMMIT");
-    const { self, store, journal } = this.#options;
+    const { self, store, journal, yieldsFork } = this.#options;
     const state = this.#state = new RemoteState(this.#db, self);
-    state.checkNoFork(journal);
+    state.checkNoFork(journal, yieldsFork ? self.author : undefined);
     for (const content of contentsIn(state.unseen(journal))) {
       (store.putsOff?.(content) ? this.later : this.#contents).push(content);
     }

@@ -187,11 +187,12 @@ export class ReplicaKeeper {
   }
 
   /** Starts receiving another replica's state. */
-  rejoin(folder: string): Rejoin {
+  rejoin(folder: string, yieldsFork = false): Rejoin {
     const { author, key, journal } = this.#options.documents();
     return new Rejoin({
       ...{ folder, volume: String(this.#options.index.meta("volume")), self: { author, key }, journal },
       store: this.#localStore(),
+      yieldsFork,
     });
   }
 

@@ -71,8 +71,9 @@ export class RemoteState {
    * Throws EINVAL if the two states have forked chains of an author. The replicas must first resolve that in
    * a session.
    */
-  checkNoFork(own: Journal): void {
+  checkNoFork(own: Journal, except?: Author): void {
     for (const [author, { number, hash }] of this.journal.authors.entries()) {
+      if (author === except) continue;
       const mine = own.authors.get(author);
       const other = mine &&
         (number <= mine.number

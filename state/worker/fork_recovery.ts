@@ -1,3 +1,4 @@
+import type { VaultRejoin } from "../copies/mod.ts";
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { Keeper } from "./keeper.ts";
@@ -35,9 +36,11 @@ export function showsRollback(ending: Ending): boolean {
   return (ending.kind === "older" || ending.kind === "fork" && ending.isProven) && ending.whose === "mine";
 }
 
+/** What to do with a received state. */
+type MergeStep = "merge" | "fetch again" | "refuse";
+
 /**
- * Prepares a rolled-back replica for merging a state that has its lost records. Returns whether the state can be merged
- * now; otherwise it must be fetched again.
+ * Prepares a rolled-back replica for merging a state that has its lost records.
  *
  * If the peer has pruned the record with this replica's last number, no session can find a fork, and the merge would mistake
  * the writes since the rollback for the lost ones. So all records that no replica has confirmed move to a new author. At
@@ -48,16 +51,54 @@ export function recoverBeforeMerge(
   { journal }: RemoteState,
   last: number,
   held: ReadonlySet<number>,
-): boolean {
+): MergeStep {
   const { author } = keeper;
   const number = keeper.numberOf(author);
-  if ((journal.authors.get(author)?.number ?? 0) <= number) return true;
+  if ((journal.authors.get(author)?.number ?? 0) <= number) return "merge";
   keeper.copy.noteRollback();
   const firstUnconfirmed = (keeper.copy.lastConfirmed() ?? number) + 1;
   if (journal.hashOf(author, number) === undefined && keeper.hasRecord(author, firstUnconfirmed)) {
     keeper.yieldBranch(author, firstUnconfirmed, last, held);
-    return false;
+    return "fetch again";
   }
   keeper.becomeNewAuthor();
-  return true;
+  return "merge";
+}
+
+/**
+ * Like `recoverBeforeMerge`, for a vault's state. All records after the last one that is known to be older than the
+ * rollback move to a new author. Refuses if they are pruned, since a merge would then mix the two branches.
+ */
+export function recoverBeforeVaultMerge(
+  keeper: Keeper,
+  { journal }: RemoteState,
+  vault: VaultRejoin,
+  last: number,
+  held: ReadonlySet<number>,
+): MergeStep {
+  const { author } = keeper;
+  const own = keeper.numberOf(author);
+  const stored = journal.authors.get(author)?.number ?? 0;
+  const ownHash = (number: number) => keeper.hashOf(author, number)?.toHex();
+  const isCommon = (number: number) => {
+    const hash = journal.hashOf(author, number)?.toHex() ??
+      (number === vault.confirmed ? vault.hash : undefined);
+    return hash !== undefined && hash === ownHash(number);
+  };
+  if (stored === 0 || isCommon(stored)) return "merge";
+  // A replica that is merely far ahead has pruned the vault's last record too.
+  const hasLostRecords = vault.isRolledBack && stored > vault.confirmed;
+  if (stored < own && ownHash(stored) === undefined && !hasLostRecords) return "merge";
+
+  keeper.copy.noteRollback();
+  // A peer may have synced since the rollback, so its word counts only where the vault's hashes cannot be compared.
+  const ofPeers = keeper.copy.lastConfirmed() ?? 0;
+  const confirmed = ofPeers < stored && journal.hashOf(author, ofPeers) === undefined ? ofPeers : 0;
+  let common = own;
+  for (; common > confirmed && !isCommon(common); common--) {
+    if (!keeper.hasRecord(author, common)) return "refuse";
+  }
+  if (common === own) keeper.becomeNewAuthor();
+  else keeper.yieldBranch(author, common + 1, last, held);
+  return common === own ? "merge" : "fetch again";
 }

@@ -319,6 +319,12 @@ export class Keeper implements Disposable {
     return this.#incarnation.documents.journal.record(author, number) !== undefined;
   }
 
+  /** The hash of a record, if the journal has that record or the next one. */
+  hashOf(author: Author, number: number): Uint8Array | undefined {
+    const { journal } = this.#incarnation.documents;
+    return journal.hashOf(author, number) ?? journal.record(author, number + 1)?.record.previous;
+  }
+
   /** Settles all files before other replicas' changes are merged. Throws ENOSPC if there is no room. */
   #settleAll(): void {
     const unsettled = this.#unsettled.inos;

@@ -2,10 +2,15 @@ import { NineError } from "../../os/mod.ts";
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
-import { ExchangeSessions, type Next, StateSource } from "../copies/mod.ts";
+import { ExchangeSessions, type Next, StateSource, UNMERGEABLE_ROLLBACK } from "../copies/mod.ts";
 import type { ExclusiveWork } from "./exclusive_work.ts";
 import type { Keeper } from "./keeper.ts";
-import { recoverBeforeMerge, recoveryAfter, showsRollback } from "./fork_recovery.ts";
+import {
+  recoverBeforeMerge,
+  recoverBeforeVaultMerge,
+  recoveryAfter,
+  showsRollback,
+} from "./fork_recovery.ts";
 
 export interface KeeperExchangesOptions {
   /** The current Keeper. It is replaced after a failure. */
@@ -70,16 +75,20 @@ export function keeperExchanges(
         keeper.makeDurable();
         keeper.share();
       }),
-    rejoin: () => keeper().copy.rejoin(folder()),
-    async merge(state, absent, id) {
-      const isMerged = await exclusiveWork.run((keeper, last, held) => {
-        const isReady = recoverBeforeMerge(keeper, state, last, held);
-        if (isReady) keeper.copy.merge(state, absent, last, held);
+    rejoin: (yieldsFork) => keeper().copy.rejoin(folder(), yieldsFork),
+    async merge(state, absent, id, vault) {
+      const step = await exclusiveWork.run((keeper, last, held) => {
+        const step = vault
+          ? recoverBeforeVaultMerge(keeper, state, vault, last, held)
+          : recoverBeforeMerge(keeper, state, last, held);
+        if (step === "merge") keeper.copy.merge(state, absent, last, held);
         // The other exchanges' view of this replica is now stale.
         exchanges.end(id);
-        return isReady;
+        return step;
       }, { merges: true });
-      if (!isMerged) {
+      // Thrown here, since a job that throws costs the volume its Keeper.
+      if (step === "refuse") throw new NineError("EIO", UNMERGEABLE_ROLLBACK);
+      if (step === "fetch again") {
         throw new NineError(
           "EAGAIN",
           "This copy was rolled back and has taken a new identity: the next sync catches up",

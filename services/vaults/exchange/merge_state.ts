@@ -1,9 +1,11 @@
-import { NineError } from "../../../os/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import { UNMERGEABLE_ROLLBACK } from "../../../state/copies/mod.ts";
 import { copyKey } from "../../../state/record/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
 import { admit, Conversation, type Replica, replicaOf } from "./conversation.ts";
 import { materialize, removeReplica } from "./materialize.ts";
 import type { OpenVault } from "../objects/mod.ts";
+import { ownChain, type Unmerged } from "./rollback.ts";
 
 /** The most forks that one merge resolves. */
 const STEPS_MAX = 6;
@@ -17,6 +19,7 @@ export async function mergeState(
   replica: Replica,
   scratch: string,
   isWhole: boolean,
+  { confirmed, isRolledBack }: Unmerged,
 ): Promise<void> {
   await using stack = new AsyncDisposableStack();
   stack.defer(() => removeReplica(scratch));
@@ -29,17 +32,29 @@ export async function mergeState(
   });
   stack.defer(() => store.close());
   const stored = replicaOf(store);
+  let yieldsFork = false;
   for (let steps = 1;; steps++) {
+    const { author } = await ownChain(replica);
+    const last = new Map(confirmed).get(author);
+    const facts = { confirmed: last?.number ?? 0, hash: last?.hash, isRolledBack, yieldsFork };
     let failure: unknown;
     try {
-      return void await carry([replica, stored], [{ do: "rejoin" }, { do: "state" }]);
+      return void await carry([replica, stored], [{ do: "rejoin", vault: facts }, { do: "state" }]);
     } catch (thrown) {
       failure = thrown;
     }
+    if (steps >= STEPS_MAX || reasonOf(failure).includes(UNMERGEABLE_ROLLBACK)) throw failure;
+    // A replica that has yielded its branch needs the state again.
+    if ((await ownChain(replica)).author !== author) continue;
     // A merge of states refuses a fork, which a session resolves.
     const [own, other] = await carry([replica, stored], [{ do: "sync" }, { do: "sync" }]);
     const isAgain = (told: Told | undefined) => told !== undefined && "next" in told && told.next === "again";
-    if (steps >= STEPS_MAX || !isAgain(own) && !isAgain(other)) throw failure;
+    if (!isAgain(own) && !isAgain(other)) {
+      const isFork = own !== undefined && "ended" in own && own.ended?.kind === "fork";
+      if (yieldsFork || !isFork) throw failure;
+      // The records at which the fork begins are pruned.
+      yieldsFork = true;
+    }
     if (!isAgain(other)) continue;
     // The temporary replica has signed the vault's branch anew, so its key must count.
     await admit(replica, copyKey(store.index.meta("secret") as Uint8Array).publicKey.toHex());

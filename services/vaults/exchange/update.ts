@@ -14,6 +14,7 @@ import {
 import { writeCheckpoint } from "./checkpoint.ts";
 import { admit } from "./conversation.ts";
 import { mergeState } from "./merge_state.ts";
+import { mayHaveForked, unmergedAt } from "./rollback.ts";
 import { type Outcome, runSession } from "./session.ts";
 import { sweep } from "../store/mod.ts";
 import {
@@ -127,6 +128,7 @@ class Update implements AsyncDisposable {
     const by = found.opened?.by;
     const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&
       await this.#exchange(vault, by !== undefined && job.members?.writers.includes(by) ? by : undefined);
+    await this.#remember({ unmerged: undefined });
     await this.#finish(vault, isEven);
     await this.#remember({ readers: digest, damaged: undefined, isFreeing: undefined });
   }
@@ -393,7 +395,7 @@ class Update implements AsyncDisposable {
     // The last head with the claim names the packs that the replica relies on.
     if (
       name !== this.#memory.headName && !(this.#mayWrite && job.claim !== "none" && this.#hasLostClaim(head))
-    ) await this.#remember({ head, headName: name });
+    ) await this.#remember({ head, headName: name, unmerged: unmergedAt(head, this.#memory, this.#keys[0]) });
     return head;
   }
 
@@ -443,7 +445,17 @@ class Update implements AsyncDisposable {
       key === this.#keys[0] && serial === vault.head.serial
     );
     const start = { seq: job.volume.seq, timeMs: host.nowMs() };
+    const unmerged = unmergedAt(vault.head, this.#memory, this.#keys[0]);
     let isMerged = false;
+    const merge = async () => {
+      isMerged = true;
+      await mergeState(vault, host.replica, `${job.work}/merge`, job.volume.isWhole, unmerged).catch(
+        (thrown) => {
+          if (!(thrown instanceof Damaged)) throw thrown;
+        },
+      );
+    };
+    if (this.#memory.unmerged && await mayHaveForked(host.replica, vault.head, unmerged)) await merge();
     let refusal: string | undefined;
     for (let sessions = 0; sessions < SESSIONS_MAX; sessions++) {
       const outcome = await runSession(vault, vault.head, host.replica, {
@@ -468,12 +480,7 @@ class Update implements AsyncDisposable {
         if (outcome.refusal === refusal) break;
         refusal = outcome.refusal;
       } else if (outcome.kind === "behind" || outcome.kind === "apart" && isMerged) return false;
-      else if (outcome.kind === "apart") {
-        isMerged = true;
-        await mergeState(vault, host.replica, `${job.work}/merge`, job.volume.isWhole).catch((thrown) => {
-          if (!(thrown instanceof Damaged)) throw thrown;
-        });
-      }
+      else if (outcome.kind === "apart") await merge();
     }
     throw new NineError(
       "EIO",

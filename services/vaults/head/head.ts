@@ -18,7 +18,7 @@ const author = z.string().regex(/^[-\w]{11}$/);
 const KEY = hex(32);
 /** Lists and not records, as an author is any 11 characters. */
 const NUMBERS = z.array(z.tuple([author, count]));
-const VECTOR = z.array(z.tuple([author, z.object({ number: count.min(1), hash: hex(32) })]));
+export const VECTOR = z.array(z.tuple([author, z.object({ number: count.min(1), hash: hex(32) })]));
 
 /** A bounded replica relies on every pack that it has not released. */
 const CLAIM = z.object({

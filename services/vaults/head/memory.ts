@@ -1,10 +1,17 @@
 import { z } from "zod";
-import { type Head, HEAD_SCHEMA } from "./head.ts";
+import { type Head, HEAD_SCHEMA, VECTOR } from "./head.ts";
 
 export const MEMORY = z.object({
   /** The last head that this node trusted, and its name in the vault. */
   head: HEAD_SCHEMA.optional(),
   headName: z.string().optional(),
+  /** Set while the replica has yet to exchange with `head`. */
+  unmerged: z.object({
+    /** The vault's records at the last exchange. */
+    confirmed: VECTOR,
+    /** The vault has a head that this node wrote and has forgotten. */
+    isRolledBack: z.boolean(),
+  }).optional(),
   /** The keys from `writers` that this node has admitted. */
   admitted: z.array(z.string()).default([]),
   /** The readers that this node last wanted. Nodes with different policies must not undo each other's choice for ever. */
