@@ -15,7 +15,8 @@ export const rolledBack: Check = {
     return [{
       subject: day,
       isHarmless: true,
-      summary: "This node was rolled back or restored, so revoked tokens may be valid again",
+      summary:
+        "This node was rolled back or restored, so revoked tokens may be valid again, and rights that lux9 mesh deny withdrew may be back",
       evidence: [
         `Noticed on ${day}. Shared volumes and the membership catch up by themselves`,
         "Tokens, public links, local policies and the rights in lux9.yaml are as old as the snapshot or backup",
