@@ -27,7 +27,13 @@ const schema = z.object({
     }),
   ).default({}),
   /** The entries of `shares` in lux9.yaml as they were last applied, each with the nodes that had not joined by then. */
-  declared: z.array(z.object({ volume: z.string(), terms: z.string(), awaited: z.array(z.string()) }))
+  declared: z.array(z.object({
+    volume: z.string(),
+    terms: z.string(),
+    awaited: z.array(z.string()),
+    /** The last operation with which this node changed the share by itself, as for a newcomer. */
+    automatic: z.string().optional(),
+  }))
     .optional(),
   /** When a peer last returned an operation that this node had written and lost, as in a rollback of its disk. */
   rolledBackMs: z.number().optional(),

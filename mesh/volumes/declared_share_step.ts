@@ -9,6 +9,7 @@ import {
   type SharedVolume,
 } from "../member/mod.ts";
 import type { StoredMembership } from "../membership/mod.ts";
+import { changesOf, concurrentChanges, pastOf } from "./declared_share_history.ts";
 
 /** An entry of `shares` in lux9.yaml. */
 export interface Share {
@@ -31,11 +32,14 @@ export interface ShareFacts {
   readonly isNew: boolean;
   /** The nodes of `with` that had not joined when the entry was applied. Absent if this home has no record of that. */
   readonly awaited?: readonly string[];
+  /** The last operation with which this node changed the share by itself. */
+  readonly automatic?: string;
 }
 
 export type ShareStep =
   | { readonly kind: "none" }
   | { readonly kind: "share"; readonly terms: Share }
+  | { readonly kind: "unshare"; readonly share: SharedVolume }
   | { readonly kind: "subscribe"; readonly name: string }
   /** A later command has decided otherwise. */
   | { readonly kind: "overruled"; readonly difference: string }
@@ -47,6 +51,7 @@ export type ShareStep =
  * 1. A new entry sets the terms of the share, whatever they were.
  * 2. Any other entry only begins a share that never existed, and adds nodes that never had the volume.
  * 3. A node that has lost its copy of the share fetches it again, and does not share another volume of that name.
+ * 4. If an addition by rule 2 has won over an admin's concurrent withdrawal, the node repeats that withdrawal.
  *
  * Withdrawals are read from the mesh's history, since the home may be restored, reinstalled, or written by an older release.
  */
@@ -56,6 +61,9 @@ export function nextShareStep(facts: ShareFacts): ShareStep {
   const wanted = presentTerms(facts);
   const actual = termsOf(kept, held, declared.volume);
   const sharer = kept.membership.members.get(held.sharer)!.name;
+  const repaired = isNew ? actual : termsAfterPartition(facts, held, actual);
+  if (repaired === undefined) return { kind: "unshare", share: held };
+  if (termsText(repaired, sharer) !== termsText(actual, sharer)) return { kind: "share", terms: repaired };
   if (termsText(wanted, sharer) === termsText(actual, sharer)) return { kind: "none" };
   const terms = isNew ? wanted : termsWithoutRegrant(facts, held, wanted, actual);
   if (termsText(terms, sharer) !== termsText(actual, sharer)) return { kind: "share", terms };
@@ -107,6 +115,41 @@ function stepWithoutCopy(facts: ShareFacts): ShareStep {
   return { kind: "share", terms: presentTerms(facts) };
 }
 
+/** The terms without the rights that admins withdrew while this node added a newcomer; undefined if one ended the share. */
+function termsAfterPartition(
+  { kept, automatic, awaited = [], memberOf }: ShareFacts,
+  held: SharedVolume,
+  actual: Share,
+): Share | undefined {
+  if (automatic === undefined) return actual;
+  let terms = actual;
+  for (const change of concurrentChanges(kept, held.id, automatic)) {
+    const { body } = change;
+    if (body.kind !== "share" && body.kind !== "owner-share" || body.isEnded) return undefined;
+    const past = pastOf(kept, [change]);
+    const listedBefore = listedIn(kept, changesOf(kept, held.id).filter(({ id }) => past.has(id)));
+    const listed = listedIn(kept, [change]);
+    const stays = (name: string) => {
+      const member = kept.named(name);
+      const isNewcomer = !listedBefore.has(member.key) && awaited.some((one) => memberOf(one) === member);
+      return body.with === undefined || listed.has(member.key) || isNewcomer;
+    };
+    terms = {
+      volume: terms.volume,
+      with: terms.with?.filter(stays),
+      readOnly: terms.readOnly || body.isReadOnly,
+      require: terms.require === "tpm" ? "tpm" : body.require ?? terms.require,
+    };
+  }
+  return terms;
+}
+
+/** The members that these changes list. A replacement inherits the rights and the withdrawals of its predecessor. */
+function listedIn(kept: StoredMembership, changes: readonly Operation[]): Set<Key> {
+  const keys = changes.flatMap(({ body }) => "with" in body ? body.with ?? [] : []);
+  return new Set(keys.flatMap((key) => lineOf(kept.membership.successors, key)));
+}
+
 /** The terms that are closest to the entry and give back nothing that was withdrawn. */
 function termsWithoutRegrant(
   { kept, awaited, memberOf }: ShareFacts,
@@ -114,12 +157,11 @@ function termsWithoutRegrant(
   wanted: Share,
   actual: Share,
 ): Share {
-  const history = historyOf(kept, held.id);
-  const lists = history.map(({ body }) => body.kind === "share" ? body.with : []);
-  // A replacement also inherits the withdrawals of its predecessor.
-  const everListed = new Set<Key>(
-    lists.flatMap((keys = []) => keys.flatMap((key) => lineOf(kept.membership.successors, key))),
+  const history = changesOf(kept, held.id);
+  const lists = history.map(({ body }) =>
+    body.kind === "share" || body.kind === "owner-share" ? body.with : []
   );
+  const everListed = listedIn(kept, history);
   const newcomers = (wanted.with ?? []).filter((name) => {
     const member = kept.named(name);
     if (everListed.has(member.key) || member.only) return false;
@@ -149,13 +191,6 @@ function termsOf(kept: StoredMembership, shared: SharedVolume, volume: string): 
   const nodes = shared.with &&
     kept.members.filter(({ key }) => shared.with!.has(key)).map(({ name }) => name);
   return { volume, with: nodes, readOnly: shared.isReadOnly, require: shared.require };
-}
-
-/** The operations that have set the terms of a share, in causal order. */
-function historyOf(kept: StoredMembership, share: OperationId): Operation[] {
-  return [...kept.operations].filter(({ id, body }) =>
-    body.kind === "share" && (body.changes ?? id) === share
-  );
 }
 
 /** Whether this node last said that it has a copy of the share; undefined if it never said either. */

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { Serial } from "../../lib/async/serial.ts";
 import { reasonOf } from "../../os/mod.ts";
-import type { Member, SharedVolume } from "../member/mod.ts";
+import { type Member, type SharedVolume, unsharing } from "../member/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
+import { changesOf } from "./declared_share_history.ts";
 import { nextShareStep, type Share, type ShareStep, termsText } from "./declared_share_step.ts";
 
 export interface DeclaredSharesOptions {
@@ -81,8 +82,13 @@ export class DeclaredShares {
       await this.#options.subscribe(step.name, share.volume);
       step = this.#nextStep(entry, volumeId);
     }
-    if (step.kind === "share") {
+    if (step.kind === "unshare") {
+      const { kept } = this.#options.mesh();
+      kept.write(unsharing(kept.membership, step.share));
+      step = this.#nextStep(entry, step.share.volume);
+    } else if (step.kind === "share") {
       await this.#options.share(step.terms);
+      if (!this.#isNew(entry)) this.#recordAutomatic(share);
       if (entry.occasion === "start") {
         this.#options.report(`lux9.yaml shares ${share.volume} with ${termsText(step.terms)}`);
       }
@@ -98,7 +104,7 @@ export class DeclaredShares {
   #nextStep(entry: Entry, volumeId: string | undefined): ShareStep {
     const { kept, settings } = this.#options.mesh();
     const { share } = entry;
-    const awaited = settings.declared?.find(({ volume }) => volume === share.volume)?.awaited;
+    const record = settings.declared?.find(({ volume }) => volume === share.volume);
     return nextShareStep({
       kept,
       declared: share,
@@ -106,7 +112,8 @@ export class DeclaredShares {
       volumeId,
       held: this.#held(share),
       isNew: this.#isNew(entry),
-      awaited,
+      awaited: record?.awaited,
+      automatic: record?.automatic,
     });
   }
 
@@ -135,6 +142,18 @@ export class DeclaredShares {
       declared: [...records.filter((one) => one.volume !== volume), record],
     };
     entry.occasion = "change";
+  }
+
+  /** Notes that no user asked for this node's last change of the share, so it must give way to concurrent withdrawals. */
+  #recordAutomatic(share: Share): void {
+    const mesh = this.#options.mesh();
+    const held = this.#held(share);
+    const automatic = held &&
+      changesOf(mesh.kept, held.id).findLast(({ author }) => author === mesh.kept.key)?.id;
+    const declared = mesh.settings.declared?.map((one) =>
+      one.volume === share.volume ? { ...one, automatic } : one
+    );
+    mesh.settings = { ...mesh.settings, declared };
   }
 
   #memberOf(written: string): Member | undefined {

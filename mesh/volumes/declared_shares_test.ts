@@ -106,3 +106,30 @@ Deno.test("DeclaredShares: a home that has forgotten its share takes it up again
   assert.match((await node.start()).overruled[0].reason, /unsubscribed/);
   assert.deepEqual(node.settings.copies, {});
 });
+
+for (const kind of ["share", "unshare"] as const) {
+  Deno.test(`DeclaredShares: an admin's ${kind} outlasts a newcomer that was added during a partition`, async () => {
+    const node = new Sharer();
+    const shares = await node.start();
+    const admin = joinedAt(node.kept, "other", "admin");
+    const { id, volume, name } = node.shared!;
+    admin.write(
+      kind === "unshare"
+        ? { kind, share: id }
+        : { kind, changes: id, volume, name, with: [admin.named("beta").key], isReadOnly: true },
+    );
+    joinedAt(node.kept, "late");
+    await shares.retry();
+    for (const message of admin.tell()) node.kept.receive(message);
+    assert.equal(node.nodes, "beta,guest,late");
+
+    const restarted = await node.start();
+    assert.equal(node.nodes, kind === "share" ? "beta,late" : "");
+    assert.equal(node.shared?.isReadOnly, kind === "share" ? true : undefined);
+    assert.match(restarted.overruled[0].reason, /a later command/);
+    if (kind === "unshare") return;
+    node.share({ with: ["beta", "guest"] });
+    await restarted.retry();
+    assert.equal(node.nodes, "beta,guest");
+  });
+}
