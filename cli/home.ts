@@ -8,7 +8,7 @@ import { shellWord } from "./output.ts";
 /** A home has at least one of these, even before its first node has run. */
 const PARTS = ["volumes", "lux9.yaml", "lock", "run", "key", "data"];
 /** Marks the folder of a volume, whose name may be one of `PARTS`. */
-const VOLUME_FILE = "index.sqlite";
+export const VOLUME_FILE = "index.sqlite";
 
 /** The end of the help of `--home`. */
 export const USUAL_HOME = "(default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)";

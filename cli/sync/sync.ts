@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { plural, print, printJsonLine, shellWord, visible, warn } from "../output.ts";
-import { exists, reasonOf, statIfThere } from "../../os/mod.ts";
+import { plural, print, printJsonLine, visible, warn } from "../output.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { type Carried, carry } from "./carry.ts";
@@ -16,7 +16,7 @@ import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
-import { checkHome, homeOf } from "../home.ts";
+import { refuseOrdinaryFolder } from "./ordinary_folder.ts";
 
 interface Options extends Where {
   volume: string[];
@@ -300,15 +300,4 @@ async function exchanged(
 /** A side's name for its peer, cut to the longest allowed length. */
 function nameOf({ name }: Side): string {
   return name.slice(-NAME_LENGTH_MAX);
-}
-
-/** New users try `lux9 sync DIR` to sync a folder, so the error names the commands for that. */
-function refuseOrdinaryFolder(other: string): void {
-  if (other === "" || !exists(other) || !statIfThere(other)?.isDirectory) return;
-  const folder = visible(shellWord(other));
-  checkHome(
-    homeOf(other),
-    `. To sync this folder with other machines: lux9 share ${folder} --sync. ` +
-      `To keep its history on a single machine: lux9 folder add ${folder}`,
-  );
 }
