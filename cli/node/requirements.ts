@@ -29,7 +29,7 @@ export const REQUIREMENTS: readonly Requirement[] = [
     feature: "translators that use up to 2 GiB, as for large inputs",
     needs: "4 GiB of memory and swap space together",
     otherwise:
-      "A run gets half of what the machine has, and fails with ENOMEM beyond that. 1 GB is enough for ordinary use",
+      "A run gets half of the machine's total, and fails with ENOMEM beyond that. 1 GB is enough for ordinary use",
     probe() {
       const bytes = usableMemoryBytes({ withSwap: true });
       return bytes < 4 * 1024 ** 3 ? `this machine has ${bytesText(bytes)}` : undefined;
@@ -37,14 +37,14 @@ export const REQUIREMENTS: readonly Requirement[] = [
   },
   {
     name: "large appends",
-    feature: "in a mount, appends of up to 1 MiB that stay in one piece",
+    feature: "atomic appends of up to 1 MiB in a mount",
     needs: "Linux 4.20",
-    otherwise: "Another client's append can land inside one of more than 124 KiB",
+    otherwise: "An append of more than 124 KiB can be split by another client's append",
     probe: () => probeFuse("hasLargeRequests"),
   },
   {
     name: "streams",
-    feature: "in a mount, calls on a serial line or connection that do not block each other",
+    feature: "concurrent calls on a serial line or network connection in a mount",
     needs: "Linux 5.16",
     otherwise:
       "A close waits for a blocked write. Before Linux 5.2, a write may also wait for a read on its descriptor",
@@ -54,7 +54,8 @@ export const REQUIREMENTS: readonly Requirement[] = [
     name: "mmap",
     feature: "in a mount, shared mappings of views, control files and files opened for appending",
     needs: "Linux 6.6",
-    otherwise: "These fail with ENODEV. Private mappings work, and so do shared ones of other files",
+    otherwise:
+      "Such mappings fail with ENODEV. Private mappings, and shared mappings of other files, still work",
     probe: () => probeFuse("mapsDirectFiles"),
   },
   {
@@ -70,7 +71,7 @@ export const REQUIREMENTS: readonly Requirement[] = [
     name: "server renames",
     feature: "servers that move a file to another folder",
     needs: "Linux 5.19, if the kernel has Landlock",
-    otherwise: "The move fails with EXDEV, upon which mv copies the file",
+    otherwise: "The move fails with EXDEV, so mv copies the file instead",
     probe() {
       const abi = landlockAbi();
       return abi > 0 && abi < LANDLOCK_SINCE.refer ? `Landlock has only ABI ${abi}` : undefined;
@@ -81,14 +82,14 @@ export const REQUIREMENTS: readonly Requirement[] = [
     feature: "/net, Modbus over TCP, and servers that connect or listen",
     needs: "Linux 5.9, and kernel.yama.ptrace_scope below 2 (below 3 for root)",
     otherwise:
-      "On an older kernel they do not start. With a higher ptrace_scope their connections are refused",
+      "On an older kernel these servers do not start. With a higher ptrace_scope their connections are refused",
     probe: probeBroker,
   },
   {
     name: "sandbox",
     feature: "lux9 exec, lux9 enter and the jobs of /cpu",
     needs: "bubblewrap, user namespaces and Linux 5.3 (5.6 for recent builds of bubblewrap)",
-    otherwise: "They fail and name the cause. No command runs without its sandbox",
+    otherwise: "These commands fail and name the cause. No command runs without its sandbox",
     probe: probeSandbox,
   },
   {
