@@ -99,7 +99,7 @@ export async function timeScrolling(
   return { browsing: await scrollThrough(page, 10, 600), flick: await scrollThrough(page, pxPerFrame) };
 }
 
-async function launch(
+export async function launch(
   stack: AsyncDisposableStack,
   path: string,
   size: keyof typeof SIZES,
