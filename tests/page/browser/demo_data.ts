@@ -64,7 +64,9 @@ function paintLandscape(seed: number): string {
     pen.moveTo(0, canvas.height);
     for (let x = 0; x <= canvas.width; x += 4) {
       let y = 270 + ridge * 80;
-      for (const wave of [1, 2.3, 5.1, 11.7]) y += 40 / wave * Math.sin(wave * (x / 130 + seed * 5 + ridge * 2));
+      for (const wave of [1, 2.3, 5.1, 11.7]) {
+        y += 40 / wave * Math.sin(wave * (x / 130 + seed * 5 + ridge * 2));
+      }
       pen.lineTo(x, y);
     }
     pen.lineTo(canvas.width, canvas.height);

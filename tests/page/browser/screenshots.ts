@@ -75,7 +75,9 @@ async function compute(me: Person): Promise<void> {
   await me.press("Add csv2json");
   await me.find("checkbox", "types").check();
   await me.press("Add jq");
-  await me.page.keyboard.insertText("group_by(.category) | map({category: first.category, euro: map(.euro) | add})");
+  await me.page.keyboard.insertText(
+    "group_by(.category) | map({category: first.category, euro: map(.euro) | add})",
+  );
   await me.find("row", "travel 162").waitFor();
   // The first run's times include compiling the translators.
   await me.page.reload();
@@ -100,7 +102,11 @@ async function phone(me: Person): Promise<void> {
   await lab.put(PLAN, tripPlan("Night train on Wednesday"));
   await lab.put(PLAN, tripPlan("Drive, and stop in Porto"), "second");
   await lab.second("mesh", "resume");
-  await until("the conflict appears", async () => (await lab.lux9("ls", DOCUMENTS)).includes(".conflict-"), WAIT_MS);
+  await until(
+    "the conflict appears",
+    async () => (await lab.lux9("ls", DOCUMENTS)).includes(".conflict-"),
+    WAIT_MS,
+  );
 
   await page.setViewportSize({ width: 375, height: 760 });
   await page.emulateMedia({ colorScheme: "dark" });
@@ -114,10 +120,14 @@ async function phone(me: Person): Promise<void> {
   await me.sees("is up to date", me.find("region", "laptop"));
   const mesh = await page.screenshot();
 
-  const images = [files, conflict, mesh].map((png) => `<img src="data:image/png;base64,${png.toString("base64")}">`);
+  const images = [files, conflict, mesh].map((png) =>
+    `<img src="data:image/png;base64,${png.toString("base64")}">`
+  );
   await page.goto("about:blank");
   await page.setViewportSize({ width: 3 * 375 + 2 * 16, height: 760 });
-  await page.setContent(`<body style="margin: 0; display: flex; gap: 16px; background: white">${images.join("")}`);
+  await page.setContent(
+    `<body style="margin: 0; display: flex; gap: 16px; background: white">${images.join("")}`,
+  );
   await waitForImages(page);
 }
 
