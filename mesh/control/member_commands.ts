@@ -20,7 +20,15 @@ export function changeRole(line: ControlLine, { kept }: RunningMesh): void {
   if (role === undefined) {
     throw new NineError("EINVAL", `${JSON.stringify(line.at(1))} is no role: write ${ROLES.join(", ")}`);
   }
-  kept.write({ kind: "role", member: kept.named(line.at(0)).key, ...roleFields(role) }, signerOf(line));
+  const { key, name, only } = kept.named(line.at(0));
+  if (only) {
+    throw new NineError(
+      "EINVAL",
+      `${name} is a guest, and a role would apply to the whole mesh. To change its access to its volume: ` +
+        `lux9 invite --replace ${name} --only VOLUME --role member or reader. To admit it fully, revoke it and invite it without --only`,
+    );
+  }
+  kept.write({ kind: "role", member: key, ...roleFields(role) }, signerOf(line));
 }
 
 /** A member that is to be replaced is removed at once: its machine is lost, or its key cannot be trusted. */

@@ -85,7 +85,9 @@ export function whyClosed(
   if (isVoid) return "Whoever made this invitation is no admin any more";
   if (isCancelled) return "This invitation was cancelled";
   if (expires < now) return "This invitation has expired";
-  if (joined.length >= uses) return `This invitation was for ${uses}, and has been used`;
+  if (joined.length >= uses) {
+    return `This invitation was for ${uses} ${uses === 1 ? "node" : "nodes"}, and has been used`;
+  }
   if (invitation.only && !volumes.get(invitation.only.share)?.guestInvitations?.has(invitation.id)) {
     return "The volume of this invitation was restricted or unshared after it was made";
   }

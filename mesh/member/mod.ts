@@ -27,7 +27,7 @@ export type {
   SharedVolume,
   TpmPin,
 } from "./types.ts";
-export { bindNames, type NameBindings, rightHolders } from "./name_bindings.ts";
+export { bindNames, type NameBindings, renamedTo, rightHolders } from "./name_bindings.ts";
 export { lineOf } from "./rules/members.ts";
 export { RULE_SET } from "./rules/membership.ts";
 export { admitting, renaming, shareName, unsharing } from "./stable_names.ts";

@@ -38,6 +38,15 @@ export function rightHolders(bindings: NameBindings, membership: Membership): Ma
   return holders;
 }
 
+/** The present name for each former name. Unlike the bindings, this is the same on all nodes. */
+export function renamedTo(membership: Membership): Map<string, string> {
+  const names = Array.from(
+    ownersOf(membership),
+    ([name, key]) => [name, membership.members.get(key)!.name] as const,
+  );
+  return new Map(names.filter(([former, present]) => former !== present));
+}
+
 /** The key of each present and former name. A reserved name wins against a node that took it concurrently. */
 function ownersOf({ members, successors }: Membership): Map<string, Key> {
   const owners = new Map(Array.from(members, ([key, { name }]) => [name, key]));

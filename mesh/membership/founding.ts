@@ -44,7 +44,7 @@ export function checkInNoMesh(home: string, invitedTo?: string): void {
   }
   const copy = folder.copiedAs
     ? `. It is a copy of ${kept.self?.name}: with another --name it joins ${name} as a new node`
-    : "";
+    : ". To be in two meshes, run a second node with another --home";
   throw new NineError(
     "EEXIST",
     `This node is in the mesh ${name} already: lux9 mesh leave takes it out${copy}`,

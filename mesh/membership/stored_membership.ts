@@ -1,6 +1,7 @@
 import { Subscribers } from "../../os/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
+  accessTo,
   type Body,
   type Key,
   type Member,
@@ -9,6 +10,7 @@ import {
   type OperationId,
   Operations,
   type Received,
+  type SharedVolume,
   type Signer,
   signerOf,
 } from "../member/mod.ts";
@@ -76,6 +78,10 @@ export class StoredMembership {
   /** The current members, the most senior first. */
   get members(): Member[] {
     return [...this.membership.members.values()].filter(({ removed }) => removed === undefined);
+  }
+
+  membersWithAccess(shared: SharedVolume): Member[] {
+    return this.members.filter((member) => accessTo(shared, member));
   }
 
   /** Finds a member by name. Throws ENOENT with the names that exist. */

@@ -63,6 +63,8 @@ export class DeclaredSubscriptions {
       for (const [key, entry] of this.#declared) {
         try {
           const share = this.#options.shareOf(entry.subscription.volume);
+          // The share may have ended for a while.
+          if (entry.fulfilledFor === share) entry.reason = undefined;
           if (entry.fulfilledFor === share || !this.#declared.has(key)) continue;
           await this.#options.fulfil(entry.subscription);
           [entry.fulfilledFor, entry.reason] = [share, undefined];

@@ -103,7 +103,7 @@ export class MeshVolumes implements MeshPart {
     if (guest) {
       throw new NineError(
         "EINVAL",
-        `${guest.name} is a guest of another volume: leave it out, or make it a full member with lux9 mesh role`,
+        `${guest.name} is a guest of another volume: leave it out, or revoke it and invite it as a member`,
       );
     }
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));

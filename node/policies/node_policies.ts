@@ -29,6 +29,7 @@ export class NodePolicies {
   /** A written name stands for another member than before, so `inForce` gives another result. */
   readonly holdersChanged = new Subscribers();
   #holders: RightHolders = new Map();
+  #renamed: RightHolders = new Map();
   #configs = new WeakMap<Config, Config>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
@@ -65,7 +66,7 @@ export class NodePolicies {
   compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed): Policy {
     const rulesOf = (files: PolicyFiles) =>
       [...files.keys()].sort().flatMap((name) => files.get(name)!.rules).map((rule) =>
-        ruleByHolders(rule, this.#holders)
+        ruleByHolders(rule, this.#holders, this.#renamed)
       );
     return new Policy(
       [...rulesOf(local), ...rulesOf(agreed), ...this.#granted],
@@ -124,8 +125,11 @@ export class NodePolicies {
     return [...this.#local.values(), ...this.#agreed.values()].flatMap(({ rules }) => rules.flatMap(nodesIn));
   }
 
-  setHolders(holders: RightHolders): void {
-    if (JSON.stringify([...holders]) === JSON.stringify([...this.#holders])) return;
+  setHolders(holders: RightHolders, renamed: RightHolders): void {
+    if (JSON.stringify([...holders, ...renamed]) === JSON.stringify([...this.#holders, ...this.#renamed])) {
+      return;
+    }
+    this.#renamed = renamed;
     this.#holders = holders;
     this.#configs = new WeakMap();
     this.renew();

@@ -17,9 +17,9 @@ export function configByHolders(config: Config, holders: RightHolders): Config {
   if (holders.size === 0) return config;
   const allow = new Map<string, Allowance>();
   for (const [written, allowance] of Object.entries(config.allow ?? {})) {
-    for (const name of presentNames(holders, written)) {
-      allow.set(name, allow.has(name) ? united(allow.get(name)!, allowance) : allowance);
-    }
+    // An entry without a holder stays under a name that no node can have, since it keeps the server of /net mounted.
+    const [name = `-${written}`] = presentNames(holders, written);
+    allow.set(name, allow.has(name) ? united(allow.get(name)!, allowance) : allowance);
   }
   return {
     ...config,
@@ -31,15 +31,18 @@ export function configByHolders(config: Config, holders: RightHolders): Config {
   };
 }
 
-/** Rules only ever restrict nodes. So a rule also stays in force for a new bearer of the name, while an exception does not. */
-export function ruleByHolders(rule: Rule, holders: RightHolders): Rule {
-  if (!nodesIn(rule).some((name) => holders.has(name))) return rule;
-  const present = (who: string) =>
-    who.startsWith(NODE) ? presentNames(holders, who.slice(NODE.length)).map((name) => NODE + name) : [who];
+/**
+ * Rules only ever restrict nodes. So a rule applies to every member that its name can mean: the holder here, the present bearer,
+ * and the one that was `renamed` from it. An exception is a right, and goes to the holder alone.
+ */
+export function ruleByHolders(rule: Rule, holders: RightHolders, renamed: RightHolders): Rule {
+  if (!nodesIn(rule).some((name) => holders.has(name) || renamed.has(name))) return rule;
+  const by = (names: RightHolders) => (who: string) =>
+    who.startsWith(NODE) ? presentNames(names, who.slice(NODE.length)).map((name) => NODE + name) : [who];
   return {
     ...rule,
-    who: [...new Set([...rule.who, ...rule.who.flatMap(present)])],
-    except: rule.except.flatMap(present),
+    who: [...new Set([...rule.who, ...rule.who.flatMap(by(holders)), ...rule.who.flatMap(by(renamed))])],
+    except: rule.except.flatMap(by(holders)),
   };
 }
 

@@ -108,10 +108,9 @@ export class VolumeGauge {
       )));
     }
     const newsOf = Map.groupBy(copies, ({ key }) => memberOf(key));
-    const members = mesh.members.filter(({ key }) => key !== mesh.key);
-    const candidates = members.filter(({ key, role }) =>
-      role !== "relay" && !shared.holders.has(key) && shared.with?.has(key) !== false
-    );
+    // A node that has lost the share keeps its old files, but gets no new ones.
+    const members = mesh.membersWithAccess(shared).filter(({ key }) => key !== mesh.key);
+    const candidates = members.filter(({ key, only }) => !only && !shared.holders.has(key));
     return {
       ...this.#judge(
         members.filter(({ key }) => shared.holders.has(key)).map(({ key, name }) => {

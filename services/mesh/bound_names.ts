@@ -1,6 +1,6 @@
 import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { MeshStatus } from "../../mesh/control/mod.ts";
-import { bindNames, type NameBindings, rightHolders } from "../../mesh/member/mod.ts";
+import { bindNames, type NameBindings, renamedTo, rightHolders } from "../../mesh/member/mod.ts";
 import { MeshFolder, type MeshPart, type StoredMembership } from "../../mesh/membership/mod.ts";
 import type { Config } from "../../node/config/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
@@ -54,7 +54,10 @@ export class BoundNames implements MeshPart {
       ...this.#policies.writtenNodes,
     ];
     this.#bindings = bindNames(this.#bindings, written, this.#kept.membership);
-    this.#policies.setHolders(rightHolders(this.#bindings, this.#kept.membership));
+    this.#policies.setHolders(
+      rightHolders(this.#bindings, this.#kept.membership),
+      renamedTo(this.#kept.membership),
+    );
     const text = JSON.stringify([...this.#bindings]);
     if (text === this.#saved) return;
     try {
@@ -94,7 +97,7 @@ export class BoundNames implements MeshPart {
     if (this.#kept.named(name).only) {
       throw new NineError(
         "EINVAL",
-        `${name} is a guest, which gets nothing but its volume: lux9 mesh role makes it a full member`,
+        `${name} is a guest, which gets nothing but its volume: revoke it, and invite it as a member`,
       );
     }
     const holder = this.#policies.holderOf(name);

@@ -29,7 +29,7 @@ export function membershipLines(
       name: `rights of ${name}`,
       text: holder === undefined
         ? "were given to an earlier node of that name, and the present one has none of them until you pass them on"
-        : `stay with the node that is called ${holder} now. Another node has its name, so write ${holder} in lux9.yaml and in policies`,
+        : `stay with the node that is called ${holder} now. Another node has its name, so write ${holder} in lux9.yaml and in policies. An older version of Lux9 would give the rights to the other node`,
       command: holder === undefined ? commandOf("mesh", "allow", name, "--inherit") : "lux9 mesh allowed",
     })),
   ];
@@ -37,22 +37,21 @@ export function membershipLines(
 
 /** Shares that have ended or changed hands, while the folders of this node go on as before. */
 export function shareLines({ mesh, folders = [], volumes = [] }: Facts): Line[] {
-  const ownPlaces = mesh?.volumes.filter(({ isReadOnly, access }) => isReadOnly && access === "write")
-    .flatMap(({ here }) => here?.at ?? []);
-  const holdingBack = folders.filter(({ direction, path, unsynced }) =>
-    direction === "receive-only" && unsynced.count > 0 && ownPlaces?.some((place) => isWithin(path, place))
-  );
+  const writable = mesh?.volumes.filter(({ access, here }) => access === "write" && !here?.isReceiveOnly);
   return [
-    ...holdingBack.map(({ folder, path, unsynced }): Line => ({
-      kind: "check",
-      name: `direction of ${folder}`,
-      level: "attention",
-      text:
-        `is receive-only, although only this node can change that share. No other node or vault gets its ${
+    ...folders.flatMap(({ folder, path, direction, unsynced }): Line[] => {
+      const share = writable?.find(({ here }) => here?.at.some((place) => isWithin(path, place)));
+      if (!share || direction !== "receive-only" || unsynced.count === 0) return [];
+      return [{
+        // The owner may have chosen that direction, but it makes no sense on a share's only writer.
+        ...share.isReadOnly ? { kind: "check", level: "attention" } : WARNING,
+        name: `direction of ${folder}`,
+        text: `is receive-only, although this node may change that share. No other node or vault gets its ${
           counted(unsynced.count, "change")
         }`,
-      command: commandOf("folder", "add", folder, path),
-    })),
+        command: commandOf("folder", "add", folder, path),
+      }];
+    }),
     ...volumes.filter((name) => mesh?.unshared?.includes(name)).map((name): Line => (
       {
         kind: "check",

@@ -94,8 +94,6 @@ interopTest(
       assert.match(await pi.run("ls", "/n/desk/net"), /tcp/);
       await refuses(desk, "mesh revoke pi", /called garage now/);
       await refuses(desk, "mesh rename desk pi", /reserved/);
-      await desk.run("mesh", "deny", "garage", "--net");
-      assert.equal(await desk.run("mesh", "allowed"), "garage may read /data\n");
     });
 
     await test.step("a cancelled invitation admits nobody", async () => {
@@ -115,6 +113,7 @@ interopTest(
       await refuses(friend, "subscribe dotfiles", /guest/);
       await refuses(friend, "share data", /guest/);
       await refuses(desk, "mesh allow pi-2 /data", /guest/);
+      await refuses(desk, "mesh role pi-2 reader", /guest/);
       await refuses(desk, "mesh voters add pi-2", /vote/);
       await refuses(desk, "invite --replace pi-2", /--only/);
       assert.equal(await read(friend, "/n/desk/data/private"), undefined);
@@ -142,6 +141,7 @@ interopTest(
       await pi.run("share", "photos", "--with", "desk", "--read-only");
       assert.deepEqual((await pi.status()).volumes[0].holders.toSorted(), ["desk", "garage"]);
       await shows(friend, /"alone"/);
+      assert.match((await read(pi, "/metrics"))!, /lux9_volume_other_copies{volume="photos"} 1/);
       await put(pi, "/vol/photos/last", "last");
       await reads(desk, "/vol/photos/last", "last");
       await assert.rejects(put(desk, "/vol/photos/last", "no"));
@@ -172,6 +172,16 @@ interopTest(
       await pi.run("mesh", "resume");
       await shows(desk, /Two homes/);
       await shows(desk, /^(?!.*Two homes)/);
+    });
+
+    await test.step("a replacement inherits the rights of a former name", async () => {
+      await friend.run("mesh", "leave", "--yes");
+      await join(friend, "new", desk, "--replace", "garage");
+      await reads(friend, "/n/desk/data/private", "salaries");
+      assert.equal(await read(friend, "/n/desk/data/hidden"), undefined);
+      assert.match(await friend.run("ls", "/n/desk/net"), /tcp/);
+      await desk.run("mesh", "deny", "garage", "--net");
+      assert.equal(await desk.run("mesh", "allowed"), "garage may read /data\n");
     });
   },
 );

@@ -1,10 +1,10 @@
 import { Argument } from "commander";
 import type { Command } from "../../command_line/command.ts";
-import { orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
-import { print, visible } from "../../output.ts";
+import { print, visible, warn } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 
 interface Options extends Where {
@@ -30,10 +30,23 @@ Examples:
 
 async function role(node: string, role: string, { recovery, ...where }: Options): Promise<void> {
   const words = await recoveryWords(recovery);
-  await withMesh(
-    where,
-    (tree) =>
-      withVaultWarnings(tree, ["role", node, role], () => orderMesh(tree, ["role", node, role, ...words])),
-  );
+  const { members, volumes } = await withMesh(where, async (tree) => {
+    const before = await meshStatusOf(tree);
+    await withVaultWarnings(
+      tree,
+      ["role", node, role],
+      () => orderMesh(tree, ["role", node, role, ...words]),
+    );
+    return before;
+  });
   print(`${visible(node)} is ${role} now`);
+  const wasReader = members.some((one) => one.name === node && one.role === "reader");
+  if (
+    wasReader && (role === "member" || role === "admin") &&
+    volumes.some(({ holders }) => holders.includes(node))
+  ) {
+    warn(
+      `Folders that ${node} synced as a reader are still receive-only. To send their changes, run there: lux9 folder add FOLDER /vol/VOLUME`,
+    );
+  }
 }
