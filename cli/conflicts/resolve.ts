@@ -34,7 +34,11 @@ Examples:
 }
 
 async function resolve(given: readonly string[], { keep, dryRun, ...options }: Options): Promise<void> {
-  const { paths, where } = await locate(given, options, { prefersHere: true, changes: true });
+  const { paths, where } = await locate(given, options, {
+    prefersHere: true,
+    changes: true,
+    mustExist: true,
+  });
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));

@@ -1,18 +1,19 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
+import { exists, LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "./sync_folder.ts";
 import { realFolder } from "../mount/mounts.ts";
-import { print, printJson, printTable, shellWord, visible } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { basename } from "node:path";
 import { runAttached } from "../command_line/attached.ts";
 import { freePath, meshSyncWords } from "./default_place.ts";
+import { wantsSharing } from "./wants_sharing.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
@@ -33,7 +34,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   [
     "rm",
     "stop syncing a folder; all files stay",
-    edit("rm", () => "is not synced any more. It and the volume keep their files"),
+    onFolder("rm", "", remove),
   ],
   [
     "pause",
@@ -97,6 +98,8 @@ function defineAdd(command: Command): void {
 Either side may be missing, or have files: each gets those of the other. Where
 they differ, the folder's file becomes NAME.conflict-…. For a folder that is
 synced already, this changes the direction.
+In a mesh, a folder without a PATH is shared with all members. A terminal asks
+first. To keep the folder private, give a PATH in a volume that is not shared.
 
 Examples:
   lux9 folder add ~/notes /data/notes
@@ -115,18 +118,37 @@ async function add(
   const direction = receiveOnly ? "receive-only" : sendOnly ? "send-only" : "both";
   await using tree = await reach(where);
   const folder = await folderOf(tree, given);
+  const synced = path === undefined ? await foldersOf(tree) : [];
+  path ??= synced.find((one) => one.folder === folder)?.path;
   if (path === undefined) {
-    const synced = await foldersOf(tree);
-    path = synced.find((one) => one.folder === folder)?.path;
+    warnOfMoves(folder, synced);
+    const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
+    path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
     const mesh = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
-    if (path === undefined && mesh !== undefined && JSON.parse(mesh).mesh) {
+    const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
+    // A folder that only receives gives nothing away, and `addInMesh` refuses --no-wait.
+    if (isInMesh && (receiveOnly || !wait || await wantsSharing(tree, folder, path))) {
       return await addInMesh(await meshSyncWords(tree, folder), direction, { wait, ...where });
     }
-    const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
-    path ??= freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
   }
   if (wait) await syncFolder(tree, folder, resolvePath(path), direction);
   else await orderFolder(tree, ["add", folder, resolvePath(path), direction]);
+}
+
+/** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
+function warnOfMoves(folder: string, synced: readonly FolderRow[]): void {
+  for (const gone of synced.filter((one) => !exists(one.folder))) {
+    const commands = [
+      `lux9 folder rm ${shellWord(folder)}`,
+      `lux9 folder rm ${shellWord(gone.folder)}`,
+      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}`,
+    ];
+    warn(
+      visible(
+        `${gone.folder} is missing. If you moved it here, continue its sync with: ${commands.join(" && ")}`,
+      ),
+    );
+  }
 }
 
 async function addInMesh(words: string[], direction: string, { wait, ...where }: AddOptions): Promise<void> {
@@ -171,18 +193,28 @@ async function list(given: string | undefined, { json, ...where }: WhereAndJson)
 }
 
 function detailsOf(
-  { state, reason, notice, unconfirmed, problems, unsynced, scanSeconds }: FolderRow,
+  { state, reason, notice, ignoreWarning, unconfirmed, problems, unsynced, scanSeconds }: FolderRow,
   max: number,
 ): string[] {
   return [
     ...reason !== undefined && (state !== "incomplete" || unconfirmed) ? [visible(reason)] : [],
     ...notice === undefined ? [] : [visible(notice)],
+    ...ignoreWarning === undefined ? [] : [visible(ignoreWarning)],
     ...noteLines(problems, max),
     ...noteLines(unsynced, max),
     ...scanSeconds === undefined ? [] : [
       `Scanned every ${scanSeconds} s: it is on a network file system, or fs.inotify.max_user_watches is too low`,
     ],
   ];
+}
+
+async function remove(tree: Tree, folder: string): Promise<void> {
+  const gone = exists(folder) ? undefined : (await foldersOf(tree)).find((one) => one.folder === folder);
+  await orderFolder(tree, ["rm", folder]);
+  print(visible(`${folder} is not synced any more. It and the volume keep their files`));
+  if (gone) {
+    warn(visible(`If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(gone.path)}`));
+  }
 }
 
 function edit(verb: string, outcome: (folder: string) => string): (command: Command) => void {

@@ -88,6 +88,7 @@ export async function orderAndReport(
   }
   if (row === undefined) return undefined;
   if (row.notice) warn(visible(row.notice));
+  if (row.ignoreWarning) warn(visible(row.ignoreWarning));
   for (const line of noteLines(row.problems)) warn(line);
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";

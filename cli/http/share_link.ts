@@ -47,7 +47,7 @@ Examples:
 }
 
 async function create(given: string, options: Options): Promise<void> {
-  const path = await treePath(given, options, { changes: true });
+  const path = await treePath(given, options, { changes: true, mustExist: true });
   await using tree = await reach(options);
   const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
   // Older nodes have no such file.

@@ -111,7 +111,9 @@ async function isOfTree(given: string, use: PathUse, here: Meaning, node: NamedN
   const depth = given.startsWith("/") ? Math.max(1, namesOf(here.root).length) : 1;
   if (use.isStrict || use.prefersHere && here.isOwnMount) return await node.has(names.slice(0, depth));
   // The command may create the path in the tree.
-  if (use.changes) {
+  if (use.changes && !use.mustExist) {
+    // Machines keep folders in /srv too. In the tree, files there are always below an existing server.
+    if (names[0] === "srv") return await node.has(names.slice(0, 2));
     return await node.has(names.slice(0, 1)) || (await node.folders())?.isRootWritable === true;
   }
   return await node.has(names.slice(0, depth)) && (!exists(given) || await node.has(names));

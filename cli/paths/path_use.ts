@@ -10,6 +10,8 @@ export interface Located {
 export interface PathUse {
   /** The path is written, removed or published, and need not exist. A terminal asks about two meanings. */
   readonly changes?: boolean;
+  /** With `changes`: the command takes only an existing file, so a path that the tree lacks is not meant for the tree. */
+  readonly mustExist?: boolean;
   /** Two meanings are an error. Scripts rely on the tree's meaning in released commands. */
   readonly isStrict?: boolean;
   /** A relative name that exists in Lux9's own mount comes first. */

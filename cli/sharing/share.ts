@@ -131,7 +131,9 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   const volumes = await volumesOf(tree);
   const own = volumes.find(({ at }) => synced && at.includes(synced.path));
   if (synced && !own) {
-    const advice = "share that volume, or end the sync with lux9 folder rm";
+    const advice = `share that volume, or run lux9 folder rm ${
+      shellWord(folder)
+    } and then this command again. The history so far stays at ${synced.path}`;
     throw new Exit(
       "failed",
       visible(`${folder} is synced with ${synced.path}, a part of a volume: ${advice}`),

@@ -9,7 +9,7 @@ export function refuseOrdinaryFolder(other: string): void {
   if (other === "" || !exists(other) || !statIfThere(other)?.isDirectory) return;
   const folder = visible(shellWord(other));
   const advice = `. To sync this folder with other machines: lux9 share ${folder} --sync. ` +
-    `To keep its history on a single machine: lux9 folder add ${folder}`;
+    `To keep its history on a single machine: lux9 folder add ${folder} /data/NAME`;
   const home = homeOf(other);
   checkHome(home, advice);
   if (isUsedAsHome(home)) return;

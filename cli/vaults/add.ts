@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { note, print, printJson, shellWord, visible, warn } from "../output.ts";
+import { note, plural, print, printJson, shellWord, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import {
   announceVaultLosses,
@@ -22,6 +22,9 @@ interface Options extends WhereAndJson, BucketOptions {
   newKey?: boolean;
   withoutMesh?: boolean;
 }
+
+const KEEP_BOTH_KEYS =
+  "The vault may not have the new paper key. Keep the old paper too: lux9 vault check shows which key opens it";
 
 export function defineAdd(command: Command): void {
   withBucket(withWhere(command))
@@ -71,11 +74,11 @@ async function add(
   const [vault, withSettings] = [vaultArgument(name), vaultWithSettings(name, where)];
   await withNode(where, async (tree) => {
     const tryVault = (volume: string) =>
-      askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings });
+      askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings, isNewKey: newKey });
     const volume = what.includes("/")
       ? await volumeForFolder(tree, what, vault.path, { json, tryVault })
       : what;
-    const { needsKey } = await tryVault(volume);
+    const { needsKey, others } = await tryVault(volume);
     if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
     const { newPaperKey, paperRecipient } = await loadFormat();
     const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
@@ -93,7 +96,11 @@ async function add(
       recipient,
       paperKey: given,
       isWithoutMesh: withoutMesh,
+    }).catch((thrown) => {
+      if (newKey) warn(KEEP_BOTH_KEYS);
+      throw thrown;
     });
+    if (others?.count) warn(visible(otherVolumesText(others, name)));
     for (const other of newKey ? (await vaultsOf(tree)).vaults : []) {
       if (other.paperKey === undefined || other.paperKey === row.paperKey) continue;
       const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key -`;
@@ -109,6 +116,18 @@ async function add(
       print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
     } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
   });
+}
+
+function otherVolumesText({ count, names }: NonNullable<VaultPlan["others"]>, vault: string): string {
+  const named = names.length === 0 ? "" : ` (${names.length < count ? "including " : ""}${names.join(", ")})`;
+  return `Keep the old paper: the new key does not open ${
+    plural(count, "other volume")
+  } in ${vault}${named}, which this node does not back up there. ` +
+    `lux9 vault history ${shellWord(vault)} lists what the old key still opens. ` +
+    `On a node that backs up such a volume, give the new key to lux9 vault add VOLUME ${
+      shellWord(vault)
+    } --key -. ` +
+    "If no such node is left, begin with lux9 vault restore and the old key";
 }
 
 /** Loaded late, as the code for folders would slow the start of every other vault command. */

@@ -1,5 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
@@ -19,6 +20,9 @@ interface Options extends WhereAndJson, BucketOptions {
   path?: string;
   to?: string;
 }
+
+const HEAL_ADVICE =
+  "To repair it, run lux9 vault sync --heal on a node that has the files and uses this vault";
 
 export function defineRestore(command: Command): void {
   withBucket(withWhere(command))
@@ -102,13 +106,22 @@ async function restore(
     as,
     paperKey,
   };
-  const rows = await withNode(where, (tree) => askVaults<RestoreRow[]>(tree, command));
+  const { rows, meshVolumes } = await withNode(where, async (tree) => {
+    const rows = await askVaults<RestoreRow[]>(tree, command);
+    const status = await unless(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
+    const meshVolumes: { name: string }[] = JSON.parse(status ?? "{}").volumes ?? [];
+    return { rows, meshVolumes };
+  });
   if (where.dryRun) return preview(rows, json);
   report(rows, json, ({ volume, at = [], retention, isShared }) => {
     const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
-    const next = isShared
-      ? `A mesh stored it. If that still exists, use lux9 join and lux9 subscribe. If it is gone:\n${add} --without-mesh`
-      : add;
+    let next = add;
+    if (isShared && as === undefined && meshVolumes.some((shared) => shared.name === volume)) {
+      next = `lux9 subscribe ${shellWord(volume)} && ${add}`;
+    } else if (isShared) {
+      next =
+        `A mesh stored it. If that still exists, use lux9 join and lux9 subscribe. If it is gone:\n${add} --without-mesh`;
+    }
     return [
       `restored at ${at.join(" ")}`,
       ...retention ? [`It has the vault's retention, of up to ${plural(retention.daily, "day")}`] : [],
@@ -169,7 +182,11 @@ async function check(
     }
     return rows;
   });
-  report(rows, json, ({ problems }) => problems.length === 0 ? "can be restored" : "has problems");
+  report(
+    rows,
+    json,
+    ({ problems }) => problems.length === 0 ? "can be restored" : `has problems\n${HEAL_ADVICE}`,
+  );
 }
 
 /** Exits with 1 if any volume has a problem. */

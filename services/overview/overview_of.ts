@@ -191,7 +191,8 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
         commandOf("folder", "scan", name)
       } compares the contents`
       : "";
-    return { ...line, text: `in sync with ${path}, ${size}${doubt}${kept}` };
+    const warning = row.ignoreWarning ? `. ${row.ignoreWarning}` : "";
+    return { ...line, text: `in sync with ${path}, ${size}${doubt}${kept}${warning}` };
   }
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };

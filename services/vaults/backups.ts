@@ -3,7 +3,8 @@ import { NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
-import { isSamePlace } from "./places.ts";
+import { isSamePlace, nameOf } from "./places.ts";
+import { VaultAccess } from "./backup/vault_access.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import type { Command } from "./control/commands.ts";
 
@@ -48,6 +49,13 @@ export class Backups {
       throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
     }
     return backups;
+  }
+
+  /** The keys and rights that a backup would have, without entering it. */
+  accessTo(file: BackupFile): VaultAccess {
+    const work = `${this.host.folder}/links/${backupName(file)}`;
+    const facts = { file, name: nameOf(this.host, file.place), work, isClaimed: false };
+    return new VaultAccess(this.host, facts, () => this.#homeSecret());
   }
 
   enter(file: BackupFile, starts = true): Backup {

@@ -123,6 +123,28 @@ Deno.test("commands in a synced folder", async (t) => {
     assert.match(await sh("lux9 ls data"), /^p\/$/m);
   });
 
+  await t.step("a file that is ignored too late is reported until it leaves the volume", async () => {
+    await sh("mkdir ../trip; echo secret > ../trip/pw; lux9 folder add ../trip");
+    const advice = /still in the volume.*lux9 rm -r \/data\/trip\/pw /;
+    assert.match(await sh("echo pw > ../trip/.lux9ignore; lux9 folder scan ../trip"), advice);
+    assert.doesNotMatch(
+      await sh("lux9 rm -r /data/trip/pw; lux9 folder scan ../trip; cat ../trip/pw"),
+      advice,
+    );
+  });
+
+  await t.step("the advice for a moved folder has its path in the tree", async () => {
+    assert.match(
+      await sh("mv ../trip ../tour; lux9 folder add ../tour"),
+      /folder add \S+tour \/data\/trip\n/,
+    );
+    assert.match(await sh("lux9 folder rm ../trip"), /folder add NEW \/data\/trip\n/);
+  });
+
+  await t.step("conflicts resolve takes a local path whose first name the tree has too", async () => {
+    assert.match(await sh("lux9 conflicts resolve data/x", 1), /\/data\/p\/data\/x is not a conflict file/);
+  });
+
   await t.step("a served folder has paths, but no history", async () => {
     await sh("mkdir ../served; lux9 serve ../served /s; lux9 cp a ../served/a");
     assert.equal(await sh("cat ../served/a"), "two\n");

@@ -114,9 +114,26 @@ Deno.test("vault commands in a home whose node is stopped", (t) =>
       assert.deepEqual({ code, err }, { code: 0, err: "" });
     });
 
+    await t.step(
+      "a new key is refused before it is printed, and names the volumes that it leaves out",
+      async () => {
+        const disk = `${top}/both`;
+        const other = ["--home", `${top}/other`];
+        await add("data", disk);
+        await ok("vault", "rm", "data", disk, ...home);
+        const { err } = await lux9("vault", "add", "docs", disk, "--new-key", ...home);
+        assert.match(err, /Keep the old paper.*1 other volume in \S+ \(data\)/);
+        await ok("vault", "restore", "docs", `${top}/usb`, "--key", `${top}/key`, ...other);
+        const refused = await lux9("vault", "add", "docs", `${top}/usb`, "--new-key", ...other);
+        assert.match(refused.err, /No new key was made.*--key -/);
+        assert.equal(refused.out, "");
+      },
+    );
+
     await t.step("check names every file that the vault lacks", async () => {
       rmSync(globSync(`${top}/usb/**`).find((path) => statSync(path).size > 250_000)!);
-      const { err } = await check();
+      const { out, err } = await check();
+      assert.match(out, /vault sync --heal/);
       assert.equal(err.match(/ lacks \S*scan\d+$/gm)?.length, 25, err);
     });
   }));

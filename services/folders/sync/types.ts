@@ -57,6 +57,8 @@ export interface FolderStatus {
   readonly unconfirmed?: number;
   /** Says that one side was found to be a copy or a replacement since the folder was started, and what followed from it. */
   readonly notice?: string;
+  /** Says that the volume has files that the folder ignores, and how to remove them. */
+  readonly ignoreWarning?: string;
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
   /** Another machine can overwrite a file here without a trace in its attributes. Only a thorough scan finds that. */

@@ -10,6 +10,7 @@ import { type VaultRow, withGaps } from "../vault_row.ts";
 import { checkNotSynced } from "../check_not_synced.ts";
 import type { Command, VaultArgument } from "./commands.ts";
 import { recognize } from "../identity/recognize.ts";
+import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
 import { watchForNews } from "./watch_for_news.ts";
 import { homePaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
@@ -19,15 +20,18 @@ import { accessTo } from "../../../mesh/member/mod.ts";
 export interface VaultPlan {
   /** Neither the vault nor this home has a paper key yet. */
   readonly needsKey: boolean;
+  /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
+  readonly others?: OtherVolumes;
 }
 
 /** Checks that a vault can be added, and tells whether that needs a new paper key. */
 export async function planVault(
   vaults: VaultParts,
-  { volume, vault }: Command<"plan">,
+  { volume, vault, isNewKey }: Command<"plan">,
   signal: AbortSignal,
 ): Promise<VaultPlan> {
-  const { place, folder } = await fileFor(vaults, volume, vault);
+  const file = await fileFor(vaults, volume, vault);
+  const { place, folder } = file;
   if ("path" in place) {
     if (!await unless(["ENOENT"], Deno.stat(dirname(place.path)))) {
       throw new NineError(
@@ -42,7 +46,14 @@ export async function planVault(
     const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
     if (heads.length === 0) checkMayCreate(vaults, volume);
     const isKnown = vaults.backups.get({ place, folder })?.file.memory.head !== undefined;
-    return { needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined };
+    if (isNewKey && heads.length > 0 && !isKnown && file.memory.head === undefined) {
+      await checkMayReplaceKey(vaults, file, signal);
+    }
+    const others = isNewKey ? await otherVolumesIn(vaults, store, file, signal) : undefined;
+    return {
+      others,
+      needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined,
+    };
   } finally {
     store.close();
   }

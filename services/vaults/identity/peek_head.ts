@@ -8,20 +8,31 @@ import { unless } from "../../../os/mod.ts";
 /** The newest head of a folder, without waiting for its lock. Undefined if it cannot be read with this paper key. */
 export async function peekHead(
   host: VaultsHost,
-  { place, folder }: { place: Place; folder: string },
+  where: { place: Place; folder: string },
   paperKey: string,
   signal: AbortSignal,
 ): Promise<Head | undefined> {
-  const { openHead }: typeof import("../format/mod.ts") = await import(
+  return (await peekSignedHead(host, where, { paperKey }, signal))?.head;
+}
+
+/** As `peekHead`, but also with a node's own secrets. `by` is the key that signed the head. */
+export async function peekSignedHead(
+  host: VaultsHost,
+  { place, folder }: { place: Place; folder: string },
+  keys: { paperKey: string } | { secrets: readonly Uint8Array[] },
+  signal: AbortSignal,
+): Promise<{ head: Head; by: string } | undefined> {
+  const { identityOf, openHead }: typeof import("../format/mod.ts") = await import(
     import.meta.resolve("../format/mod.ts")
   );
+  const identities = "paperKey" in keys ? [keys.paperKey] : keys.secrets.map(identityOf);
   const store = await connect(host, place, signal);
-  async function read(): Promise<Head | undefined> {
+  async function read(): Promise<{ head: Head; by: string } | undefined> {
     await store.lock(folder, "peek");
     for (const file of (await store.list(HEADS)).sort().slice(-2).reverse()) {
       const sealed = await store.get(file);
-      const opened = sealed && await openHead(sealed, [paperKey]);
-      if (opened) return opened.head;
+      const opened = sealed && await openHead(sealed, identities);
+      if (opened) return opened;
     }
   }
   try {

@@ -205,6 +205,9 @@ export class FolderSync implements Watcher {
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
       notice: this.#sides.notice,
+      ignoreWarning: this.#options.direction === "receive-only"
+        ? undefined
+        : this.#backlog.leftovers.warning(this.#options.path),
       scanSeconds,
       lacksChangeTimes,
     };

@@ -1,3 +1,4 @@
+import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
 import { Errno, errnoOf, exists, NineError, reasonOf, removeQuietly } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
@@ -107,7 +108,7 @@ export class Sides {
   }
 
   #openDisk(mayCreate: boolean): Disk {
-    const { root, isSingle } = this.#options;
+    const { root, folder, path, isSingle } = this.#options;
     try {
       if (mayCreate || this.acceptsOther) Deno.mkdirSync(root, { recursive: isSingle });
     } catch {
@@ -119,7 +120,9 @@ export class Sides {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       const advice = isSingle
         ? ""
-        : ". If you moved it, lux9 folder rm and then add with its new place go on where it was";
+        : `. If you moved it to NEW, run lux9 folder rm ${shellWord(folder)} && lux9 folder add NEW ${
+          shellWord(path)
+        }`;
       throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
     }
   }

@@ -223,6 +223,7 @@ class Visit {
     const { disk, tree, index, excluded, backlog } = pass.options;
     const { path: dir, marks } = this.#dir;
     let open: { name: string; path: string; folder?: Entry; stamps?: Stamps }[] = [];
+    const ignoredToLookUp: string[] = [];
     for (const name of names) {
       const path = childOf(dir, name);
       try {
@@ -245,6 +246,11 @@ class Visit {
           if (stamps) index.forget(path);
           index.setHold(path, undefined);
           backlog.ignored(path, isDirectory && stamps !== undefined);
+          if (excluded.includes(path)) continue;
+          if (this.#listed?.has(name)) backlog.leftovers.found(path);
+          else if (!this.#listed && (stamps || (marks?.children.get(name)?.look ?? 0) & Look.TREE)) {
+            ignoredToLookUp.push(name);
+          }
           continue;
         }
         const isTreeAsBase = this.#listed
@@ -262,6 +268,7 @@ class Visit {
       }
     }
     await pass.breathe();
+    if (ignoredToLookUp.length > 0) await this.#noteLeftovers(ignoredToLookUp);
     if (open.length === 0) return;
     const found = this.#listed ? [] : await tree.stat(dir, open.map(({ name }) => name));
     const entries: ReadonlyMap<string, Entry | undefined> = this.#listed ??
@@ -272,6 +279,7 @@ class Visit {
         return folder || remote || stamps;
       }
       if (stamps) index.forget(path);
+      backlog.leftovers.found(path);
     });
     const ahead = new Map<string, Name["ahead"]>();
     for (const [i, { name, path, folder, stamps }] of open.entries()) {
@@ -286,6 +294,15 @@ class Visit {
       }
       ahead.delete(name);
       await pass.pace();
+    }
+  }
+
+  /** Notes those of the ignored names that the tree has. */
+  async #noteLeftovers(names: string[]): Promise<void> {
+    const { tree, backlog } = this.#pass.options;
+    const entries = await tree.stat(this.#dir.path, names);
+    for (const [i, name] of names.entries()) {
+      if (entries[i]) backlog.leftovers.found(childOf(this.#dir.path, name));
     }
   }
 

@@ -1,3 +1,4 @@
+import { Leftovers } from "./leftovers.ts";
 import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts";
 import { split } from "../entry.ts";
 import type { Notes, Side } from "../types.ts";
@@ -84,6 +85,7 @@ export class Backlog {
   readonly databases = new Set<string>();
   /** The files that the user has allowed to be replaced. That holds until their waiting change is made. */
   readonly released = new Set<string>();
+  readonly leftovers = new Leftovers();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
   readonly #reviewed = new Map<string, Item>();
@@ -96,9 +98,11 @@ export class Backlog {
       this.#items.delete(path);
       marks.add(path, kind === "skipped" ? Look.TREE : Look.ALL);
     }
+    this.leftovers.begin(marks);
   }
 
   end(): void {
+    this.leftovers.end();
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
     this.#reviewed.clear();
