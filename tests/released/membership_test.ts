@@ -1,3 +1,7 @@
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { MeshFolder } from "../../mesh/membership/mod.ts";
+import { VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
@@ -23,5 +27,27 @@ interopTest(
           throw new Error(`Seed ${seed}: ${world.done.join(" ")}`, { cause });
         }
       }
+    }),
+);
+
+interopTest(
+  `a node goes back to ${BUCKET_RELEASE} only until its mesh uses new rules`,
+  await releaseMissing(BUCKET_RELEASE),
+  () =>
+    inFolder(async (home) => {
+      const folder = dirname(await unpackRelease(BUCKET_RELEASE, home));
+      const state = {
+        current: { version: "9.0.0", storageFormat: 8 },
+        previous: { version: "0.2.0", storageFormat: 8, folder },
+      };
+      const mesh = MeshFolder.of(home);
+      mesh.secret();
+      mesh.save([], 1);
+      assert.deepEqual(await wayBack(new VersionsFolder(home), state), { folder });
+      mesh.save([], 2);
+      assert.match(
+        (await wayBack(new VersionsFolder(home), state)).refusal!,
+        /does not know rules that this mesh uses/,
+      );
     }),
 );
