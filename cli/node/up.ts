@@ -180,7 +180,7 @@ function welcome(
     `${whereFilesAre(data)}Stop with ${log ? `lux9 down${own}. Its log is ${log}` : "^C."}`,
     ...(tcp.length + waiting.length > 0
       ? []
-      : ["For other machines and guests, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
+      : ["For 9P clients such as virtual machines, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
   ].join("\n");
 }
 

@@ -6,7 +6,7 @@ import { placementToRestore, restoreFolder } from "./placements/mod.ts";
 import { warnOfMissing } from "../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { print, visible } from "../output.ts";
+import { note, print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
@@ -29,7 +29,7 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
     throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
   }
   await withMesh(where, async (tree) => {
-    const { volumes } = await meshStatusOf(tree);
+    const { volumes, node } = await meshStatusOf(tree);
     let name = restore ? volume : findShare(volumes, volume).name;
     if (restore) {
       const home = homeOf(where.home);
@@ -50,6 +50,14 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
     }
     await orderMesh(tree, ["unshare", before ? exactName(volumes, before) : name]);
     print(`The volume ${visible(name)} is not shared any more`);
+    const others = before?.holders.filter((holder) => holder !== node) ?? [];
+    if (others.length > 1) {
+      note(
+        `It no longer syncs with any of ${others.join(", ")}. To keep some of them: lux9 share ${
+          before!.here?.name ?? name
+        } --with NODES`,
+      );
+    }
     warnOfMissing(before, `share it again, and run lux9 subscribe ${name} --contents whole`);
   });
 }

@@ -4,7 +4,7 @@ import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../fa
 import type { PurgeReport } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { locate } from "../paths/locate.ts";
-import { plural, print, printJson, shellWord, visible } from "../output.ts";
+import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../paths/volume_path.ts";
@@ -101,6 +101,11 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   print("Purge cannot reach:");
   for (const line of unreached) print(`  ${visible(line)}`);
+  if (report.snapshots.length > 0) {
+    warn(
+      "The contents are NOT erased yet. Everyone who gets this volume, including later guests, can read them in the snapshots above",
+    );
+  }
 }
 
 /** The paths in the volume that this one was renamed from. History shows their versions, but a purge goes by one path. */

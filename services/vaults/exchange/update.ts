@@ -265,7 +265,7 @@ class Update implements AsyncDisposable {
     const { head, isForeign } = this.#passedOver;
     if (await archiver.adopt(head, { isForeign }) > 0 && isForeign) {
       await host.notice(
-        `${UNTRUSTED}. Its states stay in the vault: lux9 vault history marks them as untrusted`,
+        `${UNTRUSTED}. Its states stay in the vault: lux9 vault history marks them as untrusted. Files that only that node had are missing here until you get them with lux9 vault restore --at ID --to FOLDER`,
       );
     }
   }
