@@ -1,4 +1,3 @@
-import { hostname } from "node:os";
 import { NineError } from "../../os/mod.ts";
 import { type Change, declareService } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
@@ -21,7 +20,7 @@ export const notify = declareService({
   async start(node, { log, mesh, overview }) {
     const host: NotifierHost = {
       home: node.home,
-      nodeName: () => mesh.running?.kept.self?.name ?? hostname(),
+      nodeName: () => mesh.running?.kept.self?.name ?? Deno.hostname(),
       problems: overview.problems,
       log(text) {
         console.error(`lux9: notify: ${text}`);
