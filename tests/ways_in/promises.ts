@@ -49,7 +49,7 @@ const INBOXES: Record<string, { path: string; take(tree: Tree): Promise<string[]
 const NO_LENGTH = {
   clients: ["9pfuse", "v9fs"],
   page: "guide/limitations",
-  words: "`tar` packs it empty",
+  words: "copy it as an empty file",
 } as const;
 
 function storePromises(server: string, make: typeof STORES[string]): ServerPromise[] {
@@ -219,7 +219,7 @@ export const PROMISES: readonly ServerPromise[] = [
     except: {
       clients: ["9pfuse", "v9fs"],
       page: "reference/views",
-      words: "9pfuse and v9fs pass on no error of `close`",
+      words: "no program sees an error from `close`",
     },
     async check(way, tree, id) {
       const source = await made(tree, `/data/${id}.yaml`, "port: 80\n");

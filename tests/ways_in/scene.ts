@@ -44,7 +44,10 @@ export async function startScene(listen: string[] = []): Promise<Scene> {
         if (except?.clients.includes(way.client)) {
           await test.step(`the manual names an exception to "${name}"`, async () => {
             const page = await Deno.readTextFile(new URL(`../../docs/${except.page}.md`, import.meta.url));
-            assert.ok(page.includes(except.words), `${except.page}.md lacks: ${except.words}`);
+            assert.ok(
+              page.replace(/\s+/g, " ").includes(except.words),
+              `${except.page}.md lacks: ${except.words}`,
+            );
           });
         } else await test.step(name, () => check(way as Required<Way>, tree, `t${++trials}`));
       }
