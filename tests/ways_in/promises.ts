@@ -116,7 +116,7 @@ function inboxPromises(server: string, { path, take }: typeof INBOXES[string]): 
       assert.deepEqual([isSent, messages.map(({ length }) => length)], [fits, fits ? [text.length] : []]);
       if (fits) assert.equal(messages[0], text);
     };
-  const except = { clients: ["v9fs"], page: "reference/queue", words: "v9fs delivers such pieces" } as const;
+  const except = { clients: ["v9fs"], page: "reference/queue", words: "becomes a separate message" } as const;
   return [
     { name: `${server}: a write is a message`, check: sends("write", "two\nlines") },
     { name: `${server}: a long write is whole or refused`, check: sends("write", LINE) },
