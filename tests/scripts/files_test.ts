@@ -36,3 +36,14 @@ Deno.test("an inverse that returns nothing refuses the save", () => {
   assert.equal(decoder.decode(save("return edited.text()").stdout), "new");
   assert.equal(save("return ''").exitCode, 0);
 });
+
+Deno.test("a script gets names, and further inputs apart from its input", () => {
+  const result =
+    "[input.using('layout').text(), input.text(), input.files().map((file) => file.name)].join()";
+  const script = `{}\n{"files":[],"lines":[]}\nexport default (input) => ${result}`;
+  const env = { LUX9_SCRIPT: script, LUX9_INPUTS: "0-3,4-5,5-6", LUX9_USING: '["layout"]' };
+  const run = (more = {}) =>
+    runOnV8(MODULE, [], Buffer.from("<p>\n12"), { env: Object.entries({ ...env, ...more }) });
+  assert.equal(decoder.decode(run({ LUX9_NAMES: '["a","ü/b"]' }).stdout), "<p>,1\n2,a,ü/b");
+  assert.match(decoder.decode(run().stderr), /names: true/);
+});

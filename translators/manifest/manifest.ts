@@ -23,8 +23,13 @@ const LIMITS_MAX = { fuel: 1e15, memory: 2048 * MIB, time: 3_600_000, output: 64
 const text = z.string().max(1000);
 const value = z.union([z.string().max(4096), z.number(), z.boolean()]);
 
+/** The name of a parameter, or of a further input. */
+export const KEY = z.string().regex(/^[a-z][a-z0-9_-]{0,31}$/, "must be lower-case letters, digits, - and _");
+/** How many further inputs a recipe may give. */
+export const USING_MAX = 16;
+
 const parameter = z.strictObject({
-  name: z.string().regex(/^[a-z][a-z0-9_-]{0,31}$/, "must be lower-case letters, digits, - and _"),
+  name: KEY,
   type: z.enum(["string", "integer", "number", "boolean"]).default("string"),
   default: value.optional(),
   values: z.array(value).min(1).max(100).optional().describe("the allowed values"),
@@ -65,12 +70,22 @@ const manifestSchema = z.strictObject({
     .describe(
       "whether it can make a new source from the old one and an edited view, so that its views can be saved",
     ),
+  names: z.union([z.boolean(), KEY]).optional()
+    .describe("whether it gets the names of its inputs, or the parameter that turns this on"),
+  using: z.union([z.boolean(), z.array(KEY).max(USING_MAX)]).optional()
+    .describe("the further inputs that it takes from a recipe, or true for all"),
   parameters: z.array(parameter).max(PARAMETERS_MAX).default([])
     .describe("in order; an argument without a name is for the first"),
   limits: limits.default({}),
   capabilities: z.array(capability).max(16).default([])
     .describe("the permissions that the module requests beyond its input; the owner of a node grants them"),
-});
+}).refine(
+  ({ names, parameters }) => typeof names !== "string" || parameters.some(({ name }) => name === names),
+  {
+    path: ["names"],
+    error: "must be true, false or the name of a parameter",
+  },
+);
 
 export type Parameter = z.infer<typeof parameter>;
 export type Capability = z.infer<typeof capability>;

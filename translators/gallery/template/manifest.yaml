@@ -3,6 +3,7 @@ version: 1.0.0
 description: Fills a Jinja template with CSV or JSON
 input: [text/csv, application/json, application/x-ndjson]
 output: text/html
+using: [template]
 parameters:
   - name: text
     type: string

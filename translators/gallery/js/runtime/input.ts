@@ -1,5 +1,5 @@
 import { decode, joined } from "./encoding.ts";
-import { host, STDERR } from "./host.ts";
+import { host, STDERR, STDIN, variable } from "./host.ts";
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 10;
@@ -11,20 +11,59 @@ export class Input {
   readonly #ranges: readonly number[][];
   #bytes: Uint8Array | undefined;
   #isStreamed = false;
+  /** One for each file, if the translator has asked for names. */
+  #names: readonly string[] | undefined;
+  #further: Map<string, Input> | undefined;
 
   constructor(fd: number, ranges: readonly number[][] = []) {
     this.#fd = fd;
     this.#ranges = ranges;
   }
 
-  static of(bytes: Uint8Array): Input {
+  static of(bytes: Uint8Array, name?: string): Input {
     const input = new Input(-1);
     input.#bytes = bytes;
+    if (name !== undefined) input.#names = [name];
     return input;
   }
 
+  /** The input of this run. A recipe's further inputs come first in the stream, and are set aside here. */
+  static standard(): Input {
+    const ranges = variable("LUX9_INPUTS")?.split(",").map((range) => range.split("-").map(Number)) ?? [];
+    const keys: string[] = JSON.parse(variable("LUX9_USING") ?? "[]");
+    const furtherBytes = ranges[keys.length]?.[0] ?? 0;
+    const input = new Input(
+      STDIN,
+      ranges.slice(keys.length).map((range) => range.map((at) => at - furtherBytes)),
+    );
+    const further = input.#fill(new Uint8Array(furtherBytes), undefined);
+    input.#further = new Map(keys.map((key, i) => [key, Input.of(further.subarray(...ranges[i]))]));
+    const names = variable("LUX9_NAMES");
+    if (names !== undefined) input.#names = JSON.parse(names);
+    return input;
+  }
+
+  get name(): string {
+    if (this.#names?.length === 1) return this.#names[0];
+    if (this.#names) {
+      throw new Error(
+        `The input consists of ${this.#names.length} files: take the name of each of input.files()`,
+      );
+    }
+    throw new Error(
+      "The input has no name. Ask for names with `names: true` in manifest.yaml, or `export const names = true` " +
+        "in a script without a manifest. Only the files of a recipe or of a path below /x have names",
+    );
+  }
+
+  using(key: string): Input {
+    const input = this.#further?.get(key);
+    if (input) return input;
+    throw new Error(`There is no further input ${key}: add \`using: {${key}: PATH}\` to the recipe`);
+  }
+
   get size(): number {
-    return this.#bytes?.length ?? host.size(this.#fd) ?? this.bytes().length;
+    return this.#bytes?.length ?? this.#seekableSize() ?? this.bytes().length;
   }
 
   bytes(): Uint8Array {
@@ -43,8 +82,8 @@ export class Input {
 
   files(): Input[] {
     const bytes = this.bytes();
-    if (this.#ranges.length < 2) return [Input.of(bytes)];
-    return this.#ranges.map(([start, end]) => Input.of(bytes.subarray(start, end)));
+    if (this.#ranges.length < 2) return [Input.of(bytes, this.#names?.[0])];
+    return this.#ranges.map(([start, end], i) => Input.of(bytes.subarray(start, end), this.#names?.[i]));
   }
 
   json(): unknown {
@@ -55,14 +94,14 @@ export class Input {
     if (!(Number.isSafeInteger(offset) && Number.isSafeInteger(length) && offset >= 0 && length >= 0)) {
       throw new RangeError(`Cannot read ${length} bytes at ${offset}: both must be whole numbers, 0 or more`);
     }
-    const size = this.#bytes ? undefined : host.size(this.#fd);
+    const size = this.#bytes ? undefined : this.#seekableSize();
     if (size === undefined) return this.bytes().slice(offset, offset + length);
     return this.#fill(new Uint8Array(Math.max(0, Math.min(length, size - offset))), offset);
   }
 
   *chunks(): Generator<Uint8Array> {
     if (this.#bytes) return yield this.#bytes;
-    const isFile = host.size(this.#fd) !== undefined;
+    const isFile = this.#seekableSize() !== undefined;
     if (this.#isStreamed && !isFile) {
       throw new Error("The input is a stream, and was read already: call bytes() or text() first to keep it");
     }
@@ -100,6 +139,11 @@ export class Input {
       rest.push(chunk.subarray(end));
     }
     yield textOf(joined(rest));
+  }
+
+  /** Undefined for a stream. Behind further inputs the offsets would be wrong, so the rest is read as a stream too. */
+  #seekableSize(): number | undefined {
+    return this.#further?.size ? undefined : host.size(this.#fd);
   }
 
   #fill(into: Uint8Array, offset: number | undefined): Uint8Array {

@@ -1,7 +1,7 @@
 /** The JavaScript side of the module js. Its top level runs when the module is built, and `start` at each run. */
 import { errorText, type Locate } from "./error_text.ts";
 import { defineGlobals } from "./globals.ts";
-import { host, STDERR, STDIN, variable } from "./host.ts";
+import { host, STDERR, variable } from "./host.ts";
 import { Input } from "./input.ts";
 import { reportCaught } from "./missing.ts";
 import { locateInOneLiner, runOneLiner } from "./one_liner.ts";
@@ -22,10 +22,7 @@ host.listen(start, (promise, reason, isHandled) => {
 
 function start(): void {
   const args = host.args().slice(1);
-  const input = new Input(
-    STDIN,
-    variable("LUX9_INPUTS")?.split(",").map((range) => range.split("-").map(Number)),
-  );
+  const input = Input.standard();
   const text = variable("LUX9_SCRIPT");
   if (text === undefined) {
     const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";
