@@ -15,6 +15,9 @@ export function whyNotDone({ own, peer, stalledMs }: Outcome): string | undefine
   if (own !== undefined && "ended" in own && own.ended?.kind === "refused") {
     return own.ended.by === "them" ? `On the other node: ${own.ended.reason}` : own.ended.reason;
   }
+  if (own !== undefined && "ended" in own && own.ended?.kind === "fork" && !own.ended.isExact) {
+    return "A machine was rolled back or copied. If this lasts, upgrade both nodes, and see lux9 mesh status on the other one";
+  }
   if (peer.failed === "later") return undefined;
   if (peer.failed === "busy") return "The peer is busy, or does not allow it";
   if (peer.failed !== undefined) return "The exchange was interrupted: it is tried again";

@@ -63,7 +63,8 @@ export class PeerRequests {
   }
 }
 
-/** Whether a session failed because records that one side lacks have been deleted. */
+/** Whether a session failed because records were pruned: those that one side lacks, or those at which a fork begins. */
 export function needsStateTransfer({ own }: Outcome): boolean {
-  return own !== undefined && "ended" in own && own.ended?.kind === "gone";
+  const ended = own !== undefined && "ended" in own ? own.ended : undefined;
+  return ended?.kind === "gone" || ended?.kind === "fork" && !ended.isExact;
 }

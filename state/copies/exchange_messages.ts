@@ -79,6 +79,12 @@ export const UNMERGEABLE_ROLLBACK: string =
   "Get the vault's files with lux9 vault restore VOLUME VAULT --to FOLDER, and copy those that you need into the volume. " +
   "Then add another vault with lux9 vault add, and remove this one with lux9 vault rm";
 
+/** Like `UNMERGEABLE_ROLLBACK`, between two replicas. */
+export const UNMERGEABLE_FORK: string =
+  "A machine was rolled back or copied, and the copies no longer have the records to tell its two histories apart, so nothing was merged. " +
+  "On that machine, save the volume's files in a folder. Then run lux9 unsubscribe VOLUME --drop --yes and lux9 subscribe VOLUME there " +
+  "(without a mesh, clone the volume anew), and copy the files that you changed back into the volume";
+
 const wish = object<Wish>({
   do: oneOf(KINDS),
   all: optional(flag, false),
@@ -142,6 +148,8 @@ export function nextStep(own: Told | undefined, other: Told | undefined): Step |
   if (mine?.next === "rejoin") return "own rejoins";
   if (theirs?.next === "rejoin") return "other rejoins";
   if (mine?.next === "again" || theirs?.next === "again") return "again";
+  // Neither journal reaches back further than the other. The rejoin resolves the fork, or says what to do.
+  if (mine?.ended?.kind === "fork" && !mine.ended.isExact) return "own rejoins";
   // Each side may have found that the other lacks pruned records. What this side lacks is then handled in the
   // next round.
   if (mine?.ended?.kind === "gone") return "other rejoins";

@@ -46,14 +46,14 @@ export interface ExchangeSessionsOptions {
   /** A snapshot for a peer that rejoins. */
   state(): Promise<StateSource>;
   /** Starts receiving another replica's state. */
-  rejoin(yieldsFork: boolean): Rejoin;
+  rejoin(vault?: VaultRejoin): Rejoin;
   /** Merges a received state. `absent` lists the contents that were not fetched. */
   merge(state: RemoteState, absent: readonly Stored[], id: number, vault?: VaultRejoin): Promise<void>;
   /**
    * Recovers from a session's ending, such as a fork, and returns the next step. `self` is the author that
    * the session ran as.
    */
-  putRight(ending: Ending, self: Author, id: number): Promise<Next | undefined>;
+  putRight(ending: Ending, self: Author, id: number, peer: Session["peer"]): Promise<Next | undefined>;
   post(message: FromWorker): void;
 }
 
@@ -223,7 +223,7 @@ export class ExchangeSessions {
     }
     if (this.#endDryRun(exchange)) return;
     const { ending: ended, summary } = session;
-    const next = ended && await this.#options.putRight(ended, store.self.author, exchange.id);
+    const next = ended && await this.#options.putRight(ended, store.self.author, exchange.id, session.peer);
     this.#end(exchange, {
       ...{ peer: session.peer?.name, ended, summary, merged: this.#options.mergedSince(merged) },
       ...next && { next },
@@ -330,7 +330,7 @@ export class ExchangeSessions {
   }
 
   #rejoin(exchange: ExchangeSession, { vault }: Wish): void {
-    const rejoin = this.#options.rejoin(vault?.yieldsFork ?? false);
+    const rejoin = this.#options.rejoin(vault);
     exchange.whenForgotten = () => rejoin[Symbol.dispose]();
     let bytes = 0;
     this.#tellProgress(exchange, () => ({ bytes }));

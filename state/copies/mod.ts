@@ -12,6 +12,7 @@ export {
   nextStep,
   type Step,
   type Told,
+  UNMERGEABLE_FORK,
   UNMERGEABLE_ROLLBACK,
   type VaultRejoin,
   type Wish,

@@ -15,6 +15,7 @@ import {
 import type { Author } from "../tree/mod.ts";
 import { RemoteState } from "../documents/mod.ts";
 import { agreedColumns } from "./exchange_format.ts";
+import type { VaultRejoin } from "./exchange_messages.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";
 
 /** The tables that a state merge needs: documents, journal and authors. */
@@ -28,8 +29,8 @@ export interface RejoinOptions {
   readonly self: { readonly author: Author; readonly key: CopyKey };
   readonly store: SyncStore & Disposable;
   readonly journal: Journal;
-  /** Accept a fork of this replica's own author, which the caller resolves before the merge. */
-  readonly yieldsFork: boolean;
+  /** Set if the state is a vault's. */
+  readonly vault?: VaultRejoin;
 }
 
 /**
@@ -117,9 +118,10 @@ export class Rejoin implements Disposable {
 
   #endRows(): Uint8Array[] {
     run(this.#db, "COMMIT");
-    const { self, store, journal, yieldsFork } = this.#options;
+    const { self, store, journal, vault } = this.#options;
     const state = this.#state = new RemoteState(this.#db, self);
-    state.checkNoFork(journal, yieldsFork ? self.author : undefined);
+    // A fork with a peer's state is resolved or refused just before the merge.
+    if (vault) state.checkNoFork(journal, vault.yieldsFork ? self.author : undefined);
     for (const content of contentsIn(state.unseen(journal))) {
       (store.putsOff?.(content) ? this.later : this.#contents).push(content);
     }

@@ -4,8 +4,13 @@ import { type DemandStore, type Refused, type Stored, type SyncStore, unpackStat
 import { compareBytes, type NodeId } from "../tree/mod.ts";
 import type { News } from "../volume/mod.ts";
 import { type ReplicaParts, ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
-import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents/mod.ts";
-import type { ContentsChoice } from "./exchange_messages.ts";
+import {
+  type ChainComparison,
+  type DocumentKeeper,
+  MergedFiles,
+  type RemoteState,
+} from "../documents/mod.ts";
+import type { ContentsChoice, VaultRejoin } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 import { PutOffContents } from "./put_off_contents.ts";
 import { NineError } from "../../os/mod.ts";
@@ -177,22 +182,31 @@ export class ReplicaKeeper {
     write(() => index.setMeta("rolledBack", Math.ceil(nowSec())));
   }
 
-  /** The last of this replica's records that another replica has said it has; undefined if none has spoken. */
-  lastConfirmed(): number | undefined {
+  /** Looks for forks between this replica and another one's state. */
+  compareWith(state: RemoteState): ChainComparison[] {
+    return this.#options.documents().compareWith(state);
+  }
+
+  /**
+   * The last of this replica's records that another replica has said it has; undefined if none has spoken. With
+   * `speaker`, only the replica with that key counts.
+   */
+  lastConfirmed(speaker?: Uint8Array): number | undefined {
     const { author, key } = this.#options.documents();
     const numbers = this.#options.copies.statements().map(({ bytes }) => unpackStatement(bytes))
       .filter((said) => compareBytes(said.key, key.publicKey) !== 0)
+      .filter((said) => speaker === undefined || compareBytes(said.key, speaker) === 0)
       .map((said) => said.numbers.get(author) ?? 0);
     return numbers.length > 0 ? Math.max(...numbers) : undefined;
   }
 
   /** Starts receiving another replica's state. */
-  rejoin(folder: string, yieldsFork = false): Rejoin {
+  rejoin(folder: string, vault?: VaultRejoin): Rejoin {
     const { author, key, journal } = this.#options.documents();
     return new Rejoin({
       ...{ folder, volume: String(this.#options.index.meta("volume")), self: { author, key }, journal },
       store: this.#localStore(),
-      yieldsFork,
+      vault,
     });
   }
 

@@ -33,6 +33,7 @@ import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
 import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
 import type { RemoteState } from "./remote_state.ts";
+import { type ChainComparison, compareStates } from "./state_comparison.ts";
 import { type ContentWriter, TextMerger } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
@@ -235,6 +236,11 @@ export class DocumentKeeper {
     this.#affected.forget();
     this.compaction.heard();
     return nodesOf([updated, ...updates]);
+  }
+
+  /** Looks for forks between this replica and another one's state. */
+  compareWith(state: RemoteState): ChainComparison[] {
+    return compareStates({ documents: this.#documents, journal: this.journal }, state);
   }
 
   /**

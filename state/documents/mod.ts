@@ -15,3 +15,4 @@ export { RemoteState } from "./remote_state.ts";
 export { migrateFromFormat3 } from "./migrate_format_3.ts";
 export { keepOpenFiles, type OpenFilesOptions } from "./open_files.ts";
 export { reconcile } from "./reconcile.ts";
+export type { ChainComparison } from "./state_comparison.ts";

@@ -29,7 +29,7 @@ import { numbersOf } from "./replica_progress.ts";
 type Numbers = ReadonlyMap<Author, number>;
 
 /** A value of a document, decoded, with its dot. */
-interface Held {
+export interface Held {
   readonly value: Uint8Array;
   readonly payload: Uint8Array;
   readonly author: Author;
@@ -227,7 +227,7 @@ export class RemoteState {
   }
 }
 
-function heldIn(doc: DocId, key: Key, values: readonly Uint8Array[] = []): Held[] {
+export function heldIn(doc: DocId, key: Key, values: readonly Uint8Array[] = []): Held[] {
   const node = parseKey(key)?.node ?? directoryOf(doc);
   return values.map((value) => {
     const { dot, payload } = unpackValue(value, node);

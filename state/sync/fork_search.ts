@@ -74,7 +74,8 @@ export class ForkSearch {
    */
   probe(): Probe {
     const { author } = this;
-    const step = Math.max(1, (this.#differs - this.#same) / SAMPLES_MAX);
+    const first = this.#firstKnown();
+    const step = Math.max(1, (this.#differs - first) / SAMPLES_MAX);
     const samples: Probe["samples"][number][] = [];
     const add = (number: number) => {
       const hash = this.#hashOf(author, number);
@@ -82,10 +83,22 @@ export class ForkSearch {
     };
     // The peer may not know yet that this record matches.
     if (this.#same > 0) add(this.#same);
-    for (let at = this.#same + step; at < this.#differs && samples.length < SAMPLES_MAX - 1; at += step) {
+    for (let at = first; at < this.#differs && samples.length < SAMPLES_MAX - 1; at += step) {
       add(Math.floor(at));
     }
     add(this.#differs);
     return { kind: "probe", author, samples };
+  }
+
+  /** The first record after the last match whose hash is still known. A journal keeps only the end of a long chain. */
+  #firstKnown(): number {
+    let low = this.#same + 1;
+    let high = this.#differs;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.#hashOf(this.author, middle)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
   }
 }

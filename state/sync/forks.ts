@@ -82,6 +82,8 @@ export class Forks {
 
   /** Answers a probe. Returns the fork if the search cannot be narrowed further. */
   probed(probe: Probe, hellos: Hellos): Fork | undefined {
+    // The peer's first samples may all be pruned here, while this side's samples can still narrow the search.
+    const hasProbed = this.#search !== undefined;
     const search = this.#search ??= this.#searchFor(probe.author, hellos);
     if (probe.author !== search.author) throw new Malformed("It searches for two forks at once");
     const isNarrower = search.narrow(probe);
@@ -92,7 +94,7 @@ export class Forks {
     if (search.isExact) {
       this.#awaitsProof = true;
       this.#say(this.#proofOf(search));
-    } else if (!isNarrower) {
+    } else if (!isNarrower && hasProbed) {
       return { author: search.author, number: search.number, isExact: false, isProven: false };
     }
     return undefined;

@@ -101,7 +101,7 @@ export class Session {
    * The peer's own, unauthenticated claim of who it is; undefined before its hello. From then on `summary`
    * has the amounts to send and receive, so a dry run can cut the session here.
    */
-  get peer(): Pick<Hello, "name" | "key" | "author"> | undefined {
+  get peer(): Pick<Hello, "name" | "key" | "author" | "vector"> | undefined {
     return this.#meeting?.peer;
   }
 

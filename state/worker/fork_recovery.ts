@@ -36,32 +36,53 @@ export function showsRollback(ending: Ending): boolean {
   return (ending.kind === "older" || ending.kind === "fork" && ending.isProven) && ending.whose === "mine";
 }
 
+/**
+ * Whether this replica must fetch the peer's state: it lacks pruned records, or the peer has pruned the start of a fork.
+ * Only a replica that still has its branch can yield it, so the one whose journal reaches further back tries.
+ */
+export function needsState(keeper: Keeper, ending: Ending): boolean {
+  if (ending.kind === "gone") return ending.whose === "mine";
+  return ending.kind === "fork" && !ending.isExact && keeper.hasRecord(ending.author, ending.number - 1);
+}
+
 /** What to do with a received state. */
 type MergeStep = "merge" | "fetch again" | "refuse";
 
 /**
- * Prepares a rolled-back replica for merging a state that has its lost records.
+ * Resolves a fork that no session could, before a peer's state is merged. The merge goes by record numbers, and would
+ * mistake the writes since a rollback for the lost ones.
  *
- * If the peer has pruned the record with this replica's last number, no session can find a fork, and the merge would mistake
- * the writes since the rollback for the lost ones. So all records that no replica has confirmed move to a new author. At
- * worst, a file from just before the snapshot then appears twice.
+ * All records after the last one that is known to be common move to a new author. At worst, a file from just before the
+ * snapshot then appears twice. Refuses if those records are pruned. `witness` is the key of a replica that has this one's
+ * lost records. Only its confirmation counts, since any other replica may have confirmed writes made after the rollback.
  */
 export function recoverBeforeMerge(
   keeper: Keeper,
-  { journal }: RemoteState,
+  state: RemoteState,
+  witness: Uint8Array | undefined,
   last: number,
   held: ReadonlySet<number>,
 ): MergeStep {
-  const { author } = keeper;
-  const number = keeper.numberOf(author);
-  if ((journal.authors.get(author)?.number ?? 0) <= number) return "merge";
-  keeper.copy.noteRollback();
-  const firstUnconfirmed = (keeper.copy.lastConfirmed() ?? number) + 1;
-  if (journal.hashOf(author, number) === undefined && keeper.hasRecord(author, firstUnconfirmed)) {
-    keeper.yieldBranch(author, firstUnconfirmed, last, held);
+  const self = keeper.author;
+  const hasLostRecords = (state.journal.authors.get(self)?.number ?? 0) > keeper.numberOf(self);
+  if (hasLostRecords) keeper.copy.noteRollback();
+
+  for (const { author, lastCommon, firstDifferent, contradictions } of keeper.copy.compareWith(state)) {
+    const isOwn = author === self;
+    const mayBeForked = contradictions > 0 || isOwn && hasLostRecords;
+    if (!mayBeForked) continue;
+    if (isOwn) keeper.copy.noteRollback();
+
+    const number = keeper.numberOf(author);
+    const confirmed = isOwn && witness ? keeper.copy.lastConfirmed(witness) ?? 0 : 0;
+    const isCredible = confirmed <= number && confirmed < firstDifferent;
+    const common = Math.max(lastCommon, isCredible ? confirmed : 0);
+    if (common === number && contradictions === 0) continue;
+    if (!keeper.hasRecord(author, common + 1)) return "refuse";
+    keeper.yieldBranch(author, common + 1, last, held);
     return "fetch again";
   }
-  keeper.becomeNewAuthor();
+  if (hasLostRecords) keeper.becomeNewAuthor();
   return "merge";
 }
 

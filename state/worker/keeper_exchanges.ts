@@ -1,11 +1,18 @@
 import { NineError } from "../../os/mod.ts";
-import type { Ending } from "../sync/mod.ts";
+import type { Ending, Session } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
-import { ExchangeSessions, type Next, StateSource, UNMERGEABLE_ROLLBACK } from "../copies/mod.ts";
+import {
+  ExchangeSessions,
+  type Next,
+  StateSource,
+  UNMERGEABLE_FORK,
+  UNMERGEABLE_ROLLBACK,
+} from "../copies/mod.ts";
 import type { ExclusiveWork } from "./exclusive_work.ts";
 import type { Keeper } from "./keeper.ts";
 import {
+  needsState,
   recoverBeforeMerge,
   recoverBeforeVaultMerge,
   recoveryAfter,
@@ -32,9 +39,15 @@ export function keeperExchanges(
       return new StateSource(folder());
     });
 
+  /** The key of the last peer that had records which this replica wrote and lost. */
+  let witness: Uint8Array | undefined;
+
   /** Recovers from a fork or from lost records, by giving one of the two replicas a new author. */
-  const putRight = (ending: Ending, self: Author, id: number) => {
-    if (ending.kind === "gone" && ending.whose === "mine") return Promise.resolve<Next>("rejoin");
+  const putRight = (ending: Ending, self: Author, id: number, peer: Session["peer"]) => {
+    const hasLostRecords = ending.kind === "fork" && ending.whose === "mine" ||
+      ending.kind === "gone" && (peer?.vector.get(self)?.number ?? 0) > keeper().numberOf(self);
+    if (hasLostRecords) witness = peer?.key;
+    if (needsState(keeper(), ending)) return Promise.resolve<Next>("rejoin");
     if (showsRollback(ending)) keeper().copy.noteRollback();
     if (recoveryAfter(keeper(), ending, self) === undefined) return Promise.resolve(undefined);
     return exclusiveWork.run((keeper, last, held): Next => {
@@ -75,23 +88,23 @@ export function keeperExchanges(
         keeper.makeDurable();
         keeper.share();
       }),
-    rejoin: (yieldsFork) => keeper().copy.rejoin(folder(), yieldsFork),
+    rejoin: (vault) => keeper().copy.rejoin(folder(), vault),
     async merge(state, absent, id, vault) {
       const step = await exclusiveWork.run((keeper, last, held) => {
         const step = vault
           ? recoverBeforeVaultMerge(keeper, state, vault, last, held)
-          : recoverBeforeMerge(keeper, state, last, held);
+          : recoverBeforeMerge(keeper, state, witness, last, held);
         if (step === "merge") keeper.copy.merge(state, absent, last, held);
         // The other exchanges' view of this replica is now stale.
         exchanges.end(id);
         return step;
       }, { merges: true });
       // Thrown here, since a job that throws costs the volume its Keeper.
-      if (step === "refuse") throw new NineError("EIO", UNMERGEABLE_ROLLBACK);
+      if (step === "refuse") throw new NineError("EIO", vault ? UNMERGEABLE_ROLLBACK : UNMERGEABLE_FORK);
       if (step === "fetch again") {
         throw new NineError(
           "EAGAIN",
-          "This copy was rolled back and has taken a new identity: the next sync catches up",
+          "A copy was rolled back and its later changes have got a new identity: the next sync catches up",
         );
       }
     },
