@@ -64,6 +64,8 @@ export interface Call {
   readonly tag?: number;
   /** The session has ended. In `close`: the client did not close the file itself. */
   readonly dropped?: boolean;
+  /** In `getattr`: the client takes the size for the truth, so a length that is not known yet is worth waiting for. */
+  readonly needsLength?: boolean;
 }
 
 /** The result of stat(2). Always a fresh object, which the caller may modify. */

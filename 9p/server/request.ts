@@ -17,6 +17,7 @@ export class Request implements ForwardingCall {
   dropped = false;
   /** Set when its client has sent a Tflush for it. */
   flushed = false;
+  needsLength = false;
   forwarding: Forwarding | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;

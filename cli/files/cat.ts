@@ -10,6 +10,7 @@ import { printBytes, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { failureOn } from "../on_path.ts";
+import { hidingWarning } from "../text/hidden_output.ts";
 
 const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));
@@ -73,4 +74,9 @@ export async function printFile(tree: Tree, path: string): Promise<void> {
     if (left <= 0) break;
   }
   await printNotes(tree, path, attr);
+  // Below /n, the question would cost a round trip to the other node for each folder of the path.
+  const warning = attr.qid.version === 0 || cleanPath(path).startsWith("/n/")
+    ? undefined
+    : await hidingWarning(tree, path);
+  if (warning !== undefined) warn(warning);
 }

@@ -5,6 +5,7 @@ import { mediaType } from "../http/mod.ts";
 import { activeLock, lockKind } from "./answers.ts";
 import type { Lock } from "./lock_rules.ts";
 import { DAV, dav, escapeXml, keyOf, type XmlName } from "./xml.ts";
+import type { MeasuredInfo } from "./computed.ts";
 
 export const WIN32 = "urn:schemas-microsoft-com:";
 export const APACHE = "http://apache.org/dav/props/";
@@ -31,7 +32,11 @@ const SUPPORTED_LOCKS = dav("lockentry", lockKind(true)) + dav("lockentry", lock
 /** By `keyOf`. */
 export const LIVE: ReadonlyMap<string, LiveProperty> = new Map([
   live(DAV, "resourcetype", ({ info }) => info.type === "directory" ? dav("collection") : ""),
-  live(DAV, "getcontentlength", ofFile(({ size }) => String(size))),
+  live(
+    DAV,
+    "getcontentlength",
+    ofFile(({ size, isLengthUnknown }) => isLengthUnknown ? undefined : String(size)),
+  ),
   live(DAV, "getcontenttype", ofFile(({ name }) => mediaType(name))),
   // Sync programs skip a folder whose ETag is the same, and a folder's version does not follow the files in it.
   live(DAV, "getetag", ofFile(({ etag }) => etag)),
@@ -55,7 +60,7 @@ function live(uri: string, local: string, value: LiveProperty["value"], isDefaul
   return { uri, prefix: uri === DAV ? "D" : "Z", local, value, isDefault };
 }
 
-function ofFile(value: (info: FileInfo) => string | undefined): LiveProperty["value"] {
+function ofFile(value: (info: MeasuredInfo) => string | undefined): LiveProperty["value"] {
   return ({ info }) => info.type === "directory" ? undefined : value(info);
 }
 

@@ -1,4 +1,14 @@
-import { type Document, isMap, isNode, LineCounter, type Node, type Tags } from "yaml";
+import {
+  type Document,
+  isAlias,
+  isCollection,
+  isMap,
+  isNode,
+  isScalar,
+  LineCounter,
+  type Node,
+  type Tags,
+} from "yaml";
 import type { z } from "zod";
 import { boundedDocument, USES_MAX } from "./bounded_document.ts";
 import { COMPLAINTS_MAX, complaintsOf } from "./complaints.ts";
@@ -19,6 +29,8 @@ export interface Checked<T> {
   readonly value: T;
   /** `FILE:LINE:COLUMN` of the value at a path, as `["mounts", 2]`. */
   place(path: readonly PropertyKey[]): string;
+  /** The scalar at a path as it was typed, where YAML may have read `01067` or `1.10` as a number. */
+  written(path: readonly PropertyKey[]): string | undefined;
 }
 
 /**
@@ -61,7 +73,7 @@ export function checkedYaml<S extends z.ZodType>(
   const place = (path: readonly PropertyKey[], key?: string) => at(offsetOf(document, path, key));
   const value = withoutEmpty(plain(document, file));
   const result = schema.safeParse(value, { error: issueText });
-  if (result.success) return { value: result.data, place };
+  if (result.success) return { value: result.data, place, written: (path) => writtenAt(document, path) };
   const complaints = complaintsOf(schema, value, result.error.issues);
   throw new NineError(
     "EINVAL",
@@ -102,4 +114,13 @@ function offsetOf(document: Document.Parsed, path: readonly PropertyKey[], key?:
     return (pair?.key ?? node).range?.[0] ?? 0;
   }
   return 0;
+}
+
+function writtenAt(document: Document.Parsed, path: readonly PropertyKey[]): string | undefined {
+  let node: unknown = document.contents;
+  for (const key of path) {
+    node = isCollection(node) ? node.get(key, true) : undefined;
+    if (isAlias(node)) node = node.resolve(document);
+  }
+  return isScalar(node) ? node.source : undefined;
 }

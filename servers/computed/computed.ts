@@ -8,6 +8,8 @@ export interface Look {
   readonly version: number;
   /** Seconds since 1970, where it is known. */
   readonly mtimeSec: number | undefined;
+  /** When the contents last changed, in ms since 1970. It is later than `mtimeSec` after a new module, for example. */
+  readonly changedMs?: number;
   readonly executable?: boolean;
 }
 
@@ -66,8 +68,8 @@ export interface Computed {
   open(call: Call): Later<Opened>;
   /** How its contents come about, for people. */
   explain(call: Call): Promise<unknown>;
-  /** Computes it on any willing node, and says how that went. */
-  make?(call: Call): Promise<unknown>;
+  /** Computes it on any willing node, and says how that went. A directory tells what is cached, from that entry on. */
+  make?(call: Call, from?: number): Promise<unknown>;
   /** Its direct sources. */
   sources?(call: Call): Promise<unknown>;
   /** Warnings about its contents, a line each. */
@@ -83,11 +85,13 @@ const MODE_TYPES: Readonly<Record<number, number>> = {
 
 /** Attributes of a computed file: read-only, with the owner and the readers of its source file. */
 export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
-  const mtimeSec = look.mtimeSec ?? from.mtimeSec;
+  const { changedMs = (look.mtimeSec ?? from.mtimeSec) * 1000 } = look;
+  const mtimeSec = Math.floor(changedMs / 1000);
   const read = from.mode & 0o444;
   const mode = modeType(qid) | read | (qid.type !== Qt.FILE || look.executable ? read >> 2 : 0);
   return {
     ...plainAttr(qid, mode, from.uid as Principal, from.gid as Principal, mtimeSec),
+    mtimeNsec: (changedMs - mtimeSec * 1000) * 1e6,
     size: look.size,
     blocks: Math.ceil(look.size / 512),
   };
@@ -95,7 +99,7 @@ export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
 
 /** The same below a source that its views can write. It has the source's writers, and a file its time in full, for editors. */
 export function viewAttr(qid: Qid, from: Attr, look: Look): Attr {
-  const attr = computedAttr(qid, from, look);
+  const attr = computedAttr(qid, from, { ...look, changedMs: undefined });
   if (qid.type !== Qt.FILE) return { ...attr, mode: attr.mode | from.mode & 0o222 };
   const mtimeNsec = attr.mtimeSec === from.mtimeSec ? from.mtimeNsec : 0;
   return { ...attr, mode: attr.mode | from.mode & 0o222, mtimeNsec, ctimeNsec: VIEW_CTIME_NSEC };

@@ -32,6 +32,8 @@ export interface ListedOutputs<N extends object> {
   output(recipe: object, call: Call): Later<N>;
   qid(output: N): Qid;
   isUnion(dir: object): boolean;
+  /** A stored file has the name of an output. */
+  onHidden(dir: object, name: string): void;
 }
 
 interface Known {
@@ -160,7 +162,10 @@ export class OutputListing<N extends object = object> {
       const turn = slice.breathe();
       if (turn) await turn;
       const name = outputName(recipeName)!;
-      if (await this.#walk(name, call)) continue;
+      if (await this.#walk(name, call)) {
+        this.listed.onHidden(this.dir, name);
+        continue;
+      }
       const recipe = await this.#walk(recipeName, call);
       if (!recipe || !await this.listed.makes(recipe, call)) continue;
       const output = await unless(["ENOENT", "ESTALE"], Promise.try(() => this.listed.output(recipe, call)));

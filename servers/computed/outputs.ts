@@ -16,6 +16,7 @@ import {
   READS_XATTR,
   then,
   type U64,
+  WATCHED_XATTR,
 } from "../../9p/mod.ts";
 import {
   type Computed,
@@ -28,7 +29,7 @@ import {
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
-import { EXPLAIN_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
+import { EXPLAIN_XATTR, HIDING_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "./children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
@@ -37,6 +38,7 @@ import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
 import { attempt, recover } from "../../lib/async/later.ts";
+import { HiddenOutputs } from "./hidden_outputs.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -51,6 +53,10 @@ export interface OutputsOptions {
   readonly isUnion: (dir: object) => boolean;
   /** Throws EACCES where a rule denies this for a path below the recipe's folder. The guard never sees members. */
   readonly checkMember?: (recipe: object, path: string, action: MemberAction, call: Call) => void;
+  /** Whether a recipe makes this call. It also sees the briefly hidden outputs, or its inputs would be incomplete. */
+  readonly isEvaluating?: (call: Call) => boolean;
+  /** A mount has come upon this computed directory, which a program may watch from now on. */
+  readonly onWatch?: (directory: Computed) => void;
 }
 
 type MemberAction = "walk" | "read" | "compute";
@@ -72,6 +78,7 @@ export interface WithOutputs {
   readonly server: Server;
   /** The tree without outputs; takes the nodes and handles of `server` that are no outputs. */
   readonly stored: Pick<Server, "walk" | "list">;
+  readonly hidden: HiddenOutputs;
   /** The computed file that a node is, if it is one. */
   outputOf(node: object): Computed | undefined;
   /** Throws EACCES where the node is a member of a tree, and a rule denies the action for its path. */
@@ -90,6 +97,10 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   const removed = new Removed();
   const arriving = new Arriving();
   const texts = new RecipeTexts(inner);
+  const hidden = new HiddenOutputs(inner, async (dir, name, call) => {
+    const recipe = await recipeOf(dir, name, call);
+    return recipe !== undefined && await texts.isRecipe(recipe, call);
+  });
 
   function outputNode(recipe: object, call: Call): Later<OutputNode> {
     const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
@@ -107,7 +118,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     checkMember(dir, "walk", call);
     return then(dir.computed.walk!(name, call), (computed) => {
       const qidPath = computedPath(qidPathOf(dir), name);
-      if (isRemoved(qidPath)) throw new NineError("ENOENT", `${name} was just removed`);
+      if (isRemoved(qidPath, call)) throw new NineError("ENOENT", `${name} was just removed`);
       const children = dir.children ??= new Children();
       const before = children.get(name);
       const isAlike = before?.computed.type === computed.type &&
@@ -159,12 +170,20 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   /** Whether the node is a recipe whose output is there. */
   function makes(node: object, call: Call): Later<boolean> {
     const qid = inner.qid(node);
-    return mayBeRecipe(node) && !removed.has(qid) && !arriving.has(qid.path) && texts.isRecipe(node, call);
+    const isHidden = (removed.has(qid) || arriving.has(qid.path)) && !options.isEvaluating?.(call);
+    return mayBeRecipe(node) && !isHidden && texts.isRecipe(node, call);
   }
 
   function created(node: object, dir: object, name: string, { user }: Call): void {
     if (outputName(name) === undefined) arriving.made(user.name);
     else arriving.madeRecipe(inner.qid(node).path, inner.qid(dir).path, user.name);
+    hidden.onStored(dir, name);
+  }
+
+  async function hiding(node: object, call: Call): Promise<Uint8Array> {
+    const path = await hidden.above(node, call);
+    if (path === undefined) throw new NineError("ENODATA", "The file hides no output");
+    return utf8.encode(path);
   }
 
   function walk(dir: object, name: string, call: Call): Later<object> {
@@ -173,6 +192,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       return then(find(dir, name, call), (output) => {
         if (!output) throw thrown;
+        hidden.onOutput(name);
         return output;
       });
     };
@@ -191,7 +211,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     node.place?.qidPath ?? computedPath(inner.qid(node.recipe).path, "output");
   const qidOf = (node: OutputNode) => computedQid(qidPathOf(node), node.looked, node.computed.type);
   const memberQid = (path: U64) => ({ type: Qt.FILE, version: 0, path });
-  const isRemoved = (path: U64) => removed.has(memberQid(path));
+  const isRemoved = (path: U64, call: Call) => removed.has(memberQid(path)) && !options.isEvaluating?.(call);
   const passed = (handle: unknown): unknown => handle instanceof OutputListing ? handle.inner : handle;
   const readOnly = (node: OutputNode): never => {
     throw new NineError(
@@ -264,6 +284,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
             qid: qidOf,
             makes,
             isUnion: options.isUnion,
+            onHidden: (dir, name) => hidden.suspect(dir, name),
           }),
       );
     },
@@ -278,6 +299,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       make: (dir, name, what, call): Later<object> =>
         dir instanceof OutputNode ? readOnly(dir) : then(inner.make!(dir, name, what, call), (made) => {
           arriving.made(call.user.name);
+          hidden.onStored(dir, name);
           return made;
         }),
     }),
@@ -302,7 +324,11 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       node instanceof OutputNode ? undefined : inner.lend?.(node, handle, offset, length, call),
     list: (_dir, handle, cookie, max, withAttr, call): Later<Entry[]> =>
       handle instanceof OpenDirectory
-        ? filteredPage(cookie, (from) => handle.list(from, max, withAttr), ({ qid }) => !isRemoved(qid.path))
+        ? filteredPage(
+          cookie,
+          (from) => handle.list(from, max, withAttr),
+          ({ qid }) => !isRemoved(qid.path, call),
+        )
         : (handle as OutputListing).list(cookie, max, withAttr, call),
     locks: (node, handle, isLocked) =>
       node instanceof OutputNode ? undefined : inner.locks?.(node, passed(handle), isLocked),
@@ -321,6 +347,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         throw new NineError("EXDEV", `${nameOf(node)} is computed: copy it instead`);
       }
       if (dir instanceof OutputNode) readOnly(dir);
+      hidden.onStored(dir, name);
       return takeAway(node, call, () => inner.rename?.(node, dir, name, noReplace, call));
     },
     link(node, dir, name, call) {
@@ -340,8 +367,11 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     },
     statfs: (node, call) => inner.statfs!(node instanceof OutputNode ? node.recipe : node, call),
     getxattr(node, name, call) {
-      if (!(node instanceof OutputNode)) return inner.getxattr!(node, name, call);
+      if (!(node instanceof OutputNode)) {
+        return name === HIDING_XATTR ? hiding(node, call) : inner.getxattr!(node, name, call);
+      }
       checkMember(node, "read", call);
+      if (name === WATCHED_XATTR && call.user.standing === "owner") options.onWatch?.(node.computed);
       return explained(node.computed, name, { name: nameOf(node), qidPath: qidOf(node).path }, call);
     },
     listxattr: (node, call) => node instanceof OutputNode ? [] : inner.listxattr!(node, call),
@@ -356,6 +386,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   return {
     server,
     stored,
+    hidden,
     checkMember,
     outputOf: (node) => node instanceof OutputNode ? node.computed : undefined,
   };
@@ -379,8 +410,9 @@ export async function explained(
   if (attribute === SOURCES_XATTR && computed.sources) {
     return utf8.encode(JSON.stringify(await computed.sources(call)));
   }
-  if (attribute === MAKE_XATTR && computed.make) {
-    return utf8.encode(JSON.stringify(await computed.make(call)));
+  const [, stem = attribute, from = "0"] = /^(.*):(\d{1,9})$/.exec(attribute) ?? [];
+  if (stem === MAKE_XATTR && computed.make) {
+    return utf8.encode(JSON.stringify(await computed.make(call, Number(from))));
   }
   if (attribute !== EXPLAIN_XATTR) {
     throw new NineError("ENODATA", `${name} is computed and has no attribute ${attribute}`);

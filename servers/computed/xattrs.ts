@@ -4,5 +4,9 @@ export const EXPLAIN_XATTR = "user.lux9.explain";
 export const NOTES_XATTR = "user.lux9.notes";
 /** The attribute with the recipe, the modules and the inputs: JSON. Nothing is computed for it. */
 export const SOURCES_XATTR = "user.lux9.sources";
-/** Reading it computes the file, on the least busy node that can. It tells the outcome: JSON. */
+/** Reading it computes the file, on the least busy node that can. It tells the outcome: JSON. With `:N` appended, a long directory's answer goes on at entry N. */
 export const MAKE_XATTR = "user.lux9.make";
+/** A computed file has this attribute: `wait` if `stat` is to wait for its length, or `quick`. */
+export const STAT_XATTR = "user.lux9.stat";
+/** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. */
+export const HIDING_XATTR = "user.lux9.hiding";

@@ -26,6 +26,8 @@ export interface Health {
     readonly notes: readonly string[];
     readonly readMs: number;
   }[];
+  /** The stored files and folders that are known to hide the output of a recipe. */
+  readonly hiddenOutputs?: readonly string[];
   /** When `lux9.yaml`, a quota, a policy or a token last changed; 0 if there are none. */
   readonly rulesChangedMs: number;
 }

@@ -56,6 +56,7 @@ export interface Gauged {
   httpListeners(): readonly string[];
   hasUnappliedEdits(): boolean;
   unseenNotes(): Health["unseenNotes"];
+  hiddenOutputs(): Promise<string[]>;
 }
 
 /** How long a measurement waits for a volume's index to catch up with its log. */
@@ -140,6 +141,8 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
       rolledBackMs: Math.max(mesh?.settings.rolledBackMs ?? 0, await tokensRestoredMs(home)) || undefined,
       hasUnappliedEdits: node.hasUnappliedEdits(),
       unseenNotes: node.unseenNotes(),
+      ...effort !== "passive" &&
+        { hiddenOutputs: await within(isQuick ? QUICK_MS : LAG_MS, node.hiddenOutputs()) },
       rulesChangedMs: rulesChangedMs(home),
     };
   };

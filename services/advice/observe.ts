@@ -21,6 +21,7 @@ import { unappliedEdits } from "./checks/unapplied_edits.ts";
 import type { Health } from "./health.ts";
 import { unseenNotes } from "./checks/unseen_notes.ts";
 import { rolledBack } from "./checks/rolled_back.ts";
+import { hiddenOutputs } from "./checks/hidden_outputs.ts";
 
 /** Findings of one severity are shown in this order. */
 export const CHECKS: readonly Check[] = [
@@ -40,6 +41,7 @@ export const CHECKS: readonly Check[] = [
   translatorVersions,
   unappliedEdits,
   unseenNotes,
+  hiddenOutputs,
 ];
 
 /** Runs all checks. `muted` has ids of findings and names of checks. Without `measured`, it reads `/health.json`. */

@@ -65,7 +65,7 @@ export const advice = declareService({
     const isIdle = () =>
       volumes.opened().length === 0 && !hasUnappliedEdits() && roomAt(node.home).free >= ROOMY_BYTES &&
       !voters()?.trouble && !mesh.running?.peers.some(({ way }) => way === "away") &&
-      translators.computed.unseenNotes().length === 0 &&
+      translators.computed.unseenNotes().length === 0 && !translators.computed.hidden.hasSuspects &&
       !httpListeners().some((listener) => listener.includes(",cert=")) &&
       [...children.values()].every(({ crashTimesMs }) => crashTimesMs.length === 0);
 
@@ -90,6 +90,7 @@ export const advice = declareService({
           ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
           translatorDifferences: publishers.differences,
           unseenNotes: translators.computed.unseenNotes,
+          hiddenOutputs: translators.hiddenOutputs,
           mesh: () => mesh.running,
           voters,
           takesUpdates: () => "update" in node.config,

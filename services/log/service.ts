@@ -15,6 +15,8 @@ export interface LogService extends Service, Pick<Log, "event" | "error"> {
   readonly changed: Subscribers<[event: ChangeEvent, view: View]>;
   /** A client of this node has begun to read events, or the last one has stopped. */
   readonly watched: Subscribers<[isWatched: boolean]>;
+  /** The first mount has begun to read invalidations, or the last one has stopped. */
+  readonly mounted: Subscribers<[isMounted: boolean]>;
 }
 
 /** `/log`: changes as they are made, and why requests failed. */
@@ -26,6 +28,8 @@ export const log = declareService({
   async start({ namespace, owned, call, audit, paths }): Promise<LogService> {
     const changed: LogService["changed"] = new Subscribers();
     const watched: LogService["watched"] = new Subscribers();
+    const mounted: LogService["mounted"] = new Subscribers();
+    let mounts = 0;
     let unlisten: (() => void) | undefined;
 
     function tell(event: ChangeEvent, view: View): void {
@@ -41,7 +45,14 @@ export const log = declareService({
       ...owned,
       audit: () => audit.open(),
       inScopes: eventInScopes,
-      invalidations: (listener, session) => namespace.events.listenForCache(listener, session),
+      invalidations(listener, session) {
+        const stop = namespace.events.listenForCache(listener, session);
+        if (++mounts === 1) mounted.emit(true);
+        return () => {
+          stop();
+          if (--mounts === 0) mounted.emit(false);
+        };
+      },
       onWatched(isWatched) {
         unlisten?.();
         unlisten = isWatched ? namespace.events.listen(tell) : undefined;
@@ -78,6 +89,7 @@ export const log = declareService({
         }),
       changed,
       watched,
+      mounted,
       verify({ audit: next = {} }) {
         const isFewer = (next.files ?? AUDIT_FILES) < (audit.options.files ?? AUDIT_FILES);
         const loss = isFewer

@@ -270,6 +270,7 @@ function findingLines({ volumes = [], health, advice }: Facts, backups: readonly
     // The findings that are left out have lines of their own, or say nothing about the safety of stored files.
     ...advice?.findings.filter(({ check, id }) =>
       check !== "not-synced" && check !== "old-conflicts" && check !== "unseen-notes" &&
+      check !== "hidden-output" &&
       !backups.some(({ name }) => id === `only-copy:${name}`)
     ).map((finding): Line => (
       {

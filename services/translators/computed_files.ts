@@ -6,6 +6,9 @@ import {
   paths,
   pathTarget,
   type Resolvable,
+  type StatMode,
+  withLengths,
+  type WithOutputs,
   withOutputs,
 } from "../../servers/computed/mod.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
@@ -14,7 +17,7 @@ import type { CallerTerms } from "../../translators/engine/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
-import type { Computing } from "./computing.ts";
+import type { Computing, Mounted } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
 import type { ComputeMesh } from "./mesh_peers.ts";
 import type { FindOffers } from "./missing_modules.ts";
@@ -39,6 +42,7 @@ export interface ComputedFilesOptions {
   readonly builtIn: Server;
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
+  readonly statMode: () => StatMode;
   readonly checkRules: CheckRules;
   /** Throws EACCES where the caller is another node, and the exports do not let it compute with the file. */
   readonly checkExported: (node: object, call: Call) => void;
@@ -73,6 +77,9 @@ export interface ComputedFiles {
   namesOf(node: object): readonly string[];
   /** The outputs that a change at a path makes stale, among those that were accessed. */
   staleBy(path: string): readonly string[];
+  /** Starts or stops telling mounts of changed outputs. */
+  reportTo(mounted: Mounted | undefined): void;
+  readonly hidden: WithOutputs["hidden"];
   unseenNotes(): readonly UnseenNote[];
   /** The module that the node uses under a name. */
   module(name: string): Promise<Module>;
@@ -95,6 +102,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   let loading: Promise<Computing> | undefined;
   let loaded: Computing | undefined;
   let findOffers: FindOffers = () => Promise.resolve([]);
+  let mounted: Mounted | undefined;
   let mesh: ComputeMesh | undefined;
 
   /** Another node's control files and devices are as closed as this node's. */
@@ -108,7 +116,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       import.meta.resolve("./computing.ts")
     );
     const granted = storedFilesOnly(inputsByRules(tree, checkRules, isClosed), root(), closed);
-    return loaded = new Computing({
+    const started = new Computing({
       home,
       modules: folder,
       files: inputsByRules(withRecipes.server, checkRules, isClosed),
@@ -127,6 +135,9 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       findOffers: (output, name) => findOffers(output, name),
       terms: await options.terms?.(),
     });
+    await started.outputs.times.load();
+    started.reportTo(mounted);
+    return loaded = started;
   }
   const computing = (): Promise<Computing> => loading ??= load();
 
@@ -153,6 +164,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
 
   const withRecipes = withOutputs(tree, {
     isUnion,
+    onWatch: (directory) => loaded?.events?.watch(directory),
+    isEvaluating: (call) => loaded?.outputs.isEvaluating(call) ?? false,
     checkMember: (recipe, path, action, call) => checkRules(recipe, action, call, path),
     make: (recipe) => later(({ outputs }) => outputs.ofRecipe(recipe)),
   });
@@ -177,7 +190,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   }
 
   return {
-    server: withRecipes.server,
+    server: withLengths(withRecipes.server, options.statMode),
     stored: withRecipes.stored,
     isComputed: (node) => withRecipes.outputOf(node) !== undefined,
     modules: besides(
@@ -222,6 +235,11 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     },
     namesOf: memberNames,
     staleBy: (path) => loaded?.outputs.dependents.staleBy(path) ?? [],
+    reportTo(given) {
+      mounted = given;
+      loaded?.reportTo(mounted);
+    },
+    hidden: withRecipes.hidden,
     unseenNotes: () => loaded?.outputs.unseenNotes.list() ?? [],
     module: async (name) => await (await computing()).module(name),
     askForModules: (find) => void (findOffers = find),

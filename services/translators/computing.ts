@@ -23,8 +23,16 @@ import { Grants, Library, type Module } from "../../translators/library/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 import { type FindOffers, MissingModules } from "./missing_modules.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+import { OutputEvents } from "./output_events.ts";
 
 type Server = FileServer<object, unknown>;
+
+/** The tree whose mounts hear of changed outputs, and the node's own call. */
+export interface Mounted {
+  readonly namespace: Namespace;
+  readonly call: Call;
+}
 
 export interface ComputingOptions {
   readonly home: string;
@@ -60,6 +68,8 @@ export class Computing {
   readonly #library: Library;
   readonly #missing: MissingModules;
   readonly #cache: ResultCache;
+  /** While there is a mount. */
+  events: OutputEvents | undefined;
   #engine: WasmEngine | undefined;
 
   constructor(readonly options: ComputingOptions) {
@@ -96,6 +106,7 @@ export class Computing {
       targetOf: options.targetOf,
       checkInput,
       outputName,
+      timesFile: join(home, "cache", "times"),
       inputPath,
       whoHas: (output, name) => this.#missing.refusal(output, name),
     });
@@ -104,6 +115,11 @@ export class Computing {
     this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
     const refused = new RefusedTexts(this.outputs, `/x/${REFUSED_NAME}`, join(home, "refused"), takeRoom);
     this.views = new Views(this.outputs, refused, join(home, "cache"), takeRoom, options.holderOf);
+  }
+
+  reportTo(mounted: Mounted | undefined): void {
+    this.events?.[Symbol.dispose]();
+    this.events = mounted && new OutputEvents(this.outputs, mounted.namespace, mounted.call);
   }
 
   #start(): Later<WasmEngine> {
@@ -185,8 +201,10 @@ export class Computing {
   }
 
   async close(): Promise<void> {
+    this.reportTo(undefined);
     this.outputs.trees.close();
     await this.#engine?.close();
+    await this.outputs.times.save();
     await this.#cache.close();
   }
 }

@@ -7,14 +7,20 @@ import { log } from "../log/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService, DESCRIPTION, type Server } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import { z } from "zod";
+import { valueChanges } from "../../node/service/changes.ts";
+
+const SETTINGS = z.strictObject({ stat: z.enum(["wait", "quick"]).optional() }).optional();
 
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
   name: "translators",
   needs: { volumes, log, scheduler },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
+  keys: { computed: SETTINGS },
   home: ["translators", "cache", "refused", "grants.json"],
-  async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log, scheduler }) {
+  async start(node, { volumes: { placesOf }, log, scheduler }) {
+    const { home, namespace, owned, call, servers, paths } = node;
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
@@ -39,6 +45,7 @@ export const translators = declareService({
         return server !== undefined && paths.closedServers.has(server);
       },
       placesOf,
+      statMode: () => node.config.computed?.stat ?? "wait",
       pathOf: (node) => namespace.path(node as Node),
       async peers(mesh) {
         const { MeshPeers }: typeof import("./mesh_peers.ts") = await import(
@@ -49,6 +56,7 @@ export const translators = declareService({
       closed: paths.closedToTranslators,
       terms: scheduler.translatorTerms,
     });
+    log.mounted.subscribe((isMounted) => computed.reportTo(isMounted ? { namespace, call } : undefined));
     log.changed.subscribe((event, view) => {
       for (const path of computed.staleBy(event.path)) {
         const stale = { event: "stale", path, from: event.path, user: event.user };
@@ -64,6 +72,12 @@ export const translators = declareService({
       isExportable: true,
       origin: { kind: "mirror", target: computed.targetOf, names: computed.namesOf },
     });
-    return { computed, tree: computed.server, stop: () => computed.close() };
+    return {
+      computed,
+      tree: computed.server,
+      hiddenOutputs: () => computed.hidden.list(root, call),
+      verify: (next) => valueChanges("computed", node.config.computed, next.computed),
+      stop: () => computed.close(),
+    };
   },
 });

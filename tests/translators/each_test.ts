@@ -5,6 +5,7 @@ import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { LAUNCHER } from "../scenarios/lux9_command.ts";
 import { computingNode, names, text, whyNot } from "./computing_node.ts";
+import { Qt } from "../../9p/mod.ts";
 
 interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
   await using computing = await computingNode([], { data: "volume" });
@@ -85,6 +86,73 @@ interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
     }
     await put("late.fn", "from: books/*\npipe: head,gunzip\n");
     assert.match((await lux9("cat", "/data/late")).stderr, /^ +The translator gunzip/m);
+  });
+
+  await t.step("as names the outputs, in any form of template", async () => {
+    for (const name of ["a.md", "x/b.c.md", "d.txt", "drafts/e.md", "x/_f.md"]) {
+      await put(`named/in/${name}`, name);
+    }
+    const templates = {
+      "{dir}/{stem}.html": "a.html d.html x/b.c.html",
+      "{dir}/{stem}/index.html": "a/index.html d/index.html x/b.c/index.html",
+      "{stem}-small.{ext}": "a-small.md d-small.txt b.c-small.md",
+      "{ext}/{dir}/{name}": "md/a.md txt/d.txt md/x/b.c.md",
+    };
+    const filesIn = async (dir: string): Promise<string[]> => {
+      if (!((await tree.stat(`/data/${dir}`)).qid.type & Qt.DIR)) return [dir];
+      return (await Promise.all((await ls(dir)).map((name) => filesIn(`${dir}/${name}`)))).flat();
+    };
+    for (const each of ["in/**", "[in/**/*.md, in/d.txt, in/a.*]"]) {
+      for (const [template, expected] of Object.entries(templates)) {
+        await put("named/out.fn", `each: ${each}\nexclude: [in/drafts, _*]\nas: "${template}"\npipe: head\n`);
+        const paths = expected.split(" ").map((path) => `named/out/${path}`);
+        assert.deepEqual(await filesIn("named/out"), paths.toSorted());
+        assert.deepEqual(await Promise.all(paths.map(cat)), ["a.md", "d.txt", "x/b.c.md"]);
+      }
+    }
+  });
+
+  await t.step("two inputs with one name are an error, which spares the other outputs", async () => {
+    for (const name of ["a.txt", "x.md"]) await put(`named/in/${name}`, name);
+    await put("named/out.fn", 'each: in/**\nas: "{dir}/{stem}"\npipe: head\n');
+    await put("named/all.fn", "from: out/**\npipe: head\n");
+    for (const name of ["out/a", "out/x", "all"]) {
+      await assert.rejects(cat(`named/${name}`), { code: "EINVAL" });
+    }
+    assert.equal(await cat("named/out/d"), "d.txt");
+  });
+
+  await t.step("a further input reaches a later stage, and only that stage runs again", async () => {
+    await put("further/a.csv", "n\n7\n");
+    await put(
+      "further/out.fn",
+      'each: "*"\nexclude: ["*.fn", row]\nusing: {template: row}\npipe: head,template\n',
+    );
+    const before = await runs();
+    for (const word of ["old", "new"]) {
+      await put("further/row", `${word} {{ data[0].n }}`);
+      assert.equal((await cat("further/out/a.csv")).trim(), `${word} 7`);
+    }
+    assert.equal(await runs(), before + 1);
+    await put("further/unused.fn", "from: a.csv\nusing: {template: row}\npipe: head\n");
+    await assert.rejects(cat("further/unused"), { code: "EINVAL" });
+  });
+
+  await t.step("a recipe reads an output that was just removed", async () => {
+    await tree.remove("/data/firsts/a.txt");
+    assert.equal(await cat("all"), "changed\nnew\n");
+  });
+
+  await t.step("the time of an output moves forward when its newest input is removed", async () => {
+    const timeMs = async () => {
+      await cat("all");
+      const { mtimeSec, mtimeNsec } = await tree.stat("/data/all");
+      return mtimeSec * 1000 + mtimeNsec / 1e6;
+    };
+    const before = await timeMs();
+    assert.equal(await timeMs(), before);
+    await tree.remove("/data/in [1]/none/new.txt");
+    assert.ok(await timeMs() > before);
   });
 
   await t.step("compute names the inputs that failed, and resumes", async () => {

@@ -178,7 +178,6 @@ export const PROMISES: readonly ServerPromise[] = [
       return `/mem/${id}`;
     },
     /^[0-9a-f]{64}/,
-    NO_LENGTH,
   ),
   {
     name: "queue: a reader takes one message",

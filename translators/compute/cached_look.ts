@@ -4,25 +4,37 @@ import { versionOf } from "./key.ts";
 import type { Look } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import type { Step } from "./runs/steps.ts";
+import type { InputName } from "./inputs/input.ts";
 
-/**
- * The attributes of a cached result for one stored input, from a stat of that input. It spares listings a whole
- * evaluation for each name. Undefined where one is needed.
- */
-export function cachedLook(
-  { known, options: { files, outputOf, peers, compute } }: Outputs,
-  steps: readonly Step[],
+/** A stored input as the cache knows it, from a stat alone. Undefined where it has to be opened. */
+export function knownInput(
+  { known, options: { files, outputOf, peers } }: Outputs,
   node: object,
   call: Call,
-): Later<Look | undefined> {
+): Later<InputName & { readonly mtimeSec: number } | undefined> {
   if (!readsEverything(call) || outputOf(node) || files.qid(node).type & (Qt.DIR | Qt.SYMLINK)) {
     return undefined;
   }
   return then(files.getattr(node, undefined, call), (attr) => {
     const origin = peers?.originOf(node, attr);
     const hash = (origin && known.load(origin, attr.size)) ?? known.get(identityOf(attr)) ?? "";
-    const about = compute.peek(steps, [{ hash, origin, size: attr.size }]);
-    return about && { size: about.size, version: versionOf(about.hash), mtimeSec: attr.mtimeSec };
+    return { hash, origin, size: attr.size, mtimeSec: attr.mtimeSec };
+  });
+}
+
+/**
+ * The attributes of a cached result for one stored input. It spares listings a whole evaluation for each name.
+ * Undefined where one is needed.
+ */
+export function cachedLook(
+  outputs: Outputs,
+  steps: readonly Step[],
+  node: object,
+  call: Call,
+): Later<Look | undefined> {
+  return then(knownInput(outputs, node, call), (input) => {
+    const about = input && outputs.options.compute.peek(steps, [input]);
+    return about && { size: about.size, version: versionOf(about.hash), mtimeSec: input!.mtimeSec };
   });
 }
 

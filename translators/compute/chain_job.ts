@@ -3,7 +3,7 @@ import { type Call, NineError, O } from "../../9p/mod.ts";
 import { attempt } from "../../lib/async/later.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
-import { type Input, Inputs, textInput } from "./inputs/input.ts";
+import { type Input, Inputs, type Labels, textInput } from "./inputs/input.ts";
 import { hashOfParts } from "./key.ts";
 import type { Output, Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
@@ -17,6 +17,7 @@ import { stampOf } from "./peers.ts";
 export interface Chain {
   readonly stages: readonly Stage[];
   readonly nodes?: readonly object[];
+  readonly labels?: Labels;
   readonly mtimeSec?: number;
 }
 
@@ -48,6 +49,7 @@ export class ChainJob {
     const named = await attempt(() => this.#nameAll(chain, request), (named) => named, () => undefined);
     if (!named) return undefined;
     const inputs = new Inputs();
+    inputs.labels = chain.labels;
     for (const { input } of named) inputs.list.push(input);
     // Results that are here may be from several nodes, and one node would have to make them again.
     const computed = named.filter((_, i) => this.outputs.options.outputOf(chain.nodes![i]));
@@ -107,7 +109,7 @@ export class ChainJob {
     const chain = await this.chainOf(output, request);
     const inputs = chain && (await this.#nameAll(chain, request))?.map(({ input }) => input);
     if (!inputs) return undefined;
-    const steps = await stepsOf(compute.library, chain.stages);
+    const steps = await stepsOf(compute.library, chain.stages, chain.labels);
     const job = Job.of(steps, inputs);
     if (!job) return undefined;
     const about = compute.peek(steps, inputs);

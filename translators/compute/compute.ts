@@ -26,6 +26,7 @@ import { nameCulprit } from "./name_culprit.ts";
 import type { Runner } from "./runs/runner.ts";
 import { SharedRun } from "./runs/shared_run.ts";
 import { standardInput } from "./inputs/standard_input.ts";
+import { furtherOf, ordinaryOf } from "./runs/labels.ts";
 
 /** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
 const INLINE_BYTES_MAX = 256 * 1024;
@@ -45,7 +46,8 @@ export interface ComputeOptions {
   readonly walk: (path: string, call: Call) => Promise<object>;
 }
 
-interface Work extends Omit<Step, "report"> {
+interface Work {
+  readonly step: Step;
   readonly key: string;
   readonly sources: readonly Input[];
   /** The run's own call, as the first user who asked. */
@@ -63,8 +65,6 @@ interface Found {
   readonly step: number;
   /** Of the result before it. */
   readonly key: string;
-  /** The hashes of that step's inputs. */
-  readonly hashes: readonly string[];
   /** The key of that step's result. */
   readonly next?: string;
 }
@@ -107,7 +107,7 @@ export class Compute {
     start = true,
   ): Later<Evaluation | undefined> {
     return then(
-      stepsOf(this.library, stages),
+      stepsOf(this.library, stages, inputs.labels),
       (steps) => this.evaluateSteps(path, steps, inputs, call, start),
     );
   }
@@ -138,7 +138,7 @@ export class Compute {
         return evaluation;
       }
       inputs.hold();
-      const names = [...inputs.list];
+      const names = ordinaryOf(steps[0], inputs.list);
       const fail = (thrown: unknown) => evaluation.fail(nameCulprit(thrown, names));
       const mayLeave = job && found.step === 0 && (inputs.isSpread || job.isAbsent());
       if (mayLeave || inputs.list.some(({ fetch }) => fetch)) {
@@ -189,20 +189,21 @@ export class Compute {
   }
 
   #find(steps: readonly Step[], inputs: readonly InputName[]): Found {
-    let hashes = inputs.map(({ hash }) => hash);
+    let ordinary = ordinaryOf(steps[0], inputs);
     let key = "";
-    for (const [i, { module, argv, tree, report }] of steps.entries()) {
-      if (module.grants.length > 0) return { step: i, key, hashes };
-      const next = keyOf({ module, argv, inputs: hashes, env: tree?.env });
+    for (const [i, step] of steps.entries()) {
+      const { module, report } = step;
+      if (module.grants.length > 0) return { step: i, key };
+      const next = keyOfStep(step, [...furtherOf(step, inputs), ...ordinary]);
       const about = this.#known.cache.peek(next);
-      if (!about) return { step: i, key, hashes, next };
+      if (!about) return { step: i, key, next };
       key = next;
-      hashes = [about.hash];
+      ordinary = [about];
       report.from = "cache";
       report.key = key;
       report.about = about;
     }
-    return { step: steps.length, key, hashes };
+    return { step: steps.length, key };
   }
 
   /** Runs the steps that are not cached, in order, and releases the inputs. */
@@ -214,7 +215,10 @@ export class Compute {
     user: User,
   ): Promise<void> {
     let sources: Inputs | undefined = inputs;
-    let { step, hashes } = found;
+    let { step } = found;
+    // Any stage may read further inputs, so they stay open to the end.
+    const hasFurther = steps[0].labels.using.length > 0;
+    if (hasFurther) inputs.hold();
     try {
       const last = step > 0 ? await this.#known.cache.get(found.key) : undefined;
       if (last) {
@@ -224,16 +228,17 @@ export class Compute {
       } else if (step > 0) {
         // It was damaged: from the start.
         step = 0;
-        hashes = inputs.list.map(({ hash }) => hash);
+        found = { step, key: "" };
       }
       for (;;) {
+        const selection = hasFurther ? withFurther(steps[step], sources, inputs) : undefined;
         const run = this.#run(
           steps[step],
-          sources,
-          hashes,
+          selection ?? sources,
           user,
-          hashes === found.hashes ? found.next : undefined,
+          step === found.step ? found.next : undefined,
         );
+        selection?.release();
         const isOwn = run.askers.first === user.name;
         // The run holds the inputs, and the evaluation holds the run.
         if (isOwn) {
@@ -251,21 +256,16 @@ export class Compute {
         if (!evaluation.isWanted) return;
         if (++step === steps.length) return evaluation.succeed(result);
         sources = outputOf(result, steps[step - 1].module.name);
-        hashes = [result.about.hash];
       }
     } finally {
+      if (hasFurther) inputs.release();
       sources?.release();
     }
   }
 
   /** The run for one step, maybe one that is under way already. */
-  #run(
-    { module, argv, tree, report }: Step,
-    sources: Inputs,
-    hashes: readonly string[],
-    user: User,
-    key = keyOf({ module, argv, inputs: hashes, env: tree?.env }),
-  ): SharedRun {
+  #run(step: Step, sources: Inputs, user: User, key = keyOfStep(step, sources.list)): SharedRun {
+    const { module, report } = step;
     report.key = key;
     // A module with grants may depend on any granted file, so its result is neither cached nor shared.
     const isKept = module.grants.length === 0;
@@ -281,9 +281,7 @@ export class Compute {
       try {
         const call: Call = { user, signal };
         const work: Work = {
-          module,
-          argv,
-          tree,
+          step,
           key,
           sources: sources.list,
           call,
@@ -309,11 +307,12 @@ export class Compute {
   }
 
   async #runModule(
-    { module, argv, tree, key, sources, call, askers, spool, onProgress }: Work,
+    { step, key, sources, call, askers, spool, onProgress }: Work,
   ): Promise<Result> {
+    const { module, argv, tree } = step;
     const { library, cache, granted } = this.#known;
     const health = library.health(module.name);
-    health.check(module.hash, call.user.name);
+    health.check(module.hash, call.user.name, key);
     // At once, so that a short input is pinned from here on.
     const input = standardInput(sources, module.manifest, tree !== undefined);
     const { size, bytes, read, env } = input instanceof Promise ? await input : input;
@@ -328,7 +327,7 @@ export class Compute {
       ran = await runner.run({
         module: { hash: module.hash, path: module.path },
         args: [module.name, ...argv],
-        env: tree ? [...tree.env, ...env ?? []] : env,
+        env: step.env ? [...step.env, ...env ?? []] : env,
         limits: { ...limits, outputBytes },
         isSeekable: tree !== undefined,
         seed: Uint8Array.fromHex(key),
@@ -355,18 +354,21 @@ export class Compute {
       const reason = `The translator ${module.name} listed ${listed} bytes, and wrote ${
         failure ? "more" : written
       }`;
-      health.ended({ ...costs, reason }, module.hash, askers.answerable);
+      health.ended({ ...costs, reason }, module.hash, askers.answerable, key);
       throw new NineError("EIO", reason);
     }
     if (failure) {
       const reason = `The translator ${module.name}: ${failure.error.message}`;
       if (!NOT_RUN.has(failure.reason)) {
         const fault = FAULTS.get(failure.reason);
-        health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable);
+        health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable, key);
       }
       if (!REPEATABLE.has(failure.reason)) throw new NineError(failure.error.errno, reason);
       // After a trap or an exceeded limit, the last line may be a mere note.
-      const culprit = failure.reason === "exit code" ? culpritOf(ran.stderr, sources.length) : undefined;
+      const furtherCount = furtherOf(step, step.labels.using).length;
+      const culprit = failure.reason === "exit code"
+        ? culpritOf(ran.stderr, sources.length, furtherCount)
+        : undefined;
       throw new ModuleFailure(failure.error.errno, reason, culprit);
     }
     try {
@@ -382,7 +384,7 @@ export class Compute {
         ...(notes !== "" && { notes }),
         ...(seal instanceof Promise ? await seal : seal),
       };
-      health.ended(costs, module.hash, askers.answerable);
+      health.ended(costs, module.hash, askers.answerable, key);
       const isKept = module.grants.length === 0;
       if (ran.output.kind === "bytes") {
         const { bytes } = ran.output;
@@ -434,6 +436,16 @@ const REPEATABLE = new Set<FailureReason>([
 ]);
 /** Failures that say nothing about the module's health. */
 const NOT_RUN = new Set(["unavailable", "queue", "quota", "aborted"]);
+
+function keyOfStep({ module, argv, env }: Step, inputs: readonly InputName[]): string {
+  return keyOf({ module, argv, env, inputs: inputs.map(({ hash }) => hash) });
+}
+
+/** What a step reads: its further inputs out of `all`, and then `sources`, which for the first step is `all` too. */
+function withFurther(step: Step, sources: Inputs, all: Inputs): Inputs {
+  const ordinary = sources === all ? ordinaryOf(step, all.list) : sources.list;
+  return Inputs.selected([...furtherOf(step, all.list), ...ordinary], [sources, all]);
+}
 
 /** The output of a step as the input of the next one. */
 function outputOf(result: Result, name: string): Inputs {

@@ -4,9 +4,10 @@
  */
 import { z } from "zod";
 import { ABOUT } from "../cache/mod.ts";
-import { NAME } from "../manifest/mod.ts";
+import { KEY, NAME, USING_MAX } from "../manifest/mod.ts";
 import { type Stage, STAGES_MAX } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
+import type { Labels } from "./inputs/input.ts";
 
 export const QUESTION_BYTES_MAX = 4 * 1024 * 1024;
 export const ANSWER_BYTES_MAX = 16 * 1024;
@@ -27,6 +28,8 @@ export interface Question {
   readonly stages: readonly (Stage & { readonly tree?: object })[];
   /** See `fingerprintOf`. */
   readonly fingerprint: string;
+  /** An older node ignores them. Where they matter, it then finds another fingerprint, and declines. */
+  readonly labels?: Labels;
   /** Stored files, results of other jobs, or null for an empty input. */
   readonly inputs: readonly (Address | Question | null)[];
 }
@@ -45,7 +48,14 @@ export const QUESTION = z.object({
   })).min(1).max(STAGES_MAX),
   fingerprint: z.string().length(64),
   inputs: z.array(z.unknown()).min(1).max(FILES_MAX),
-});
+  labels: z.object({
+    names: z.array(z.string().max(4096)).max(FILES_MAX),
+    using: z.array(KEY).max(USING_MAX),
+  }).optional(),
+}).refine(
+  ({ labels, inputs }) => !labels || labels.using.length < inputs.length,
+  "A job needs an ordinary input",
+);
 export type ReceivedQuestion = z.infer<typeof QUESTION>;
 
 export const INPUT = z.union([address, QUESTION, z.null()]);

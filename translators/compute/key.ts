@@ -10,7 +10,7 @@ export interface Identity {
   readonly argv: readonly string[];
   /** SHA-256 of each input, hex, in order. */
   readonly inputs: readonly string[];
-  /** Of a tree translator's run. */
+  /** Of a tree translator's run, or of a module that gets names or further inputs. */
   readonly env?: Environment;
 }
 

@@ -13,3 +13,4 @@ export { ServedJobs } from "./served/served_jobs.ts";
 export { RefusedTexts } from "./views/refused_texts.ts";
 export { Views } from "./views/views.ts";
 export type { UnseenNote } from "./unseen_notes.ts";
+export { EachDirectory } from "./trees/each_directory.ts";

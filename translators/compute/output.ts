@@ -7,6 +7,7 @@ import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
 import { ModuleFailure } from "./runs/module_failure.ts";
 import type { Sources } from "./sources.ts";
+import { Blocked } from "../library/mod.ts";
 
 /** A computed file's attributes. */
 export interface Look {
@@ -14,6 +15,8 @@ export interface Look {
   readonly size: number;
   readonly version: number;
   readonly mtimeSec: number | undefined;
+  /** When the contents last changed, in ms since 1970. It is later than `mtimeSec` after a new module, for example. */
+  readonly changedMs?: number;
   readonly executable?: boolean;
 }
 
@@ -42,17 +45,25 @@ export interface Explanation {
   readonly failure?: string;
   /** The name of the failure's errno. */
   readonly code?: string;
+  /** The same run has failed several times just now, so another try is of no use. */
+  readonly isBlocked?: true;
+  readonly notes?: readonly string[];
   /** The other node that made it. */
   readonly node?: string;
   readonly declined?: Evaluation["declined"];
 }
 
 /** The outcome of `make`. */
-export interface Made extends Pick<Explanation, "size" | "node" | "failure" | "code"> {
+export interface Made
+  extends Pick<Explanation, "size" | "hash" | "node" | "notes" | "failure" | "code" | "isBlocked"> {
   readonly isCached?: boolean;
   readonly isOverQuota?: boolean;
   /** Of a directory, which is not computed: the names and sizes of files that are cached. */
   readonly cached?: readonly (readonly [string, number])[];
+  /** The SHA-256 of each of those. */
+  readonly hashes?: readonly string[];
+  /** Where to ask on, if the directory is too long for one answer. */
+  readonly next?: number;
   /** The first inputs of a failed run. */
   readonly inputs?: readonly string[];
 }
@@ -151,7 +162,13 @@ export abstract class Output {
   look(call: Call): Later<Look> {
     // An evaluation that passes by has no use for the size, and might be this one's own.
     if (Asking.of(call)) return lookOf(undefined);
-    return then(recover(() => this.quickLook(call), () => undefined), (look) => look ?? this.#look(call));
+    const quick = recover(() => this.quickLook(call), () => undefined);
+    return then(then(quick, (look) => look ?? this.#look(call)), (look) => this.#dated(look));
+  }
+
+  #dated(look: Look): Look {
+    const changedMs = this.outputs.times.changedMs(this.path, look);
+    return changedMs === undefined ? look : { ...look, changedMs };
   }
 
   /** The attributes of a cached result, where they can be found without an evaluation. */
@@ -194,10 +211,15 @@ export abstract class Output {
       evaluation.release();
       throw UNWANTED;
     }
+    // It is dated only once, or an old result that is still open would count as another change.
+    let dated: Look | undefined;
+    const look = () =>
+      evaluation.version === 0 ? lookOf(evaluation) : dated ??= this.#dated(lookOf(evaluation));
     const opened: Opened = {
-      look: () => lookOf(evaluation),
+      look,
       read: (offset, into, { signal }) => evaluation.read(offset, into, signal),
       close: () => {
+        look();
         if (evaluation.isEnded) this.outputs.unseenNotes.record(evaluation, false);
         evaluation.release();
       },
@@ -229,27 +251,49 @@ export abstract class Output {
       ({ about: { size, hash, node } }) => ({ size, hash, node }),
       (thrown) => failureOf(thrown, call),
     ).finally(() => evaluation.release());
-    if (!isSpread) this.outputs.unseenNotes.record(evaluation, true);
-    const { path, inputs, stages, declined } = evaluation;
-    return { path, inputs, stages, ...outcome, ...declined.length > 0 && { declined } };
+    this.outputs.unseenNotes.record(evaluation, true);
+    const { path, inputs, stages, declined, notes } = evaluation;
+    return {
+      path,
+      inputs,
+      stages,
+      ...outcome,
+      ...notes.length > 0 && { notes },
+      ...declined.length > 0 && { declined },
+    };
   }
 
   /** Computes it on the least busy node that can. */
   async make(call: Call): Promise<Made> {
-    const { inputs = [], stages = [], size, node, failure, code }: Partial<Explanation> = await this.explain(
-      call,
-      true,
-    )
-      .catch((thrown) => failureOf(thrown, call));
-    if (failure === undefined) return { size, node, isCached: stages.every(({ from }) => from === "cache") };
+    const explained: Partial<Explanation> = await this.explain(call, true).catch((thrown) =>
+      failureOf(thrown, call)
+    );
+    const { inputs = [], stages = [], size, hash, node, notes, failure, code, isBlocked } = explained;
+    if (failure === undefined) {
+      return {
+        size,
+        hash,
+        node,
+        notes,
+        isCached: stages.every(({ from }) => from === "cache"),
+      };
+    }
     const isOverQuota = code === "EDQUOT" && this.outputs.options.isOverQuota?.(call.user.name);
-    return { failure, code, isOverQuota, inputs: inputs.slice(0, NAMED_INPUTS_MAX).map(({ path }) => path) };
+    return {
+      failure,
+      code,
+      isBlocked,
+      isOverQuota,
+      inputs: inputs.slice(0, NAMED_INPUTS_MAX).map(({ path }) => path),
+    };
   }
 }
 
-function failureOf(thrown: unknown, { signal }: Call): Pick<Explanation, "failure" | "code"> {
+function failureOf(thrown: unknown, { signal }: Call): Pick<Explanation, "failure" | "code" | "isBlocked"> {
   if (signal.aborted) throw thrown;
-  return { failure: reasonOf(thrown), code: errnoName(errnoOf(thrown)) };
+  const code = errnoName(errnoOf(thrown));
+  if (thrown instanceof Blocked) return { failure: thrown.fault ?? thrown.message, code, isBlocked: true };
+  return { failure: reasonOf(thrown), code };
 }
 
 function lookOf(evaluation: Evaluation | undefined): Look {

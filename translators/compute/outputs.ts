@@ -26,6 +26,8 @@ import { RecipeFile } from "./recipe_file.ts";
 import { openStored, type StoredOptions } from "./inputs/stored_input.ts";
 import { Trees } from "./trees/trees.ts";
 import { UnseenNotes } from "./unseen_notes.ts";
+import { ChangeTimes } from "./change_times.ts";
+import { Asking } from "./asking.ts";
 
 /** Parsed recipes are remembered up to this much text, where each counts a kilobyte more. */
 const PARSED_BYTES_MAX = 32 * 1024 * 1024;
@@ -57,6 +59,8 @@ export interface OutputsOptions {
   readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
   /** Opened for one computed file; 10,000. */
   readonly inputsMax?: number;
+  /** Where the modification times of outputs are saved. */
+  readonly timesFile?: string;
 }
 
 /** Makes computed files of recipes and of compute paths, and holds what they share. */
@@ -74,10 +78,17 @@ export class Outputs {
   readonly #parsed = new Map<string, { recipe: Recipe | NineError; bytes: number }>();
   #parsedBytes = 0;
   readonly trees: Trees;
+  readonly times: ChangeTimes;
 
   constructor(readonly options: OutputsOptions) {
     this.known = new HashCache(options.compute.cache);
     this.trees = new Trees(options.compute.library);
+    this.times = new ChangeTimes(options.timesFile);
+  }
+
+  /** Whether a call is part of an evaluation, such as a recipe's search for its inputs. */
+  isEvaluating(call: Call): boolean {
+    return Asking.of(call) !== undefined;
   }
 
   /** The output of the recipe at a node. */

@@ -1,7 +1,7 @@
 import { type Call, type Later, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
-import type { Input } from "./inputs/input.ts";
+import type { Input, Labels } from "./inputs/input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";
@@ -15,6 +15,7 @@ export interface Plan {
   readonly mtimeSec?: number;
   /** The inputs, where they are files of the tree. */
   readonly nodes?: readonly object[];
+  readonly labels?: Labels;
   /**
    * Opens the inputs; false where one is not there without a run, and none is to be started. With `companions`, they
    * are opened for a tree translator.
@@ -55,13 +56,14 @@ export abstract class PipelineOutput extends Output {
   }
 
   #evaluate(
-    { stages, mtimeSec = 0, open }: Plan,
+    { stages, mtimeSec = 0, labels, open }: Plan,
     { inputs, call, start }: Request,
   ): Later<Evaluation | undefined> {
     return then(open(), (isThere) => {
       if (!isThere) return undefined;
       call.signal.throwIfAborted();
       inputs.opened();
+      inputs.labels = labels;
       return then(
         this.outputs.options.compute.evaluate(this.path, stages, inputs, call, start),
         (evaluation) => {
@@ -108,7 +110,13 @@ export class PathOutput extends GivenOutput {
 
   override plan(request: Request): Plan {
     const { stages, open } = super.plan(request);
-    return { stages, open, nodes: [this.target()] };
+    const node = this.target();
+    return {
+      stages,
+      open,
+      nodes: [node],
+      labels: { names: [this.outputs.options.files.name(node)], using: [] },
+    };
   }
 
   async sources(): Promise<Sources> {

@@ -1,6 +1,15 @@
 import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "../../9p/mod.ts";
 import { errnoOf, unless } from "../../os/mod.ts";
-import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
+import {
+  ANY_DEPTH,
+  FILES_MAX,
+  fits,
+  isGlob,
+  literal,
+  noMatchText,
+  partsOf,
+  readings,
+} from "../recipe/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -8,6 +17,19 @@ type Server = FileServer<object, unknown>;
 export interface Place {
   readonly node: object;
   readonly path: string;
+}
+
+interface Named {
+  readonly node: object;
+  /** The path as the recipe spells it, with wildcards filled in and links not resolved. */
+  readonly name: string;
+}
+
+export type NamedPlace = Place & Named;
+
+/** The spelled path of a file in a folder. The recipe's own folder is spelled as the empty text. */
+export function nameIn(folder: string, name: string): string {
+  return folder === "" || folder === "/" ? folder + name : `${folder}/${name}`;
 }
 
 /** Where places are looked for, and for whom. */
@@ -20,6 +42,8 @@ export interface Search {
   readonly isComputed: (node: object) => boolean;
   /** The file or folder that a node below `/x` stands for. Any other node stands for itself. */
   readonly sourceOf: (node: object) => object;
+  /** Whether the recipe leaves out a spelled path. */
+  readonly isExcluded?: (name: string) => boolean;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -52,28 +76,30 @@ export function pathOf(server: Server, node: object): string {
  * The files that a path or glob stands for, as the user who asks sees them, in the order of their names. A
  * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach.
  */
-export async function findPlaces(search: Search, dir: object, text: string): Promise<Place[]> {
+export async function findPlaces(search: Search, dir: object, text: string): Promise<NamedPlace[]> {
   const { root, breathe } = search;
   const isAbsolute = text.startsWith("/");
-  const names = text.split("/").filter((name) => name !== "" && name !== ".");
+  const names = partsOf(text);
   if (names.at(-1) === ANY_DEPTH) names.push("*");
-  let nodes: object[] = [isAbsolute ? root : dir];
+  let nodes: Named[] = [isAbsolute ? { node: root, name: "/" } : { node: dir, name: "" }];
   for (const [i, name] of names.entries()) {
-    const next: object[] = [];
-    for (const node of nodes) {
+    const next: Named[] = [];
+    for (const folder of nodes) {
+      const { node } = folder;
       await breathe();
       const before = next.length;
-      if (name === ANY_DEPTH) await addFolders(search, node, next);
+      if (name === ANY_DEPTH) await addFolders(search, folder, next);
       else if (isGlob(name)) {
         const wantsDirectories = i < names.length - 1;
         for (const pattern of readings(name)) {
-          const found = await matching(search, node, pattern, wantsDirectories);
+          const found = await matching(search, folder, pattern, wantsDirectories);
           next.push(...found);
           if (found.length > 0) break;
         }
       } else {
         const found = await step(search, node, literal(name), nodes.length > 1);
-        if (found) next.push(found);
+        const spelled = nameIn(folder.name, literal(name));
+        if (found && !search.isExcluded?.(spelled)) next.push({ node: found, name: spelled });
       }
       // Most folders that `**` finds are expected to have no match.
       if (next.length === before && names[i - 1] !== ANY_DEPTH && search.isComputed(node)) {
@@ -85,13 +111,13 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
     }
     nodes = next;
     // Before anything there is looked at.
-    if (nodes.length === 1) reachable(search, nodes[0]);
+    if (nodes.length === 1) reachable(search, nodes[0].node);
   }
-  if (nodes.length === 0) throw new NineError("ENOENT", `${text} matches no file`);
-  const places: Place[] = [];
-  for (const node of nodes) {
+  if (nodes.length === 0) throw new NineError("ENOENT", noMatchText(text));
+  const places: NamedPlace[] = [];
+  for (const { node, name } of nodes) {
     await breathe();
-    places.push({ node, path: reachable(search, node) });
+    places.push({ node, name, path: reachable(search, node) });
   }
   return places;
 }
@@ -172,19 +198,23 @@ export async function step(
 
 async function matching(
   search: Search,
-  dir: object,
+  { node: dir, name: folder }: Named,
   pattern: string,
   wantsDirectories: boolean,
-): Promise<object[]> {
+): Promise<Named[]> {
   const { server, breathe, onLook } = search;
   if (!(server.qid(dir).type & Qt.DIR)) return [];
   onLook(folderOf(server, dir));
   const names = await namesIn(search, dir, pattern, wantsDirectories);
-  const found: object[] = [];
+  const found: Named[] = [];
   for (const name of names) {
     await breathe();
+    const spelled = nameIn(folder, name);
+    if (search.isExcluded?.(spelled)) continue;
     const node = await step(search, dir, name, true);
-    if (node && (server.qid(node).type & Qt.DIR) !== 0 === wantsDirectories) found.push(node);
+    if (node && (server.qid(node).type & Qt.DIR) !== 0 === wantsDirectories) {
+      found.push({ node, name: spelled });
+    }
     if (found.length > FILES_MAX) break;
   }
   return found;
@@ -265,15 +295,18 @@ async function* listing(search: Search, dir: object): AsyncGenerator<Entry> {
 }
 
 /** Adds a folder and all below it, in the order of their names, until there are more than `FILES_MAX`. */
-async function addFolders(search: Search, dir: object, found: object[]): Promise<void> {
-  if (!(search.server.qid(dir).type & Qt.DIR) || found.includes(dir)) return;
-  found.push(dir);
+async function addFolders(search: Search, folder: Named, found: Named[]): Promise<void> {
+  const dir = folder.node;
+  if (!(search.server.qid(dir).type & Qt.DIR) || found.some(({ node }) => node === dir)) return;
+  found.push(folder);
   const listed = listedFor(search, dir);
   search.onLook(folderOf(search.server, listed));
   for (const name of await namesIn(search, listed, "*", true)) {
     if (found.length > FILES_MAX) return;
+    const spelled = nameIn(folder.name, name);
+    if (search.isExcluded?.(spelled)) continue;
     const below = await unless(["ENOENT"], subfolder(search, dir, name));
-    if (below) await addFolders(search, below, found);
+    if (below) await addFolders(search, { node: below, name: spelled }, found);
   }
 }
 

@@ -1,12 +1,12 @@
-import { type Call, Errno, errnoOf, type Later, then } from "../../9p/mod.ts";
+import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
 import { always, recover } from "../../lib/async/later.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { exclusionOf, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { pathOf, type Search } from "./places.ts";
+import { findPlaces, pathOf, type Place, type Search } from "./places.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;
@@ -69,7 +69,7 @@ export class RecipeFile {
 
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor(
-    { path, stages }: ReadRecipe,
+    { path, stages, exclude }: ReadRecipe,
     { call, asking, inputs }: Request,
   ): { search: Search; depends: string[] } {
     const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
@@ -80,12 +80,35 @@ export class RecipeFile {
       isBeyond,
       isComputed: (node) => outputOf(node) !== undefined,
       sourceOf: (node) => targetOf?.(node) ?? node,
+      isExcluded: exclude && exclusionOf(exclude.map((glob) => this.inputPath(path, glob))),
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
       onLeftOut: (path, member) => void inputs.notes.push(`${path} has no ${member}, and was left out`),
     };
     return { search, depends };
+  }
+
+  /** The files of the recipe's `using`, in its order. */
+  async findFurther({ path, using = {} }: ReadRecipe, search: Search): Promise<Place[]> {
+    const places: Place[] = [];
+    for (const [key, written] of Object.entries(using)) {
+      // A layout often lies among the inputs, and is excluded from those.
+      const found = await findPlaces(
+        { ...search, isExcluded: undefined },
+        this.folder,
+        this.inputPath(path, written),
+      );
+      if (found.length > 1) {
+        throw new NineError(
+          "EINVAL",
+          `${path}: ${written} matches ${found.length} files, and using.${key} must be one file`,
+        );
+      }
+      search.onLook(this.outputs.options.outputOf(found[0].node)?.origin ?? found[0].path);
+      places.push(found[0]);
+    }
+    return places;
   }
 
   /** If `act` fails for a missing module, the error names the nodes that have it. */

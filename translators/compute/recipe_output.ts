@@ -1,6 +1,6 @@
 import { type Call, type Later, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { FILES_MAX } from "../recipe/mod.ts";
+import { FILES_MAX, noMatchText, partsOf } from "../recipe/mod.ts";
 import { cachedLook, readsEverything } from "./cached_look.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { stepsOf } from "./runs/steps.ts";
@@ -9,7 +9,7 @@ import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
 import type { Look, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { findPlaces, pathOf, type Place } from "./places.ts";
+import { findPlaces, type NamedPlace, pathOf, type Place } from "./places.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 
@@ -53,6 +53,7 @@ export class RecipeOutput extends PipelineOutput {
     return then(files.getattr(file.node, undefined, call), (attr) => {
       const recipe = outputs.parsedAs(identityOf(attr));
       if (recipe?.from?.length !== 1 || NOT_PLAIN.test(recipe.from[0])) return undefined;
+      if (recipe.using || recipe.exclude) return undefined;
       const path = pathOf(files, file.node);
       const from = file.inputPath(path, recipe.from[0]);
       let found: Later<object | undefined> = from.startsWith("/") ? root() : file.folder;
@@ -66,8 +67,9 @@ export class RecipeOutput extends PipelineOutput {
       return then(found, (node) => {
         const inputPath = node && pathOf(files, node);
         if (!inputPath || isBeyond(inputPath)) return undefined;
+        const name = (from.startsWith("/") ? "/" : "") + partsOf(from).join("/");
         const cached = then(
-          stepsOf(compute.library, recipe.stages),
+          stepsOf(compute.library, recipe.stages, { names: [name], using: [] }),
           (steps) => cachedLook(outputs, steps, node, call),
         );
         return then(cached, (look) => {
@@ -86,7 +88,8 @@ export class RecipeOutput extends PipelineOutput {
     if (each !== undefined) {
       throw new NineError("ESTALE", `${path} has the key each now: open its output again`);
     }
-    const places = await this.#find(recipe, request);
+    const { ordinary, further } = await this.#find(recipe, request);
+    const places = [...ordinary, ...further];
     const open: Plan["open"] = async (companions) => {
       if (text !== undefined) inputs.list.push(textInput(text, path, mtimeSec));
       for (const { node, path } of places) {
@@ -97,7 +100,10 @@ export class RecipeOutput extends PipelineOutput {
       }
       return true;
     };
-    return { stages, mtimeSec, nodes: places.map(({ node }) => node), open };
+    const labels = { names: ordinary.map(({ name }) => name), using: Object.keys(recipe.using ?? {}) };
+    // Other nodes cannot be given a recipe's own text.
+    const nodes = text === undefined ? places.map(({ node }) => node) : [];
+    return { stages, mtimeSec, labels, nodes, open };
   }
 
   sources(call: Call): Promise<Sources> {
@@ -106,7 +112,8 @@ export class RecipeOutput extends PipelineOutput {
       try {
         const recipe = await this.file.read(request.call, request);
         const missing: string[] = [];
-        const places = await this.#find(recipe, request, missing);
+        const { ordinary, further } = await this.#find(recipe, request, missing);
+        const places = [...ordinary, ...further];
         return { recipe: recipe.path, ...await sourcesOf(this.outputs, recipe.stages, places), missing };
       } finally {
         request.inputs.release();
@@ -119,12 +126,16 @@ export class RecipeOutput extends PipelineOutput {
   }
 
   /** With `missing`, a path or glob that fails is added there. */
-  async #find(recipe: ReadRecipe, request: Request, missing?: string[]): Promise<Place[]> {
+  async #find(
+    recipe: ReadRecipe,
+    request: Request,
+    missing?: string[],
+  ): Promise<{ ordinary: NamedPlace[]; further: Place[] }> {
     const { options: { outputOf }, dependents } = this.outputs;
     const { from = [], path: recipePath } = recipe;
     const { search, depends } = this.file.searchFor(recipe, request);
     const { call, breathe } = search;
-    const places: Place[] = [];
+    const places: NamedPlace[] = [];
     const origins = new Set<string>();
     try {
       for (const one of from) {
@@ -135,6 +146,7 @@ export class RecipeOutput extends PipelineOutput {
           missing.push(one);
           return [];
         });
+        const before = places.length;
         const folders = new Set(depends.slice(looked));
         for (const place of found) {
           const output = outputOf(place.node);
@@ -150,11 +162,20 @@ export class RecipeOutput extends PipelineOutput {
           if (output && output.origin !== place.path) origins.add(output.origin);
           await breathe();
         }
+        if (places.length === before && !missing) {
+          if (recipe.using) throw new NineError("ENOENT", noMatchText(one));
+          request.inputs.notes.push(`${recipePath}: ${one} matches only the recipe's own output`);
+        }
       }
+      const further = await this.file.findFurther(recipe, search).catch((thrown) => {
+        if (!missing || call.signal.aborted) throw thrown;
+        missing.push(...Object.values(recipe.using!));
+        return [];
+      });
+      return { ordinary: places, further };
     } finally {
       // Recorded before anything is opened, and even if an input is missing: its creation is a change.
       dependents.set(this.path, [...depends, ...origins]);
     }
-    return places;
   }
 }

@@ -1,15 +1,12 @@
 import type { User } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { backOffMs } from "../../os/mod.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import { Breaker } from "./breaker.ts";
 
-/** How many faults in a row suspend a module. */
-const FAULTS_MAX = 3;
-/** How many users have to see a fault, without a good run between them, for a module to be suspended for all. */
-const BLAMERS_MAX = 3;
-/** Users whose runs are remembered. */
-const CALLERS_MAX = 1000;
-const OUT_MS_FIRST = 1000;
-const OUT_MS_MAX = 5 * 60_000;
+/** Inputs whose faults are remembered. */
+const INPUTS_MAX = 1000;
+/** Stands for the input where a module fails whatever it is given. */
+const ANY_INPUT = "";
 const LINES_MAX = 200;
 /** Of one line of a module's log. */
 const LINE_CHARS_MAX = 2000;
@@ -40,27 +37,17 @@ export interface Stats {
   memoryBytesMax: number;
 }
 
-/** Consecutive faults, and the suspension that they cause, which doubles each time. */
-class Streak {
-  faults = 0;
-  untilMs = -Infinity;
-  #timesOut = 0;
-
-  /** The clock may have been set back, so a remaining time above the maximum counts as over. */
-  leftMs(nowMs: number): number {
-    const leftMs = this.untilMs - nowMs;
-    return leftMs > OUT_MS_MAX ? 0 : Math.max(0, leftMs);
-  }
-
-  suspend(nowMs: number): void {
-    this.untilMs = nowMs + backOffMs({ firstMs: OUT_MS_FIRST, lastMs: OUT_MS_MAX }, ++this.#timesOut);
+/** The refusal of a run that is suspended. */
+export class Blocked extends NineError {
+  /** `fault` is the reason for which this user's last run failed. */
+  constructor(message: string, readonly fault: string | undefined) {
+    super("EAGAIN", message);
   }
 }
 
 /**
- * A circuit breaker for one module. Several faults in a row suspend it for a time that doubles until a run
- * succeeds. Input and arguments can cause most faults, so only the user who ran it is affected, unless the
- * module fails on any input or for several users. New module contents reset it.
+ * The counters, log and circuit breakers of one module. Input and arguments cause most faults, so each combination of
+ * them has a breaker of its own, and a bad input never blocks a good one. New module contents reset the breakers.
  */
 export class Health {
   readonly stats: Stats = {
@@ -75,42 +62,42 @@ export class Health {
   };
   readonly #lines: { caller: string; text: string }[] = [];
   #hash = "";
-  #all = new Streak();
-  /** The streak of each user whose last run failed, most recent last. */
-  readonly #callers = new Map<string, Streak>();
-  /** Users who saw a fault since the last good run, or since the last suspension for all. */
-  readonly #blamers = new Set<string>();
+  readonly #breakers = new Map<string, Breaker>();
 
   /** `now` is in milliseconds since 1970. */
   constructor(readonly name: string, readonly now: () => number = Date.now) {}
 
-  /** EAGAIN while the module is suspended for that user. */
-  check(hash: string, caller: string): void {
+  /** EAGAIN while the run is suspended for that user. `input` is any text that identifies its input and arguments. */
+  check(hash: string, caller: string, input = ANY_INPUT): void {
     if (hash !== this.#hash) {
       this.#hash = hash;
-      this.#all = new Streak();
-      this.#callers.clear();
-      this.#blamers.clear();
+      this.#breakers.clear();
     }
-    const own = this.#callers.get(caller);
     const now = this.now();
-    const streak = own && own.leftMs(now) > this.#all.leftMs(now) ? own : this.#all;
-    const leftMs = streak.leftMs(now);
-    if (leftMs === 0) return;
-    this.stats.refused++;
-    throw new NineError(
-      "EAGAIN",
-      `The translator ${this.name} failed ${streak.faults} times in a row${
-        streak === own ? " for this user" : ""
-      } ` +
-        `and is disabled for another ${
-          (leftMs / 1000).toFixed(1)
-        } s: see lux9 translator inspect ${this.name}`,
-    );
+    for (const key of [ANY_INPUT, input]) {
+      const breaker = this.#breakers.get(key);
+      const streak = breaker?.suspension(caller, now);
+      if (!streak) continue;
+      this.stats.refused++;
+      const scope = (streak === breaker!.all ? "" : " for this user") +
+        (key === ANY_INPUT ? "" : " on this input");
+      const seconds = (streak.leftMs(now) / 1000).toFixed(1);
+      const cause = streak.reason === undefined ? "" : `. ${streak.reason}`;
+      throw new Blocked(
+        `The translator ${this.name} failed ${streak.faults} times in a row${scope} ` +
+          `and is disabled for another ${seconds} s: see lux9 translator inspect ${this.name}${cause}`,
+        streak.reason,
+      );
+    }
   }
 
   /** Records a user's run of the module with that hash. */
-  ended({ reason, fault, fuel, wallUs, memoryBytes }: Outcome, hash: string, caller: string): void {
+  ended(
+    { reason, fault, fuel, wallUs, memoryBytes }: Outcome,
+    hash: string,
+    caller: string,
+    input = ANY_INPUT,
+  ): void {
     const { stats } = this;
     stats.runs++;
     stats.fuel += fuel;
@@ -123,30 +110,16 @@ export class Health {
     }
     // A run may end when there is a new content already.
     if (hash !== this.#hash) return;
-    if (reason === undefined) this.#wentWell(caller);
-    else if (fault) this.#failed(fault, caller);
-  }
-
-  #wentWell(caller: string): void {
-    this.#all = new Streak();
-    this.#callers.delete(caller);
-    this.#blamers.clear();
-  }
-
-  #failed(fault: "module" | "run", caller: string): void {
-    const now = this.now();
-    const own = this.#callers.get(caller) ?? new Streak();
-    this.#callers.delete(caller);
-    this.#callers.set(caller, own);
-    if (this.#callers.size > CALLERS_MAX) this.#callers.delete(this.#callers.keys().next().value!);
-    if (++own.faults >= FAULTS_MAX) own.suspend(now);
-    this.#all.faults++;
-    this.#blamers.add(caller);
-    const isOfAll = this.#blamers.size >= BLAMERS_MAX || (fault === "module" && own.faults >= FAULTS_MAX);
-    if (!isOfAll) return;
-    this.#all.suspend(now);
-    // So that one of these users alone cannot suspend it again.
-    this.#blamers.clear();
+    if (reason === undefined) {
+      for (const key of [ANY_INPUT, input]) this.#breakers.get(key)?.wentWell(caller);
+    } else if (fault) {
+      const breaker = this.#breakers.getOrInsertComputed(
+        fault === "module" ? ANY_INPUT : input,
+        () => new Breaker(),
+      );
+      breaker.failed(fault, reason.slice(0, LINE_CHARS_MAX), caller, this.now());
+      evictOldest(this.#breakers, INPUTS_MAX);
+    }
   }
 
   /** Adds a line to the module's log; control characters are the caller's to escape. */
@@ -163,13 +136,18 @@ export class Health {
     return shown.map(({ text }) => text).join("");
   }
 
-  /** `ready`, or until when it is suspended, and for how many if not for all. */
+  /** `ready`, or until when it is suspended on some input, and for how many if not for all. */
   get status(): string {
     const now = this.now();
-    if (this.#all.leftMs(now) > 0) return `out until ${new Date(this.#all.untilMs).toISOString()}`;
-    const out = [...this.#callers.values()].filter((streak) => streak.leftMs(now) > 0);
+    const breakers = [...this.#breakers.values()];
+    const forAll = breakers.find(({ all }) => all.leftMs(now) > 0);
+    if (forAll) return `out until ${new Date(forAll.all.untilMs).toISOString()}`;
+    const out = breakers.flatMap(({ callers }) => [...callers]).filter(([, streak]) =>
+      streak.leftMs(now) > 0
+    );
     if (out.length === 0) return "ready";
-    const until = new Date(Math.max(...out.map(({ untilMs }) => untilMs))).toISOString();
-    return `out until ${until} for ${out.length} ${out.length === 1 ? "user" : "users"}`;
+    const until = new Date(out.reduce((last, [, { untilMs }]) => Math.max(last, untilMs), 0)).toISOString();
+    const users = new Set(out.map(([user]) => user)).size;
+    return `out until ${until} for ${users} ${users === 1 ? "user" : "users"}`;
   }
 }

@@ -229,3 +229,11 @@ Deno.test("Health blames no module for its input, and bounds its log", () => {
   strictEqual(health.logFor(owner).split("\n").length, 201);
   match(health.logFor(owner), /x{2000}…\n/);
 });
+
+Deno.test("Health blocks a bad input, and no other", () => {
+  const health = new Health("a", () => 0);
+  health.check("h", "alice");
+  for (const input of ["x", "y", "z", "z", "z"]) health.ended(outcome("a panic", "run"), "h", "alice", input);
+  health.check("h", "alice", "good");
+  throws(() => health.check("h", "alice", "z"), /on this input.*a panic/);
+});

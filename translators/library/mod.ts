@@ -4,7 +4,7 @@
  * @module
  */
 export { Grants } from "./grants.ts";
-export { Health, type Outcome } from "./health.ts";
+export { Blocked, Health, type Outcome } from "./health.ts";
 export { Library, MODULE_BYTES_MAX } from "./library.ts";
 export type { Module } from "./module.ts";
 export { portableManifest } from "./portable_manifest.ts";

@@ -107,7 +107,13 @@ export interface Manifest extends Omit<z.infer<typeof manifestSchema>, "limits">
 
 /** Reads a `manifest.yaml`; EINVAL with file, line and column of each thing that is wrong. */
 export function parseManifest(source: string | Uint8Array, file = "manifest.yaml"): Manifest {
-  const { value } = checkedYaml(manifestSchema, source, file, MANIFEST_CHARS_MAX);
+  const { value, written } = checkedYaml(manifestSchema, source, file, MANIFEST_CHARS_MAX);
+  // YAML reads `1.10` as a number, which a text parameter must get as it was typed.
+  for (const [i, one] of value.parameters.entries()) {
+    if (one.type !== "string") continue;
+    if (one.default !== undefined) one.default = written(["parameters", i, "default"]) ?? one.default;
+    one.values &&= one.values.map((allowed, j) => written(["parameters", i, "values", j]) ?? allowed);
+  }
   const { fuel, memory, time, output } = value.limits;
   return {
     ...value,

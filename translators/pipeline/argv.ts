@@ -7,7 +7,7 @@ import type { Stage } from "./pipeline.ts";
  * manifest's order, so that equal meanings have equal texts. A module without parameters in its manifest gets
  * what was written, as it is. EINVAL for an unknown parameter, or a value that does not fit.
  */
-export function argvOf({ name, args, unquoted }: Stage, { parameters }: Manifest): string[] {
+export function argvOf({ name, args, unquoted, yamlValues }: Stage, { parameters }: Manifest): string[] {
   if (parameters.length === 0) {
     if (args.some((arg) => arg.includes("\0"))) {
       throw new NineError("EINVAL", `An argument for ${name} has a NUL`);
@@ -17,16 +17,23 @@ export function argvOf({ name, args, unquoted }: Stage, { parameters }: Manifest
   const given = new Map<string, string>();
   for (let i = 0; i < args.length; i++) {
     const arg = args[i];
-    const [parameter, value] = named(arg, parameters) ?? (i === 0 ? unnamed(arg, parameters[0]) : []);
+    const [parameter, value] = named(arg, parameters) ??
+      (i === 0 && !yamlValues ? unnamed(arg, parameters[0]) : []);
     if (parameter === undefined) {
       const known = parameters.map(({ name }) => name).join(", ");
       throw new NineError(
         "EINVAL",
-        `${JSON.stringify(arg)} for ${name}: its parameters are ${known}${advice(arg, parameters)}`,
+        `${JSON.stringify(arg)} for ${name}: its parameters are ${known}${
+          yamlValues ? "" : advice(arg, parameters)
+        }`,
       );
     }
     if (given.has(parameter.name)) {
       throw new NineError("EINVAL", `${parameter.name} for ${name} was given twice`);
+    }
+    if (yamlValues) {
+      given.set(parameter.name, checked(spelling(value!, yamlValues[i], parameter), parameter, name));
+      continue;
     }
     const parts = [value!];
     while (parameter.plain && i + 1 < args.length && !isLikeParameter(args[i + 1], parameters)) {
@@ -41,6 +48,12 @@ export function argvOf({ name, args, unquoted }: Stage, { parameters }: Manifest
     const value = given.get(parameter.name) ?? parameter.default;
     return value === undefined ? [] : [`${parameter.name}=${value}`];
   });
+}
+
+/** Text stays as it was typed. YAML's `0x10` or `True` get their plain spelling, and long numbers keep all digits. */
+function spelling(written: string, value: string | number | boolean, { type }: Parameter): string {
+  const mayBeRounded = typeof value === "number" && written.length > 15;
+  return type === "string" || mayBeRounded ? written : String(value);
 }
 
 /** A mistyped parameter must be refused, and not become a part of the text before it. */

@@ -8,6 +8,8 @@ export interface Stage {
   readonly args: readonly string[];
   /** The values that stood in quotes, without these, by the index of their argument. The manifest decides which form counts. */
   readonly unquoted?: ReadonlyMap<number, string>;
+  /** For arguments from a recipe's `with`, which all have a name: the value of each as YAML reads it. */
+  readonly yamlValues?: readonly (string | number | boolean)[];
 }
 
 export const STAGES_MAX = 16;

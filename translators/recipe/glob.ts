@@ -1,4 +1,6 @@
-import { matchesGlob, parseGlob } from "../../lib/text/glob.ts";
+import { matchesGlob, parseGlob, STAR } from "../../lib/text/glob.ts";
+
+const SYNTAX = { escape: { atEnd: "\\" }, sets: true };
 
 /** How many files one recipe may read. */
 export const FILES_MAX = 10_000;
@@ -25,5 +27,39 @@ export function literal(name: string): string {
 /** Whether a name matches a pattern, as in glob(7): a name that starts with a dot needs a pattern that does. */
 export function fits(pattern: string, name: string): boolean {
   if (name.startsWith(".") && !pattern.startsWith(".")) return false;
-  return matchesGlob(parseGlob(pattern, { escape: { atEnd: "\\" }, sets: true }), [...name]);
+  return matchesGlob(parseGlob(pattern, SYNTAX), [...name]);
+}
+
+/** A test for names, which accepts each of the pattern's `readings`. Its wildcards also match a leading dot. */
+export function matcherOf(pattern: string): (name: string) => boolean {
+  const parsed = readings(pattern).map((reading) => parseGlob(reading, SYNTAX));
+  return (name) => parsed.some((tokens) => matchesGlob(tokens, [...name]));
+}
+
+/** The names of a path or glob. */
+export function partsOf(path: string): string[] {
+  return path.split("/").filter((name) => name !== "" && name !== ".");
+}
+
+/**
+ * A test for whether a recipe's `exclude` covers a path, as the recipe spells it. As in .gitignore, a single name
+ * matches at any depth, and a folder stands for everything in it.
+ */
+export function exclusionOf(globs: readonly string[] = []): (path: string) => boolean {
+  const patterns = globs.map((glob) => {
+    const isAnchored = glob.slice(0, -1).includes("/");
+    const parts = [...isAnchored ? [] : [ANY_DEPTH], ...partsOf(glob), ANY_DEPTH];
+    return parts.map((part) => {
+      if (part === ANY_DEPTH) return STAR;
+      const matches = matcherOf(part);
+      return (name: string) => name === ".." ? part === ".." : matches(name);
+    });
+  });
+  return (path) => patterns.some((tokens) => matchesGlob(tokens, partsOf(path)));
+}
+
+/** The message for a glob without a match. */
+export function noMatchText(glob: string): string {
+  const hasBraces = glob.includes("{") && glob.includes(",");
+  return `${glob} matches no file${hasBraces ? ". Braces are not expanded: write a list of globs" : ""}`;
 }

@@ -94,6 +94,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   },
 
   Tstat(session, { fid: number }, request) {
+    request.needsLength = true;
     const fid = session.fid(number, request).asFile();
     return session.during(
       fid,

@@ -26,6 +26,7 @@ import { checkNewName, checkXattrName } from "./names.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/later.ts";
+import { isForeignClient } from "./foreign_client.ts";
 
 /** Of the flags that clients send along, those that mean something to a server. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.NONBLOCK | O.SYNC | O.DSYNC;
@@ -64,6 +65,7 @@ export const linux: Handlers<
 > = {
   Tgetattr(session, { fid: number, requestMask }, request) {
     const fid = session.fid(number, request).asFile();
+    request.needsLength = isForeignClient(session, requestMask);
     const later = session.server.getattr(fid.node, fid.handle, request);
     const { principals } = session.engine;
     if (!(later instanceof Promise)) {

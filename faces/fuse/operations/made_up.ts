@@ -9,22 +9,22 @@ import { programOf } from "../kernel/caller.ts";
 import type { Request } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { WaitingReads } from "../waiting_reads.ts";
+import { STAT_XATTR } from "../../../servers/computed/xattrs.ts";
 
 /** A read from here returns when an output is complete. */
 const BEYOND_THE_END = 2 ** 52;
 const COUNTED_BYTES = 128 * 1024;
-/** These do not open a file whose length is 0. Others, such as ls, must not wait for every output in a folder. */
+/** These do not open a file whose length is 0. They also get the length of a control file, whatever the node's setting. */
 const ARCHIVERS = /^(g?tar|bsdtar|(bsd)?cpio|pax|rsync|git|zip|7z[arz]?|mksquashfs)$/;
 
-/** The attributes of a file of unknown length, for the program that asks: an archiver gets the true length. */
+/** The attributes of a file of unknown length, with the true length if that is worth the wait. */
 export async function attrForCaller(
   fs: FileSystem,
   inode: Inode,
   attr: Attr,
   request: Request,
 ): Promise<Attr> {
-  if (!(attr.mode & 0o444) || !ARCHIVERS.test(programOf(request.header.pid))) return attr;
-  if (await readsOf(fs, inode, request) !== "finite") return attr;
+  if (!(attr.mode & 0o444) || !await isWorthMeasuring(fs, inode, request)) return attr;
   const { server } = fs;
   const { node } = inode;
   try {
@@ -35,6 +35,13 @@ export async function attrForCaller(
     // So the program opens the file, and reports the error. It would take an ENOENT from here for a removal.
     return { ...attr, size: 1, blocks: 1 };
   }
+}
+
+/** Any program may skip an empty file. `ls` reads no contents, and must not wait for every output in a folder. */
+async function isWorthMeasuring(fs: FileSystem, inode: Inode, request: Request): Promise<boolean> {
+  const program = programOf(request.header.pid);
+  if (ARCHIVERS.test(program)) return await readsOf(fs, inode, request) === "finite";
+  return program !== "ls" && await attributeOf(fs, inode, STAT_XATTR, request) === "wait";
 }
 
 /** Sets `file.fixed`, `file.waiting` and `file.stream`, as the node describes the file. `attr` is from after the open. */
@@ -84,13 +91,18 @@ export async function isSnapshot(fs: FileSystem, file: OpenFile, attr: Attr, cal
   return fs.isNode && attr.qid.version === 0 && await readsOf(fs, file, call) === "finite";
 }
 
-async function readsOf(
+function readsOf(fs: FileSystem, file: OpenFile | Inode, call: Call): Promise<string | undefined> {
+  return attributeOf(fs, file, READS_XATTR, call);
+}
+
+async function attributeOf(
   { server }: FileSystem,
   { node }: OpenFile | Inode,
+  name: string,
   call: Call,
 ): Promise<string | undefined> {
   try {
-    return new TextDecoder().decode(await server.getxattr(node, READS_XATTR, call));
+    return new TextDecoder().decode(await server.getxattr(node, name, call));
   } catch (thrown) {
     if (errnoOf(thrown) === Errno.EINTR) throw thrown;
   }

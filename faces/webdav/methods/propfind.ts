@@ -118,7 +118,12 @@ async function* multistatus(
   const locks = request.locks.all();
   const deadline = performance.now() + COMPUTE_MS_MAX;
   const entry = async (info: FileInfo) =>
-    describe(request, query, await withLength(request.files, info, deadline).catch(() => info), locks);
+    describe(
+      request,
+      query,
+      await withLength(request.files, info, deadline).catch(() => ({ ...info, isLengthUnknown: true })),
+      locks,
+    );
   const batch = [top];
   let start = documentStart("multistatus");
   const flush = async () => (await Promise.all(batch.splice(0).map(entry))).join("");

@@ -42,6 +42,14 @@ export interface Input {
 /** Enough of an input to find a result in the cache. */
 export type InputName = Pick<Input, "hash" | "origin" | "size"> & { readonly path?: string };
 
+/** Describes the list of a pipeline's inputs: the ordinary ones, followed by the further ones. */
+export interface Labels {
+  /** Of the ordinary inputs. Empty if they have no names. */
+  readonly names: readonly string[];
+  /** The keys of the further inputs. */
+  readonly using: readonly string[];
+}
+
 /** Inputs up to this size together are handed to a run whole. */
 export const SHORT_BYTES = 1024 * 1024;
 const PIECE_BYTES = 256 * 1024;
@@ -59,11 +67,23 @@ export class Inputs {
   #holders = 1;
   /** Whether their run may go to another node even if they are here. */
   isSpread = false;
+  labels: Labels | undefined;
+  /** The owners of the inputs in the list, if this is only a selection of theirs. */
+  #owners: readonly Inputs[] | undefined;
 
   /** `asking` is the signal of the request that opens the inputs. It aborts them until `opened` is called. */
   constructor(readonly asking?: AbortSignal) {
     if (asking?.aborted) this.#giveUp();
     else asking?.addEventListener("abort", this.#giveUp, { once: true });
+  }
+
+  /** A selection from other inputs, which stay open until it is released. */
+  static selected(list: readonly Input[], owners: readonly Inputs[]): Inputs {
+    const selection = new Inputs();
+    selection.list.push(...list);
+    selection.#owners = owners;
+    for (const owner of owners) owner.hold();
+    return selection;
   }
 
   /** Aborted when the inputs are no longer wanted. Opening and reading them may block until then. */
@@ -81,6 +101,7 @@ export class Inputs {
 
   release(): void {
     if (--this.#holders > 0) return;
+    if (this.#owners) return this.#owners.forEach((owner) => owner.release());
     this.opened();
     closeAll(this.list);
     this.#aborter.abort(UNWANTED);

@@ -336,7 +336,7 @@ class StoredInput implements Input {
   }
 
   #digestRead(): string {
-    return (this.#hashRead ?? createHash("sha256")).digest("hex");
+    return (this.#hashRead?.copy() ?? createHash("sha256")).digest("hex");
   }
 
   /** Finishes the hash with the part of the file that the run did not read. */

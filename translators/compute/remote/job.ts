@@ -6,6 +6,7 @@ import type { Step } from "../runs/steps.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Question } from "../job_messages.ts";
 import type { Origin } from "../peers.ts";
+import { labelsOf } from "../runs/labels.ts";
 
 /** A pipeline over inputs that other nodes may hold. */
 export class Job implements Origin {
@@ -24,6 +25,7 @@ export class Job implements Origin {
       "lux9 job 1",
       this.fingerprint,
       ...inputs.map(({ origin }) => origin?.id ?? ""),
+      ...steps[0].labels.using,
     ]);
   }
 
@@ -56,6 +58,7 @@ export class Job implements Origin {
     return {
       stages: this.steps.map(({ module: { name }, argv, tree }) => ({ name, args: argv, tree })),
       fingerprint: this.fingerprint,
+      labels: labelsOf(this.steps),
       inputs: this.inputs.map(({ origin }) => origin ? origin.address() ?? noAddress() : null),
     };
   }
@@ -72,9 +75,9 @@ export function mayTravel(steps: readonly Step[]): boolean {
 
 /** Equal on two nodes if the pipeline gives the same result, or the same failure, on both. */
 export function fingerprintOf(steps: readonly Step[]): string {
-  return hashOfParts(steps.flatMap(({ module, argv, tree }) => {
+  return hashOfParts(steps.flatMap(({ module, argv, env }) => {
     const { fuel, memory, output } = module.manifest.limits;
     // With two inputs, the key also covers how they are joined.
-    return [keyOf({ module, argv, inputs: ["", ""], env: tree?.env }), `${fuel} ${memory} ${output}`];
+    return [keyOf({ module, argv, inputs: ["", ""], env }), `${fuel} ${memory} ${output}`];
   }));
 }

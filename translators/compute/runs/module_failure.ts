@@ -28,9 +28,11 @@ export class ModuleFailure extends NineError {
   }
 }
 
-/** A module blames one of `count` files by a last line that begins like `Input 2 of 3: `. */
-export function culpritOf(stderr: Uint8Array, count: number): Culprit {
+/** A module blames one of `count` files by a last line that begins like `Input 2 of 3: `. Further inputs come first, and are not named. */
+export function culpritOf(stderr: Uint8Array, count: number, furtherCount = 0): Culprit {
   const lastLine = new TextDecoder().decode(stderr).trimEnd().split("\n").at(-1)!;
   const [, number, total] = /^Input ([1-9]\d*) of (\d+): /.exec(lastLine)?.map(Number) ?? [];
-  return { trail: count > 1 && total === count && number <= count ? [number - 1] : [] };
+  const isOneOfSeveral = count - furtherCount > 1 && total === count && number > furtherCount &&
+    number <= count;
+  return { trail: isOneOfSeveral ? [number - furtherCount - 1] : [] };
 }

@@ -4,6 +4,8 @@ import type { Library, Module } from "../../library/mod.ts";
 import type { Environment } from "../../listing/mod.ts";
 import { argvOf, type Stage, withCommaHint } from "../../pipeline/mod.ts";
 import type { StageReport } from "../evaluation.ts";
+import { NO_LABELS, withLabels } from "./labels.ts";
+import type { Labels } from "../inputs/input.ts";
 
 /** A stage and, for a tree translator or an inverse, what it is to write. Such a run may seek in its input. */
 export interface RunStage extends Stage {
@@ -22,11 +24,18 @@ export interface Step {
   readonly tree: TreeRun | undefined;
   readonly module: Module;
   readonly argv: readonly string[];
+  /** The variables that the result depends on. */
+  readonly env: Environment | undefined;
+  readonly labels: Labels;
   readonly report: StageReport;
 }
 
 /** Finds the modules of a pipeline. ENOENT for an unknown module, EINVAL for bad arguments. */
-export function stepsOf(library: Library, stages: readonly RunStage[], steps: Step[] = []): Later<Step[]> {
+export function stepsOf(library: Library, stages: readonly RunStage[], labels?: Labels): Later<Step[]> {
+  return then(addSteps(library, stages, []), (steps) => labels ? withLabels(steps, labels) : steps);
+}
+
+function addSteps(library: Library, stages: readonly RunStage[], steps: Step[]): Later<Step[]> {
   if (steps.length === stages.length) return steps;
   const stage = stages[steps.length];
   const found = orElse(() => library.get(stage.name), (thrown) => {
@@ -45,8 +54,10 @@ export function stepsOf(library: Library, stages: readonly RunStage[], steps: St
       tree: stage.tree,
       module,
       argv,
+      env: stage.tree?.env,
+      labels: NO_LABELS,
       report: { name, version, module: hash, args: argv, from: "waiting", key: "" },
     });
-    return stepsOf(library, stages, steps);
+    return addSteps(library, stages, steps);
   });
 }

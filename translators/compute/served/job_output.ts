@@ -38,8 +38,8 @@ export class JobOutput extends Output {
   protected async begin(request: Request): Promise<Evaluation | undefined> {
     const { inputs, call, asking } = request;
     const { compute } = this.outputs.options;
-    const { stages, fingerprint } = this.question;
-    const steps = await stepsOf(compute.library, stages);
+    const { stages, fingerprint, labels } = this.question;
+    const steps = await stepsOf(compute.library, stages, labels);
     if (fingerprintOf(steps) !== fingerprint || !mayTravel(steps)) {
       const own = steps.map(({ report }) =>
         `${report.name} ${report.version} (${report.module.slice(0, 12)})`

@@ -1,13 +1,21 @@
-import { type Call, NineError, then } from "../../../9p/mod.ts";
+import { type Call, NineError } from "../../../9p/mod.ts";
 import { Asking } from "../asking.ts";
 import { type Look, type Made, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
-import { recover } from "../../../lib/async/later.ts";
-import { cachedLook } from "../cached_look.ts";
+import { knownInput } from "../cached_look.ts";
 import { stepsOf } from "../runs/steps.ts";
-import { EachInputs } from "./each_inputs.ts";
+import { type Claims, EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
+import { Buffer } from "node:buffer";
+import type { InputName } from "../inputs/input.ts";
+import { folderOf, reachable } from "../places.ts";
+import { withLabels } from "../runs/labels.ts";
+
+/** An answer of `make` is an extended attribute, of which clients take 128 KiB. */
+const ANSWER_BYTES_MAX = 120 * 1024;
+/** What an entry takes in that answer, besides its name. */
+const ENTRY_BYTES = 84;
 
 /** The directory that a recipe with `each` makes, or one below it. It mirrors a folder of inputs. */
 export class EachDirectory extends Output {
@@ -32,54 +40,97 @@ export class EachDirectory extends Output {
   walk(name: string, call: Call): Promise<Output> {
     const names = [...this.names, name];
     return this.#use(call, async (inputs) => {
-      const { node } = await inputs.find(names);
-      if (inputs.isDirectory(node)) return new EachDirectory(this.file, names);
+      if (await inputs.typeOf(names) === "directory") return new EachDirectory(this.file, names);
       return await new EachOutput(this.file, names).resolve(call);
     });
   }
 
   members(call: Call): Promise<Members> {
     return this.#use(call, async (inputs): Promise<Members> => {
-      const { node } = await inputs.find(this.names);
-      const found = await Array.fromAsync(inputs.list(node, this.names));
-      this.outputs.dependents.set(this.path, inputs.depends);
+      const found = await this.#list(inputs);
       const areTrees = await this.outputs.trees.makesTree(inputs.recipe.stages);
       return (cookie, max) =>
-        found.slice(cookie, cookie + Math.max(1, max)).map(({ name, isDirectory }, i) => (
-          { name, type: isDirectory || areTrees ? "directory" : "file", cookie: cookie + i + 1 }
+        found.slice(cookie, cookie + Math.max(1, max)).map(([name, { files }], i) => (
+          { name, type: files.size === 0 || areTrees ? "directory" : "file", cookie: cookie + i + 1 }
         ));
     });
   }
 
-  /** One answer for the whole directory, so that a client asks only for the missing outputs. */
-  override make(call: Call): Promise<Made> {
+  /** Lists it, and records what its outputs depend on, so that a change is also reported for those that nobody has read. */
+  async #list(inputs: EachInputs): Promise<[string, Claims][]> {
+    const { path, outputs: { dependents } } = this;
+    const { recipe, search, depends } = inputs;
+    // A missing further input fails the outputs, and not their listing.
+    await Promise.allSettled([this.file.findFurther(recipe, search)]);
+    const common = [...depends];
+    const found = [...await inputs.list(this.names)];
+    dependents.set(path, depends);
+    for (const [output, { files }] of found) {
+      if (files.size === 0 || dependents.has(`${path}/${output}`)) continue;
+      const own = files.values().map(({ folder, name }) => folderOf(search.server, folder.node) + name);
+      dependents.set(`${path}/${output}`, [...common, ...own]);
+      await search.breathe();
+    }
+    return found;
+  }
+
+  /**
+   * One answer for many files, from the entry `from` on, so that a client asks only for the missing outputs. Outputs
+   * with notes are left out, as the client has to ask for those notes.
+   */
+  override make(call: Call, from = 0): Promise<Made> {
     const { outputs } = this;
-    const { files, compute } = outputs.options;
+    const { compute } = outputs.options;
     return this.#use(call, async (inputs) => {
-      if (await outputs.trees.makesTree(inputs.recipe.stages)) return {};
-      const steps = await stepsOf(compute.library, inputs.recipe.stages);
-      const { node: dir } = await inputs.find(this.names);
-      const cached: [string, number][] = [];
-      for await (const { name } of inputs.list(dir, this.names)) {
-        const look = await recover(
-          () => then(files.walk(dir, name, call), (node) => cachedLook(outputs, steps, node, call)),
-          () => undefined,
-        );
-        if (look) cached.push([name, look.size]);
+      const { recipe, search } = inputs;
+      if (await outputs.trees.makesTree(recipe.stages)) return {};
+      const unlabelled = await stepsOf(compute.library, recipe.stages);
+      const using = Object.keys(recipe.using ?? {});
+      const further: InputName[] = [];
+      for (const { node } of await this.file.findFurther(recipe, search)) {
+        const input = await knownInput(outputs, node, call);
+        if (!input) return {};
+        further.push(input);
       }
-      return { cached };
+      const cached: [string, number][] = [];
+      const hashes: string[] = [];
+      let bytes = 0;
+      for (
+        const [index, [output, { files, directory }]] of [...await inputs.list(this.names)].entries().drop(
+          from,
+        )
+      ) {
+        if (bytes > ANSWER_BYTES_MAX) return { cached, hashes, next: index };
+        if (files.size !== 1 || directory !== undefined) continue;
+        await search.breathe();
+        const [{ folder, name }] = files.values();
+        const place = await folder.file(name);
+        const input = place && await knownInput(outputs, place.node, call);
+        if (!input) continue;
+        const steps = withLabels(unlabelled, { names: [place.name], using });
+        const about = compute.peek(steps, [input, ...further]);
+        if (!about || about.notes || steps.some(({ report }) => report.about?.notes)) continue;
+        cached.push([output, about.size]);
+        hashes.push(about.hash);
+        bytes += Buffer.byteLength(JSON.stringify(output)) + ENTRY_BYTES;
+      }
+      return { cached, hashes };
     });
   }
 
   sources(call: Call): Promise<Sources> {
-    return this.#use(call, async (inputs) => ({
-      recipe: inputs.recipe.path,
-      ...await sourcesOf(this.outputs, inputs.recipe.stages, [await inputs.find(this.names)]),
-    }));
+    return this.#use(call, async (inputs) => {
+      const { recipe, search, bases } = inputs;
+      const mirrored = await inputs.mirroredBy(this.names);
+      const folders = new Set((mirrored.length > 0 ? mirrored : bases).map(({ node }) => node));
+      const places = [...folders].map((node) => ({ node, path: reachable(search, node) }));
+      places.push(...await this.file.findFurther(recipe, search));
+      return { recipe: recipe.path, ...await sourcesOf(this.outputs, recipe.stages, places) };
+    });
   }
 
-  override notes(): Promise<readonly string[]> {
-    return Promise.resolve([]);
+  override async notes(call: Call): Promise<readonly string[]> {
+    return this.names.length > 0 ? [] : await this.#use(call, (inputs) => inputs.notes());
   }
 
   protected begin(): never {

@@ -1,88 +1,176 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
-import type { Stage } from "../../pipeline/mod.ts";
+import { Naming, noMatchText } from "../../recipe/mod.ts";
 import type { Request } from "../output.ts";
-import {
-  entriesIn,
-  findPlaces,
-  folderOf,
-  type Place,
-  reachable,
-  type Search,
-  step,
-  subfolder,
-} from "../places.ts";
-import type { RecipeFile } from "../recipe_file.ts";
+import { findPlaces, type NamedPlace, nameIn, type Search } from "../places.ts";
+import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";
 import { EachPattern } from "./each_pattern.ts";
+import { InputFolder } from "./input_folder.ts";
+
+/** An input, and the path of its output. */
+interface Match {
+  readonly folder: InputFolder;
+  readonly name: string;
+  readonly output: readonly string[];
+}
+
+/** What claims one name among the outputs. More than one input, or an input and a directory, are a collision. */
+export interface Claims {
+  /** By their spelled paths, so that a file counts once if several globs match it. */
+  readonly files: Map<string, Match>;
+  /** The spelled path of an input or folder that makes the name a directory. */
+  directory?: string;
+}
 
 /**
- * The inputs of a recipe with `each`, for one request. Nothing is remembered: a name is looked up in the input folder, as
- * the user who asks, so finding one output costs the same in a folder of any size.
+ * Maps the outputs of a recipe with `each` back to its inputs, for one request. Nothing is remembered: names are looked
+ * up as the user who asks. Where an output's path tells its input's, that costs the same in a folder of any size.
  */
 export class EachInputs {
+  readonly #naming: Naming;
+
   private constructor(
-    readonly recipe: { readonly stages: readonly Stage[]; readonly path: string; readonly mtimeSec: number },
-    readonly pattern: EachPattern,
+    readonly recipe: ReadRecipe,
     readonly search: Search,
     /** The paths whose changes concern the outputs that were looked up. */
     readonly depends: string[],
-    readonly base: object,
-  ) {}
+    /** The base folder of each glob. */
+    readonly bases: readonly InputFolder[],
+  ) {
+    this.#naming = new Naming(recipe.as);
+  }
 
   static async of(file: RecipeFile, request: Request): Promise<EachInputs> {
     const recipe = await file.read(request.call, request);
     if (recipe.each === undefined) throw new NineError("ENOENT", `${recipe.path} no longer has the key each`);
-    const pattern = new EachPattern(file.inputPath(recipe.path, recipe.each));
     const { search, depends } = file.searchFor(recipe, request);
-    const [base] = await findPlaces(search, file.folder, pattern.base);
-    return new EachInputs(recipe, pattern, search, depends, base.node);
-  }
-
-  isDirectory(node: object): boolean {
-    return (this.search.server.qid(node).type & Qt.DIR) !== 0;
-  }
-
-  /** The input, or the folder of inputs, at these names. */
-  async find(names: readonly string[]): Promise<Place> {
-    let node = this.base;
-    for (let depth = 1; depth <= names.length; depth++) {
-      const next = this.isDirectory(node) ? await this.#child(node, names.slice(0, depth)) : undefined;
-      if (!next) throw new NineError("ENOENT", `${this.recipe.path} has no input ${names.join("/")}`);
-      node = next;
-    }
-    return { node, path: reachable(this.search, node) };
-  }
-
-  /** The inputs in a folder, and its folders that may have any. `names` lead to it. */
-  async *list(dir: object, names: readonly string[]): AsyncGenerator<{ name: string; isDirectory: boolean }> {
-    const { search, pattern } = this;
-    search.onLook(folderOf(search.server, dir));
-    const isWanted = (name: string): boolean =>
-      pattern.matches([...names, name], false) || pattern.matches([...names, name], true);
-    for await (const { name, qid: { type } } of entriesIn(search, dir, isWanted)) {
-      const path = [...names, name];
-      if (!pattern.matches(path, (type & Qt.DIR) !== 0)) continue;
-      if (type & (Qt.DIR | Qt.SYMLINK)) {
-        const node = await unless(["ENOENT", "ELOOP"], this.#child(dir, path));
-        if (!node) continue;
-        // An unreadable folder is listed, so that a recipe over these outputs fails instead of leaving it out.
-        if (type & Qt.DIR && await unless(["EACCES"], this.#hasInputs(node, path)) === false) continue;
+    const bases: InputFolder[] = [];
+    for (const glob of recipe.each) {
+      const pattern = new EachPattern(file.inputPath(recipe.path, glob));
+      const [{ node, name, path }] = await findPlaces(search, file.folder, pattern.base);
+      if (!(search.server.qid(node).type & Qt.DIR)) {
+        throw new NineError("ENOTDIR", `${path} is not a directory, so ${noMatchText(glob)}`);
       }
-      yield { name, isDirectory: (type & Qt.DIR) !== 0 };
+      bases.push(new InputFolder(search, pattern, node, name));
+    }
+    return new EachInputs(recipe, search, depends, bases);
+  }
+
+  /** A collision is a file, and opening it gives the reason. The other outputs stay readable. */
+  async typeOf(path: readonly string[]): Promise<"file" | "directory"> {
+    const { files, directory } = await this.#claimsOn(path);
+    if (files.size > 0) return "file";
+    if (directory !== undefined || (await this.mirroredBy(path)).length > 0) return "directory";
+    throw this.#noInput(path);
+  }
+
+  /** The input of the output at a path. EINVAL if there are several. */
+  async inputOf(path: readonly string[]): Promise<NamedPlace> {
+    const claims = await this.#claimsOn(path);
+    if (this.recipe.as !== undefined || this.bases.length > 1) {
+      for (const folder of await this.mirroredBy(path)) {
+        if (await folder.mayHaveInputs()) claims.directory = folder.spelled;
+      }
+    }
+    const [first, second = claims.directory] = claims.files.keys();
+    if (first !== undefined && second !== undefined) {
+      throw new NineError(
+        "EINVAL",
+        `${this.recipe.path} gives both ${first} and ${second} the name ${
+          path.join("/")
+        }: rename or exclude one, or change as`,
+      );
+    }
+    const match = claims.files.get(first);
+    const place = await match?.folder.file(match.name);
+    if (!place) throw this.#noInput(path);
+    return place;
+  }
+
+  /** The names in a directory of outputs. */
+  async list(path: readonly string[]): Promise<Map<string, Claims>> {
+    const listed = new Map<string, Claims>();
+    const claimsOn = (name: string) => listed.getOrInsertComputed(name, () => ({ files: new Map() }));
+    const add = (match: Match) => addClaim(claimsOn(match.output[path.length]), match, path.length + 1);
+    for (const folder of await this.mirroredBy(path)) {
+      for await (const entry of folder.entries()) {
+        if (typeof entry === "string") add(this.#matchOf(folder, entry));
+        else if (await entry.mayHaveInputs()) claimsOn(entry.names.at(-1)!).directory = entry.spelled;
+      }
+    }
+    for (const match of await this.#matchesAt(path)) if (match.output.length > path.length) add(match);
+    return listed;
+  }
+
+  /** A warning for each glob that matches nothing. */
+  async notes(): Promise<string[]> {
+    const notes: string[] = [];
+    for (const base of this.bases) {
+      if (!await base.mayHaveInputs()) notes.push(`${this.recipe.path}: ${noMatchText(base.pattern.glob)}`);
+    }
+    return notes;
+  }
+
+  /** The folders of inputs whose outputs are in the directory at a path. None unless `as` keeps folders. */
+  async mirroredBy(path: readonly string[]): Promise<InputFolder[]> {
+    const folders: InputFolder[] = [];
+    for (const base of this.#naming.keepsFolders ? this.bases : []) {
+      const folder = await base.descend(path);
+      if (folder) folders.push(folder);
+    }
+    return folders;
+  }
+
+  async #claimsOn(path: readonly string[]): Promise<Claims> {
+    const claims: Claims = { files: new Map() };
+    for (const match of await this.#matchesAt(path)) addClaim(claims, match, path.length);
+    return claims;
+  }
+
+  /** The inputs whose outputs are at or below a path, except for those in the folders that it mirrors. */
+  async #matchesAt(path: readonly string[]): Promise<Match[]> {
+    const matches: Match[] = [];
+    if (this.#naming.keepsFolders) {
+      for (let kept = Math.max(0, path.length - this.#naming.depth); kept < path.length; kept++) {
+        for (const folder of await this.mirroredBy(path.slice(0, kept))) {
+          await this.#addMatches(matches, folder, path, kept);
+        }
+      }
+    } else {
+      for (const base of this.bases) {
+        for await (const folder of base.withAllBelow()) await this.#addMatches(matches, folder, path, 0);
+      }
+    }
+    return matches;
+  }
+
+  /** The first `kept` names of the path are those of the folder. */
+  async #addMatches(
+    matches: Match[],
+    folder: InputFolder,
+    path: readonly string[],
+    kept: number,
+  ): Promise<void> {
+    const tail = path.slice(kept);
+    const candidates = this.#naming.candidatesFor(tail, folder.pattern.extension);
+    for await (const name of candidates ?? folder.entries((name) => this.#naming.mayGive(name, tail))) {
+      if (typeof name !== "string" || candidates && !await folder.file(name)) continue;
+      const match = this.#matchOf(folder, name);
+      if (path.every((part, i) => part === match.output[i])) matches.push(match);
     }
   }
 
-  async #hasInputs(dir: object, names: readonly string[]): Promise<boolean> {
-    for await (const _ of this.list(dir, names)) return true;
-    return false;
+  #matchOf(folder: InputFolder, name: string): Match {
+    return { folder, name, output: this.#naming.outputOf([...folder.names, name]) };
   }
 
-  async #child(dir: object, names: readonly string[]): Promise<object | undefined> {
-    const name = names.at(-1)!;
-    if (this.pattern.matches(names, false)) {
-      const node = await step(this.search, dir, name, false);
-      if (node && !this.isDirectory(node)) return node;
-    }
-    return this.pattern.matches(names, true) ? await subfolder(this.search, dir, name) : undefined;
+  #noInput(path: readonly string[]): NineError {
+    return new NineError("ENOENT", `${this.recipe.path} has no input for ${path.join("/")}`);
   }
+}
+
+/** `depth` is the length of the claimed path. */
+function addClaim(claims: Claims, match: Match, depth: number): void {
+  const spelled = nameIn(match.folder.spelled, match.name);
+  if (match.output.length === depth) claims.files.set(spelled, match);
+  else claims.directory = spelled;
 }

@@ -27,15 +27,33 @@ export class EachOutput extends PipelineOutput {
 
   async plan(request: Request): Promise<Plan> {
     const inputs = await EachInputs.of(this.file, request);
-    const { node, path } = await inputs.find(this.names);
+    const { recipe, search, depends } = inputs;
+    const { node, path, name } = await inputs.inputOf(this.names);
+    // A folder that was listed in the search concerns this output only by its one input.
+    const listed = new Set(depends.filter((one) => one.endsWith("/") && !one.startsWith("/translators/")));
     const { dependents, options: { outputOf } } = this.outputs;
-    dependents.set(this.path, [...inputs.depends, outputOf(node)?.origin ?? path]);
-    const open: Plan["open"] = (companions) => {
-      // The output and its input count as one, so that a recipe can reduce as many outputs as a glob can find.
-      request.asking.count(-1);
-      return this.outputs.add(request, node, path, companions);
+    const further = await this.file.findFurther(recipe, search).finally(() =>
+      dependents.set(this.path, [
+        ...depends.filter((one) => !listed.has(one)),
+        outputOf(node)?.origin ?? path,
+      ])
+    );
+    const places = [{ node, path }, ...further];
+    const open: Plan["open"] = async (companions) => {
+      // The output and its inputs count as one, so that a recipe can reduce as many outputs as a glob can find.
+      request.asking.count(-places.length);
+      for (const { node, path } of places) {
+        if (!await this.outputs.add(request, node, path, companions)) return false;
+      }
+      return true;
     };
-    return { stages: inputs.recipe.stages, mtimeSec: inputs.recipe.mtimeSec, nodes: [node], open };
+    return {
+      stages: recipe.stages,
+      mtimeSec: recipe.mtimeSec,
+      labels: { names: [name], using: Object.keys(recipe.using ?? {}) },
+      nodes: places.map(({ node }) => node),
+      open,
+    };
   }
 
   protected override begin(request: Request): Later<Evaluation | undefined> {
@@ -48,7 +66,11 @@ export class EachOutput extends PipelineOutput {
       try {
         const inputs = await EachInputs.of(this.file, request);
         const { path, stages } = inputs.recipe;
-        return { recipe: path, ...await sourcesOf(this.outputs, stages, [await inputs.find(this.names)]) };
+        const places = [
+          await inputs.inputOf(this.names),
+          ...await this.file.findFurther(inputs.recipe, inputs.search),
+        ];
+        return { recipe: path, ...await sourcesOf(this.outputs, stages, places) };
       } finally {
         request.inputs.release();
       }

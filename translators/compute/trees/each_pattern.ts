@@ -1,18 +1,28 @@
-import { ANY_DEPTH, fits, literal, readings } from "../../recipe/mod.ts";
+import { ANY_DEPTH, literal, matcherOf, partsOf } from "../../recipe/mod.ts";
 
-/** The glob of `each`: a folder, and a pattern for the paths below it, which are also the outputs' paths. */
+/** A glob of `each`: a folder, and a pattern for the paths below it. */
 export class EachPattern {
   /** A path without wildcards. */
   readonly base: string;
+  /** The extension that every match has, as in `*.md`. */
+  readonly extension: string | undefined;
   readonly #parts: readonly string[];
+  readonly #matchers: readonly ((name: string) => boolean)[];
 
-  constructor(glob: string) {
-    const names = glob.split("/").filter((name) => name !== "" && name !== ".");
+  constructor(readonly glob: string) {
+    const names = partsOf(glob);
     // Brackets alone do not end the base: `Trip [2024]` is a folder's name.
     const first = names.findIndex((name) => /[*?]/.test(name.replace(/\\./gs, "")));
     const base = names.slice(0, first).map((name) => literal(name).replace(/[\\*?[]/g, "\\$&"));
     this.base = (glob.startsWith("/") ? "/" : "./") + base.join("/");
     this.#parts = [...names.slice(first), ...names.at(-1) === ANY_DEPTH ? ["*"] : []];
+    this.#matchers = this.#parts.map(matcherOf);
+    this.extension = /^[^.].*\.(\w+)$/s.exec(this.#parts.at(-1) ?? "")?.[1];
+  }
+
+  /** Whether matches can lie in folders below the base. */
+  get isDeep(): boolean {
+    return this.#parts.length > 1;
   }
 
   /** Whether a file at these names below the base is an input or, for a directory, whether inputs can be below it. */
@@ -26,8 +36,8 @@ export class EachPattern {
         if (parts[at] === ANY_DEPTH) {
           next.add(at + 1);
           if (!name.startsWith(".")) after.add(at);
-        } else if (at < parts.length && readings(parts[at]).some((part) => fits(part, name))) {
-          after.add(at + 1);
+        } else if (at < parts.length && this.#matchers[at](name)) {
+          if (!name.startsWith(".") || parts[at].startsWith(".")) after.add(at + 1);
         }
       }
       next = after;

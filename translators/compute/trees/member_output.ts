@@ -172,7 +172,9 @@ export class MemberOutput extends Output {
     const { type, at, size } = member;
     // Reads use the block, so that is the result to make.
     const block = isSpread && member.block !== undefined ? await super.explain(call, true) : undefined;
-    if (block && (block.failure === undefined || !isSeparable(member))) return { ...block, size };
+    if (block && (block.failure === undefined || !isSeparable(member))) {
+      return { ...block, size, hash: undefined };
+    }
     if (isSeparable(member)) {
       return await new MemberOutput(this.tree, this.names, type, true).explain(call, isSpread);
     }
@@ -255,5 +257,7 @@ function lookOf(member: Member, listed: Listed): Look | undefined {
 }
 
 function withListed({ size, version }: Omit<Look, "mtimeSec">, member: Member, listed: Listed): Look {
-  return { size, version, mtimeSec: member.mtimeSec ?? listed.mtimeSec, executable: member.executable };
+  const { mtimeSec, executable } = member;
+  if (mtimeSec !== undefined) return { size, version, mtimeSec, executable };
+  return { size, version, mtimeSec: listed.mtimeSec, changedMs: listed.changedMs, executable };
 }

@@ -26,6 +26,8 @@ export interface Listed {
   readonly version: number;
   /** Of the inputs, in seconds since 1970. */
   readonly mtimeSec: number;
+  /** See `Look`. */
+  readonly changedMs: number | undefined;
   /** The stages after the tree translator. They apply to each file. */
   readonly rest: readonly Stage[];
   /** Whether those make a directory of each file. */
@@ -113,7 +115,13 @@ export class Tree {
   async #open(request: Request, call: Call): Promise<OpenTree | undefined> {
     const { source } = this;
     const { trees } = source.outputs;
-    const { stages, open, mtimeSec = 0 } = await source.plan(request);
+    const { stages, open, labels, mtimeSec = 0 } = await source.plan(request);
+    if (labels?.using.length) {
+      throw new NineError(
+        "EINVAL",
+        `${source.path}: a pipeline that shows a file as a directory takes no further inputs: move using to a second recipe`,
+      );
+    }
     const first = await trees.firstOf(stages);
     if (!first) throw new NineError("ENOTDIR", `${source.path} is no longer a directory`);
     const { index, module: { manifest: { companions = [] } } } = first;
@@ -150,10 +158,11 @@ export class Tree {
         throw new NineError(errnoOf(thrown), `The translator ${stage.name}: ${reasonOf(thrown)}`);
       });
       const rest = stages.slice(index + 1);
+      const state = { version: versionOf(result.key), mtimeSec: Math.max(mtimeSec, evaluations[0].mtimeSec) };
       return opened = {
         listing,
-        version: versionOf(result.key),
-        mtimeSec: Math.max(mtimeSec, evaluations[0].mtimeSec),
+        ...state,
+        changedMs: source.outputs.times.changedMs(source.path, state),
         rest,
         isRestTree: await trees.makesTree(rest),
         inputs,

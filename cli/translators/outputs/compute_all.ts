@@ -1,0 +1,121 @@
+import type { Tree } from "../../../9p/client_only.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
+import { escapeLines } from "../../../lib/text/escape.ts";
+import { reasonOf } from "../../../os/mod.ts";
+import { loggedReason, onPath } from "../../on_path.ts";
+import { plural, visible } from "../../output.ts";
+import { progress } from "../../terminal/mod.ts";
+import { findOutputs } from "./find_outputs.ts";
+import { type Made, makeOutput } from "./make_output.ts";
+import type { Mirror, MirrorReport } from "./mirror.ts";
+
+export interface Report {
+  outputs: number;
+  computed: number;
+  cached: number;
+  bytes: number;
+  /** How many of the computed ones each other node made. */
+  readonly nodes: Record<string, number>;
+  readonly failed: { path: string; inputs: string[]; reason: string }[];
+  readonly notes: { path: string; notes: string[] }[];
+  /** With --to. */
+  mirror?: MirrorReport;
+  /** Why the remaining outputs were not tried. */
+  stopped?: string;
+}
+
+export interface PassOptions {
+  readonly jobs: number;
+  /** Whether an output with notes counts as failed. */
+  readonly isStrict: boolean;
+  readonly mirror: Mirror | undefined;
+  /** Gets each failure and note as it comes, ready to print. */
+  onMessage(line: string): void;
+}
+
+/** Computes the outputs at and below a path, and brings the mirror up to date. A failed output keeps its old copy. */
+export async function computeAll(tree: Tree, top: string, options: PassOptions): Promise<Report> {
+  const { jobs, isStrict, mirror, onMessage } = options;
+  const report: Report = {
+    outputs: 0,
+    computed: 0,
+    cached: 0,
+    bytes: 0,
+    nodes: Object.create(null),
+    failed: [],
+    notes: [],
+  };
+
+  function fail(path: string, reason: string, inputs: string[] = []): void {
+    report.failed.push({ path, inputs, reason });
+    const from = inputs.length > 0 ? `, from ${inputs.map(visible).join(", ")}` : "";
+    onMessage(`${visible(path)}${from}: ${escapeLines(reason)}`);
+  }
+
+  /** Returns whether the output is acceptable with these notes. */
+  function addNotes(path: string, notes: string[] = []): boolean {
+    if (notes.length === 0) return true;
+    report.notes.push({ path, notes });
+    for (const note of notes) onMessage(`${visible(path)}: ${escapeLines(note)}`);
+    if (isStrict) fail(path, "It has notes, which --strict does not allow");
+    return !isStrict;
+  }
+
+  async function finish(path: string, made: Made): Promise<void> {
+    const { failure, isOverQuota, inputs, isCached, node, notes, hash, size = 0 } = made;
+    if (isOverQuota) return void (report.stopped = failure);
+    if (failure !== undefined) return fail(path, failure, inputs);
+    if (!addNotes(path, notes)) return;
+    try {
+      await mirror?.update(tree, path, hash);
+    } catch (thrown) {
+      return fail(path, reasonOf(thrown));
+    }
+    report[isCached ? "cached" : "computed"]++;
+    if (node !== undefined && !isCached) report.nodes[node] = (report.nodes[node] ?? 0) + 1;
+    report.bytes += size;
+  }
+
+  const onUnlisted = async (dir: string, thrown: unknown) =>
+    fail(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
+  const { members, singles, cached, hidden, notes, absent } = await onPath(
+    top,
+    () => findOutputs(tree, top, onUnlisted),
+  );
+  for (const [path, warning] of hidden) {
+    report.failed.push({ path, inputs: [], reason: warning });
+    onMessage(warning);
+  }
+  for (const [dir, lines] of notes) addNotes(dir, lines);
+  report.outputs = members.length + singles.length + report.failed.length;
+  report.mirror = mirror?.begin([...members, ...singles], [
+    ...absent,
+    ...report.failed.map(({ path }) => path),
+  ]);
+  // A recipe that reduces a folder would compute its members one by one.
+  for (const outputs of [members, singles]) {
+    await mapConcurrently(outputs, jobs, async (path) => {
+      if (report.stopped !== undefined) return;
+      await finish(
+        path,
+        cached.has(path) ? { isCached: true, ...cached.get(path) } : await makeOutput(tree, path),
+      );
+      progress.tell(summaryOf(report));
+    });
+  }
+  mirror?.end();
+  for (const path of report.mirror?.kept ?? []) {
+    onMessage(`${visible(path)} is no output any more, but it was edited, so it was not removed`);
+  }
+  return report;
+}
+
+export function summaryOf({ outputs, computed, cached, nodes, failed, mirror }: Report): string {
+  const where = Object.entries(nodes).sort().map(([node, count]) => `${count} on ${visible(node)}`).join(
+    ", ",
+  );
+  const copies = mirror ? `; ${mirror.written} written, ${mirror.removed} removed` : "";
+  return `${plural(outputs, "output")}: ${computed} computed${
+    where && ` (${where})`
+  }, ${cached} cached, ${failed.length} failed${copies}`;
+}

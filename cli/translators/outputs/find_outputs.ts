@@ -1,0 +1,128 @@
+import { z } from "zod";
+import { Qt, type Tree } from "../../../9p/client_only.ts";
+import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/files/mod.ts";
+import { Errno, errnoOf, joinPath } from "../../../os/mod.ts";
+import {
+  MAKE_XATTR,
+  NOTES_XATTR,
+  outputName,
+  recipeName,
+  SOURCES_XATTR,
+} from "../../../servers/computed/mod.ts";
+import { plural } from "../../output.ts";
+import { progress } from "../../terminal/mod.ts";
+import { hidingWarning } from "../../text/hidden_output.ts";
+
+const CACHED = z.object({
+  cached: z.array(z.tuple([z.string(), z.number()])),
+  hashes: z.array(z.string()).optional(),
+  next: z.number().optional(),
+});
+
+/** Paths of computed files. */
+export interface FoundOutputs {
+  /** In computed directories. */
+  readonly members: string[];
+  readonly singles: string[];
+  /** The members that are known to be cached. */
+  readonly cached: Map<string, { readonly size: number; readonly hash?: string }>;
+  /** The warning for each stored file that hides an output. */
+  readonly hidden: Map<string, string>;
+  /** About computed directories, such as a glob without a match. */
+  readonly notes: Map<string, string[]>;
+  /** Outputs whose `.fn` file makes nothing at the moment, as while an editor saves it. */
+  readonly absent: string[];
+}
+
+/** The computed files at and below a path. `onFailure` gets the directories that cannot be listed. */
+export async function findOutputs(
+  tree: Tree,
+  top: string,
+  onFailure: (dir: string, thrown: unknown) => Promise<void>,
+): Promise<FoundOutputs> {
+  const { qid } = await tree.stat(top, { follow: true });
+  const found: FoundOutputs = {
+    members: [],
+    singles: [],
+    cached: new Map(),
+    hidden: new Map(),
+    notes: new Map(),
+    absent: [],
+  };
+  if (await addIfHidden(top)) return found;
+  if (!(qid.type & Qt.DIR)) return { ...found, singles: [top] };
+  const skipped = top === "/" ? await unsearchedPaths(tree, LIKELY_CONTROL_PATHS) : [];
+  // A directory that is mounted twice is searched once.
+  const seen = new Set([qid.path]);
+
+  async function addIfHidden(path: string): Promise<boolean> {
+    const warning = await hidingWarning(tree, path);
+    if (warning !== undefined) found.hidden.set(path, warning);
+    return warning !== undefined;
+  }
+
+  /** Below `/x`, `prefix` has the pipeline: the directories there list nothing, so their originals are listed. */
+  async function search(dir: string, isInOutput: boolean, prefix = ""): Promise<void> {
+    const entries = await Array.fromAsync(tree.list(dir));
+    if (isInOutput && !prefix && entries.some(({ qid }) => !(qid.type & Qt.DIR))) {
+      await addCached(tree, dir, found);
+    }
+    const names = new Set(entries.map(({ name }) => name));
+    for (const { name, qid } of entries) {
+      const path = joinPath(dir, name);
+      const output = outputName(name);
+      if (output !== undefined && !names.has(output)) found.absent.push(joinPath(dir, output));
+      if (qid.type & Qt.SYMLINK || skipped.includes(path) || seen.has(qid.path)) continue;
+      try {
+        const hasRecipe = !isInOutput && names.has(recipeName(name) ?? "");
+        const isOutput = isInOutput || hasRecipe && await isComputed(tree, path);
+        if (hasRecipe && !isOutput && await addIfHidden(path)) continue;
+        if (qid.type & Qt.DIR) {
+          seen.add(qid.path);
+          await search(path, isOutput, prefix);
+          if (hasRecipe && isOutput) await addNotes(tree, path, found);
+        } else if (isOutput) found[isInOutput ? "members" : "singles"].push(prefix + path);
+      } catch (thrown) {
+        await onFailure(path, thrown);
+      }
+    }
+    progress.tell(`${plural(found.members.length + found.singles.length, "output")} found`);
+  }
+
+  const [, prefix, original] = /^(\/x\/[^/]+)(\/.+)$/.exec(top) ?? [];
+  if (await isComputed(tree, top)) {
+    await search(top, true);
+    await addNotes(tree, top, found);
+  } else if (prefix) await search(original, true, prefix);
+  else await search(top, false);
+  return found;
+}
+
+/** Only the directories of `each` tell this. */
+async function addCached(tree: Tree, dir: string, found: FoundOutputs, from = 0): Promise<void> {
+  await using file = await tree.walk(dir, { follow: true });
+  // Without an answer, each output is asked for by itself.
+  const answer = await file.getxattr(from === 0 ? MAKE_XATTR : `${MAKE_XATTR}:${from}`)
+    .then((bytes) => CACHED.parse(JSON.parse(new TextDecoder().decode(bytes)))).catch(() => undefined);
+  if (!answer) return;
+  const { cached, hashes, next = 0 } = answer;
+  for (const [i, [name, size]] of cached.entries()) {
+    found.cached.set(joinPath(dir, name), { size, hash: hashes?.[i] });
+  }
+  if (next > from) await addCached(tree, dir, found, next);
+}
+
+async function addNotes(tree: Tree, dir: string, found: FoundOutputs): Promise<void> {
+  await using file = await tree.walk(dir, { follow: true });
+  const text = new TextDecoder().decode(await file.getxattr(NOTES_XATTR));
+  if (text !== "") found.notes.set(dir, text.split("\n"));
+}
+
+/** A recipe with a mistake counts: making its output gives the reason. */
+async function isComputed(tree: Tree, path: string): Promise<boolean> {
+  await using file = await tree.walk(path, { follow: true });
+  return await file.getxattr(SOURCES_XATTR).then(
+    () => true,
+    (thrown) => errnoOf(thrown) !== Errno.ENODATA && errnoOf(thrown) !== Errno.EOPNOTSUPP,
+  );
+}

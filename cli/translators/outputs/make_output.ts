@@ -1,0 +1,51 @@
+import { z } from "zod";
+import type { Tree } from "../../../9p/client_only.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { errnoName, errnoOf, reasonOf, unless } from "../../../os/mod.ts";
+import { MAKE_XATTR } from "../../../servers/computed/mod.ts";
+import { explanationOf } from "../../text/explanation.ts";
+
+/** The queue may be full, and an input may change while it is read. */
+const RETRIED = ["EAGAIN", "ESTALE"];
+const RETRY_MS = [1000, 2000, 4000, 8000, 16_000];
+
+const MADE = z.object({
+  size: z.number().optional(),
+  hash: z.string().optional(),
+  notes: z.array(z.string()).optional(),
+  isBlocked: z.boolean().optional(),
+  isCached: z.boolean().optional(),
+  node: z.string().optional(),
+  failure: z.string().optional(),
+  code: z.string().optional(),
+  isOverQuota: z.boolean().optional(),
+  inputs: z.array(z.string()).optional(),
+});
+export type Made = z.infer<typeof MADE>;
+
+/** Has the node compute one output. It tries again after a failure that may pass. */
+export async function makeOutput(tree: Tree, path: string): Promise<Made> {
+  for (const waitMs of RETRY_MS) {
+    const made = await make(tree, path);
+    if (made.isBlocked || !RETRIED.includes(made.code ?? "")) return made;
+    await pause(waitMs);
+  }
+  return await make(tree, path);
+}
+
+async function make(tree: Tree, path: string): Promise<Made> {
+  try {
+    await using file = await tree.walk(path, { follow: true });
+    const bytes = await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(MAKE_XATTR));
+    if (bytes) return MADE.parse(JSON.parse(new TextDecoder().decode(bytes)));
+    // An older node computes a file in order to explain it.
+    const found = await explanationOf(tree, path);
+    if (!found.computed) return { failure: `It is ${found.what}` };
+    const { size, failure, stages } = found.explanation;
+    return { size, failure, isCached: stages.every(({ from }) => from === "cache") };
+  } catch (thrown) {
+    // Without the node, one error is enough.
+    await tree.stat("/");
+    return { failure: reasonOf(thrown), code: errnoName(errnoOf(thrown)) };
+  }
+}

@@ -1,0 +1,188 @@
+import { createHash } from "node:crypto";
+import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { pieces, type Tree } from "../../../9p/client_only.ts";
+import { Errno, errnoOf, isWithin, NineError, removeQuietly } from "../../../os/mod.ts";
+import { type Copy, isInside, readRecord, writeRecord } from "./mirror_record.ts";
+
+const PIECE_BYTES = 64 * 1024;
+
+export interface MirrorReport {
+  written: number;
+  removed: number;
+  /** Copies of former outputs that somebody has edited. */
+  readonly kept: string[];
+}
+
+/**
+ * An ordinary folder with copies of the outputs at and below `top`. It replaces and removes only the files that it has
+ * written itself, each by a rename, so that a web server never sends half a page. A pass is `begin`, `update` for each
+ * good output, and `end`.
+ */
+export class Mirror {
+  /** A hash, since the folder may be published, and a pipeline may have a secret argument. */
+  readonly #source: string;
+  #copies = new Map<string, Copy>();
+  #report: MirrorReport = { written: 0, removed: 0, kept: [] };
+  #isUnsaved = false;
+  #temporaries = 0;
+
+  constructor(readonly folder: string, readonly top: string) {
+    this.#source = createHash("sha256").update(top).digest("hex").slice(0, 8);
+  }
+
+  /** Removes the copies of former outputs. Those at and below `uncertain` stay. The report fills during the pass. */
+  begin(outputs: readonly string[], uncertain: readonly string[]): MirrorReport {
+    Deno.mkdirSync(this.folder, { recursive: true });
+    this.#copies = readRecord(this.folder);
+    this.#report = { written: 0, removed: 0, kept: [] };
+    const names = outputs.map((path) => this.#nameOf(path));
+    // A directory whose recipe has a mistake shows as one file, so the copies below an output stay too.
+    const wanted = new Set([...names, ...uncertain.map((path) => this.#nameOf(path))]);
+    const isWanted = (name: string): boolean => name !== "." && (wanted.has(name) || isWanted(dirname(name)));
+    if (!outputs.includes(this.top) && !uncertain.includes(this.top)) {
+      this.#removeAll((name) => !isWanted(name));
+    }
+    // New names are recorded first, so that the files of an interrupted pass do not look like somebody else's.
+    for (const name of names) {
+      if (this.#copies.has(name) || !isInside(name) || stampOf(join(this.folder, name)) !== undefined) {
+        continue;
+      }
+      this.#set(name, {});
+    }
+    this.#save();
+    return this.#report;
+  }
+
+  /** Copies an output, unless its copy is up to date. Without `hash`, the output has to be read to find that out. */
+  async update(tree: Tree, path: string, hash: string | undefined): Promise<void> {
+    const name = this.#nameOf(path);
+    if (!isInside(name)) throw new NineError("EINVAL", `${name} cannot be the name of a copy`);
+    const target = join(this.folder, name);
+    let present = this.#hashOf(name);
+    if (present === NO_FILE) {
+      this.#removeAll((below) => below !== name && isWithin(below, name));
+      present = this.#hashOf(name);
+    }
+    if (hash !== undefined && hash === present) return this.#confirm(name, hash);
+    Deno.mkdirSync(dirname(target), { recursive: true });
+    const temporary = join(dirname(target), `.lux9-${Deno.pid}-${this.#temporaries++}`);
+    try {
+      const fetched = await download(tree, path, temporary);
+      if (fetched === present) {
+        removeQuietly(temporary);
+        return this.#confirm(name, fetched);
+      }
+      if (present !== undefined && !this.#copies.has(name)) {
+        throw new NineError(
+          "EEXIST",
+          `${target} exists, and lux9 compute did not write it: move it away or remove it`,
+        );
+      }
+      Deno.renameSync(temporary, target);
+      this.#set(name, { hash: fetched, stamp: stampOf(target) });
+      this.#report.written++;
+    } catch (thrown) {
+      removeQuietly(temporary);
+      throw thrown;
+    }
+  }
+
+  end(): void {
+    // An output that failed has no claim to its name.
+    for (const [name, { hash }] of this.#copies) {
+      if (hash === undefined && stampOf(join(this.folder, name)) === undefined) this.#forget(name);
+    }
+    this.#save();
+  }
+
+  #nameOf(path: string): string {
+    return path === this.top ? basename(path) : path.slice(this.top === "/" ? 1 : this.top.length + 1);
+  }
+
+  /** Of the file as it is now. Undefined if there is none. */
+  #hashOf(name: string): string | undefined {
+    const target = join(this.folder, name);
+    const stamp = stampOf(target);
+    if (stamp === undefined || stamp === NO_FILE) return stamp;
+    const copy = this.#copies.get(name);
+    return stamp === copy?.stamp ? copy.hash : hashFile(target);
+  }
+
+  /** The file has the right contents already. Somebody else's file stays theirs. */
+  #confirm(name: string, hash: string): void {
+    const copy = this.#copies.get(name);
+    if (!copy || copy.hash === hash && copy.source === this.#source) return;
+    this.#set(name, { hash, stamp: stampOf(join(this.folder, name)) });
+  }
+
+  #removeAll(isObsolete: (name: string) => boolean): void {
+    for (const [name, { source, hash }] of this.#copies) {
+      if (source !== this.#source || !isObsolete(name)) continue;
+      const present = this.#hashOf(name);
+      this.#forget(name);
+      if (present === undefined) continue;
+      if (present === hash) this.#remove(name);
+      else this.#report.kept.push(join(this.folder, name));
+    }
+  }
+
+  #remove(name: string): void {
+    Deno.removeSync(join(this.folder, name));
+    this.#report.removed++;
+    try {
+      for (let dir = dirname(name); dir !== "."; dir = dirname(dir)) rmdirSync(join(this.folder, dir));
+    } catch { /* The folder still has other files. */ }
+  }
+
+  #set(name: string, contents: Omit<Copy, "source">): void {
+    this.#copies.set(name, { source: this.#source, ...contents });
+    this.#isUnsaved = true;
+  }
+
+  #forget(name: string): void {
+    this.#copies.delete(name);
+    this.#isUnsaved = true;
+  }
+
+  #save(): void {
+    if (this.#isUnsaved) writeRecord(this.folder, this.#copies);
+    this.#isUnsaved = false;
+  }
+}
+
+/** In place of a stamp or hash, for a folder or a link. */
+const NO_FILE = "no file";
+
+function stampOf(path: string): string | undefined {
+  try {
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    return stats && (stats.isFile() ? `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : NO_FILE);
+  } catch (thrown) {
+    if (errnoOf(thrown) !== Errno.ENOTDIR) throw thrown;
+  }
+}
+
+function hashFile(path: string): string {
+  using file = Deno.openSync(path);
+  const hash = createHash("sha256");
+  const piece = new Uint8Array(PIECE_BYTES);
+  for (let count; (count = file.readSync(piece)) !== null;) hash.update(piece.subarray(0, count));
+  return hash.digest("hex");
+}
+
+/** Returns the hash of what it wrote, as the output may have changed since it was computed. */
+async function download(tree: Tree, path: string, target: string): Promise<string> {
+  await using file = await tree.open(path);
+  const hash = createHash("sha256");
+  const fd = openSync(target, "w");
+  try {
+    for await (const piece of pieces(file)) {
+      hash.update(piece);
+      writeFileSync(fd, piece);
+    }
+  } finally {
+    closeSync(fd);
+  }
+  return hash.digest("hex");
+}

@@ -1,0 +1,59 @@
+import { type Call, type U64, WATCHED_XATTR } from "../../9p/mod.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+
+/** Each costs a descriptor and an inotify watch. */
+const FOLDERS_MAX = 500;
+
+/**
+ * Reports what other programs change in the host folders that have inputs. Such a change makes no event with a path,
+ * only an invalidation, and only in a folder that somebody holds and has asked to watch.
+ */
+export class InputWatches implements Disposable {
+  /** By path, with `/` at its end. */
+  readonly #folders = new Map<string, DisposableStack>();
+  readonly #paths = new Map<U64, string>();
+  readonly #unlisten: () => void;
+
+  constructor(readonly namespace: Namespace, readonly call: Call, onChange: (path: string) => void) {
+    this.#unlisten = namespace.events.listenForCache(({ dir, name }) => {
+      const folder = dir === undefined ? undefined : this.#paths.get(dir);
+      if (folder === undefined || name === undefined) return;
+      // A watched folder may have been replaced.
+      if (this.#forget(`${folder}${name}/`)) this.add(`${folder}${name}/`);
+      onChange(folder + name);
+    });
+  }
+
+  /** Watches the folder of an input. */
+  async add(input: string): Promise<void> {
+    const folder = input.slice(0, input.lastIndexOf("/") + 1);
+    if (this.#folders.has(folder) || /^\/(x|n)\//.test(folder)) return;
+    if (this.#folders.size === FOLDERS_MAX) this.#forget(this.#folders.keys().next().value!);
+    const kept = new DisposableStack();
+    this.#folders.set(folder, kept);
+    const { server } = this.namespace;
+    try {
+      using watch = new DisposableStack();
+      const node = await this.namespace.walkPath(folder, this.call);
+      server.hold?.(node);
+      watch.defer(() => server.drop?.(node));
+      // The value is empty where every change goes through the node.
+      const value = await server.getxattr!(node, WATCHED_XATTR, this.call);
+      if (value.length === 0 || kept.disposed) return;
+      const { path } = server.qid(node);
+      this.#paths.set(path, folder);
+      watch.defer(() => this.#paths.delete(path));
+      kept.use(watch.move());
+    } catch { /* The folder is missing or computed, or its server cannot watch it. */ }
+  }
+
+  #forget(folder: string): boolean {
+    this.#folders.get(folder)?.dispose();
+    return this.#folders.delete(folder);
+  }
+
+  [Symbol.dispose](): void {
+    this.#unlisten();
+    for (const folder of this.#folders.keys()) this.#forget(folder);
+  }
+}

@@ -1,0 +1,102 @@
+import { createHash } from "node:crypto";
+import { Serial } from "../../lib/async/serial.ts";
+import { Slice } from "../../lib/async/turns.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import { unless } from "../../os/mod.ts";
+
+/** As many as the cache has results. */
+const OUTPUTS_MAX = 100_000;
+const SAVE_DELAY_MS = 100;
+const LINE = /^([0-9a-f]{16}) (\d+) (\d+);$/gm;
+
+interface Seen {
+  readonly version: number;
+  readonly timeMs: number;
+}
+
+/**
+ * The modification times of computed files. The times of the inputs are not enough: a new module, a removed input or a
+ * restored old file changes an output too, and `make` and `rsync` would miss that. So each output's last version is
+ * remembered, and another version gets the present time.
+ */
+export class ChangeTimes {
+  /** By a hash of the path, which may have a secret argument. The last changed one comes last. */
+  readonly #seen = new Map<string, Seen>();
+  readonly #unsaved = new Set<string>();
+  readonly #saves = new Serial();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #linesInFile = 0;
+
+  /** `file` is a log in which the last line for an output counts. Without it, nothing outlasts a restart. */
+  constructor(readonly file?: string, readonly now: () => number = Date.now) {}
+
+  async load(): Promise<void> {
+    const text = this.file && await unless(["ENOENT", "EACCES", "EIO"], Deno.readTextFile(this.file));
+    const slice = new Slice();
+    for (const [, key, version, timeMs] of text?.matchAll(LINE) ?? []) {
+      this.#set(key, { version: Number(version), timeMs: Number(timeMs) });
+      this.#linesInFile++;
+      await slice.breathe();
+    }
+  }
+
+  /** The time to show, in ms since 1970. `mtimeSec` is the latest of the inputs, and version 0 an unknown result. */
+  changedMs(
+    path: string,
+    { version, mtimeSec = 0 }: { version: number; mtimeSec?: number },
+  ): number | undefined {
+    const key = createHash("sha256").update(path).digest("hex").slice(0, 16);
+    const seen = this.#seen.get(key);
+    let timeMs = Math.max(mtimeSec * 1000, seen?.timeMs ?? 0);
+    if (version === 0) return seen && timeMs;
+    if (seen && seen.version !== version) {
+      const nowMs = this.now();
+      // After a date in the future, only a whole second more shows in programs that compare seconds.
+      timeMs = Math.max(timeMs, nowMs, seen.timeMs + (seen.timeMs > nowMs + 1000 ? 1000 : 1));
+    }
+    if (timeMs === seen?.timeMs) return timeMs;
+    this.#set(key, { version, timeMs });
+    if (this.file !== undefined) {
+      this.#unsaved.add(key);
+      this.#timer ??= setTimeout(() => this.save(), SAVE_DELAY_MS);
+    }
+    return timeMs;
+  }
+
+  async save(): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    await this.#saves.run(async () => {
+      if (this.file === undefined || this.#unsaved.size === 0) return;
+      try {
+        await this.#write(this.file);
+      } catch {
+        // A full disk must not fail a read. The next save writes everything again.
+        this.#linesInFile = Infinity;
+      }
+    });
+  }
+
+  async #write(file: string): Promise<void> {
+    const append = this.#linesInFile < 2 * this.#seen.size + 1000;
+    const keys = [...append ? this.#unsaved : this.#seen.keys()];
+    this.#unsaved.clear();
+    // A killed node may have left half a line.
+    let text = "\n";
+    const slice = new Slice();
+    for (const key of keys) {
+      const seen = this.#seen.get(key);
+      if (seen) text += `${key} ${seen.version} ${seen.timeMs};\n`;
+      await slice.breathe();
+    }
+    await Deno.writeTextFile(append ? file : `${file}.new`, text, { append, mode: 0o600 });
+    if (!append) await Deno.rename(`${file}.new`, file);
+    this.#linesInFile = keys.length + (append ? this.#linesInFile : 0);
+  }
+
+  #set(key: string, seen: Seen): void {
+    this.#seen.delete(key);
+    this.#seen.set(key, seen);
+    evictOldest(this.#seen, OUTPUTS_MAX);
+  }
+}

@@ -1,0 +1,83 @@
+import { Qt } from "../../../9p/mod.ts";
+import { unless } from "../../../os/mod.ts";
+import {
+  entriesIn,
+  folderOf,
+  type NamedPlace,
+  nameIn,
+  reachable,
+  type Search,
+  step,
+  subfolder,
+} from "../places.ts";
+import type { EachPattern } from "./each_pattern.ts";
+
+/** A folder as one glob of `each` sees it: with only the files that match, and the folders that can have matches. */
+export class InputFolder {
+  constructor(
+    readonly search: Search,
+    readonly pattern: EachPattern,
+    readonly node: object,
+    /** Its path as the recipe spells it. */
+    readonly spelled: string,
+    /** Its path below the base of the glob. */
+    readonly names: readonly string[] = [],
+  ) {}
+
+  /** The input of that name, if there is one. */
+  async file(name: string): Promise<NamedPlace | undefined> {
+    if (!this.#matches(name, false)) return undefined;
+    const node = await step(this.search, this.node, name, true);
+    if (!node || this.search.server.qid(node).type & Qt.DIR) return undefined;
+    return { node, path: reachable(this.search, node), name: nameIn(this.spelled, name) };
+  }
+
+  async descend([name, ...rest]: readonly string[]): Promise<InputFolder | undefined> {
+    if (name === undefined) return this;
+    if (!this.#matches(name, true)) return undefined;
+    const { search, pattern } = this;
+    const node = await unless(["ENOENT"], subfolder(search, this.node, name));
+    return node &&
+      new InputFolder(search, pattern, node, nameIn(this.spelled, name), [...this.names, name]).descend(rest);
+  }
+
+  /** The names of its inputs, and its folders. */
+  async *entries(isWanted: (name: string) => boolean = () => true): AsyncGenerator<string | InputFolder> {
+    const { search } = this;
+    search.onLook(folderOf(search.server, this.node));
+    const mayMatch = (name: string) =>
+      isWanted(name) && (this.#matches(name, false) || this.#matches(name, true));
+    for await (const { name, qid: { type } } of entriesIn(search, this.node, mayMatch)) {
+      if (type & Qt.DIR) {
+        const folder = await this.descend([name]);
+        if (folder) yield folder;
+      } else if (type & Qt.SYMLINK) {
+        if (await unless(["ELOOP"], this.file(name))) yield name;
+      } else if (this.#matches(name, false)) yield name;
+    }
+  }
+
+  /** Itself, and all folders below it. */
+  async *withAllBelow(): AsyncGenerator<InputFolder> {
+    yield this;
+    if (!this.pattern.isDeep) return;
+    for await (const entry of this.entries()) if (entry instanceof InputFolder) yield* entry.withAllBelow();
+  }
+
+  /** An unreadable folder counts, so that a recipe over its outputs fails instead of leaving it out. */
+  async mayHaveInputs(): Promise<boolean> {
+    return await unless(["EACCES"], this.#hasInputs()) ?? true;
+  }
+
+  async #hasInputs(): Promise<boolean> {
+    for await (const entry of this.entries()) {
+      if (typeof entry === "string" || await entry.mayHaveInputs()) return true;
+    }
+    return false;
+  }
+
+  #matches(name: string, isDirectory: boolean): boolean {
+    return this.pattern.matches([...this.names, name], isDirectory) &&
+      !this.search.isExcluded?.(nameIn(this.spelled, name));
+  }
+}
