@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
-import { mountBy, otherClient } from "./other_clients.ts";
+import { HAZARDS_OF_9PFUSE, mountBy, otherClient } from "./other_clients.ts";
 import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
 import { isOurs, mountedAt } from "./mounts.ts";
 import { plural, print, shellWord, warn } from "../output.ts";
@@ -25,6 +25,7 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     progress.end();
     const how = `with ${other?.name ?? "fuse"}. To unmount it: lux9 umount ${shellWord(folder)}`;
     print(`${formatAddress(address)} is mounted on ${folder} ${how}`);
+    if (other?.name === "9pfuse") { for (const hazard of HAZARDS_OF_9PFUSE) warn(hazard); }
   };
   return async () => {
     if (options.dryRun) {

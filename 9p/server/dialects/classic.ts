@@ -5,7 +5,7 @@ import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
-import { becomeFile, openedAsMade, openFid } from "./common.ts";
+import { becomeFile, openedAsMade, openFid, openNode } from "./common.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import { type Attr, type Call, type Change, type Creation, type Later, then } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
@@ -17,6 +17,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/later.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
+import { orReplacement } from "./replaced_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -29,7 +30,21 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
     const allowed = removeOnClose ? session.server.removable?.(fid.node, request) : undefined;
-    const opened = then(allowed, () => openFid(session, fid, flags, removeOnClose, request));
+    const open = () => openFid(session, fid, flags, removeOnClose, request);
+    const openOther = async (node: unknown) => {
+      await becomeFile(
+        session,
+        number,
+        fid,
+        await openNode(session.engine, node, flags, request),
+        false,
+        request,
+      );
+      return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
+    };
+    const opened = mode === Open.READ || mode === Open.EXEC
+      ? orReplacement(fid, request, open, openOther)
+      : then(allowed, open);
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
 
@@ -100,7 +115,12 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       fid,
       request,
       then(
-        statAsWritten(session, fid, request),
+        orReplacement(
+          fid,
+          request,
+          () => statAsWritten(session, fid, request),
+          (node) => session.server.getattr(node, undefined, request),
+        ),
         (attr) =>
           then(targetOf(session, fid, attr, request), (target) => {
             const name = fid.node === fid.root ? "/" : session.server.name(fid.node);
