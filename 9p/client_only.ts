@@ -21,7 +21,7 @@ export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";
 export { phraseOf } from "./phrases.ts";
 export { O, Qt, S } from "./qid.ts";
-export { VIEW_CTIME_NSEC } from "./invalidation.ts";
+export { NEW_DIRECTORY_MS, VIEW_CTIME_NSEC } from "./invalidation.ts";
 export { Reader } from "./wire/reader.ts";
 export { Writer } from "./wire/writer.ts";
 export { BULK_XATTR, mayTakeMessages, MESSAGE_BYTES_MAX, READS_XATTR } from "./xattrs.ts";

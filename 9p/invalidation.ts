@@ -14,6 +14,9 @@ export const WATCHED_XATTR = "user.lux9.watched";
 /** A directory has this attribute, likewise, where a file is durable once it is closed. */
 export const DURABLE_XATTR = "user.lux9.durable";
 
+/** For this long after it has made a directory, a mount may itself answer that a name in it is missing. */
+export const NEW_DIRECTORY_MS = 1000;
+
 /** The nanoseconds of ctime in a computed file that can be written. Other computed files have 0, and no write bits. */
 export const VIEW_CTIME_NSEC = 1;
 

@@ -24,6 +24,7 @@ import { type Handle, serve } from "./serve.ts";
 import { scoped } from "./scoped.ts";
 import { Sight } from "./sight.ts";
 import { namesOf, type Owner, Tree } from "./tree.ts";
+import { invalidatingFirst } from "./new_directories.ts";
 
 /** Where a mount goes among what is there already: bind(1). */
 export type Order = "replace" | "before" | "after";
@@ -55,6 +56,8 @@ export class Namespace {
   readonly gate = new BorrowGate();
   /** Something was mounted or unmounted at a path. */
   readonly remounted = new Subscribers<[path: string]>();
+  /** Emits when another policy is put in force. */
+  readonly policyChanged = new Subscribers<[]>();
   /** File servers that every scope of a token may use, since they check scopes themselves. */
   readonly openToScopes = new WeakSet<FileServer<object>>();
   readonly #tree: Tree;
@@ -82,7 +85,7 @@ export class Namespace {
     this.#sight = new Sight(this.#tree, this.#positions);
     this.#guard = new Guard(this.#tree, this.#positions, auditor ?? undefined);
     const server = scoped(
-      serve(this.#tree, this.#guard, this.gate, this.#sight, this.events),
+      invalidatingFirst(serve(this.#tree, this.#guard, this.gate, this.#sight, this.events), this.events),
       this.#tree,
       this.#positions,
       this.openToScopes,
@@ -94,6 +97,14 @@ export class Namespace {
   enforce(policy: Policy): void {
     this.#positions.enforce(policy);
     this.#sight.forget();
+    this.policyChanged.emit();
+  }
+
+  /** Whether the audit log would record the user's read of the node, either as allowed or as denied by a rule. */
+  recordsRead(node: Node, { user }: Call): boolean {
+    const verdicts = this.#positions.of(node)?.verdicts(user);
+    return verdicts !== undefined &&
+      (verdicts.auditsReads || verdicts.decisions.get("read")?.effect === "deny");
   }
 
   /** The paths at which files are shown, by what is mounted now. */

@@ -3,7 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import { Qt, S } from "../qid.ts";
 import type { Attr, Principal } from "../server/file_server.ts";
 import { makedev } from "../server/modes.ts";
-import type { Message } from "../wire/messages.ts";
+import type { Body } from "../wire/messages.ts";
 import { Dm, type Stat } from "../wire/stat.ts";
 
 /** Attributes in any dialect. Fields that the dialect lacks are 0. */
@@ -14,7 +14,7 @@ export interface RemoteAttr extends Attr {
   target?: string;
 }
 
-export function attrOfGetattr(reply: Message<"Rgetattr">, principals: Principals): RemoteAttr {
+export function attrOfGetattr(reply: Body<"Rgetattr">, principals: Principals): RemoteAttr {
   const { qid, mode, nlink, rdev, size, blksize, blocks } = reply;
   const { atimeSec, atimeNsec, mtimeSec, mtimeNsec, ctimeSec, ctimeNsec, btimeSec, btimeNsec } = reply;
   return {

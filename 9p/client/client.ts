@@ -1,11 +1,16 @@
-import { Errno, NineError, withoutStack } from "../../os/mod.ts";
-import { escapeJson, escapeText } from "../../lib/text/escape.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
-import { errnoOfPhrase } from "../errno_of_phrase.ts";
-import { phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/transport/connection.ts";
-import { type Codec, codecOf, IOHDRSZ, NOTAG, PAGED_VERSION, typeName } from "../wire/codec.ts";
+import {
+  type Codec,
+  codecOf,
+  IOHDRSZ,
+  LEASES_VERSION,
+  NOTAG,
+  PAGED_VERSION,
+  typeName,
+} from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
 import {
   type Body,
@@ -22,6 +27,7 @@ import { FidNumbers } from "./fid_numbers.ts";
 import { Frames, type FrameSink } from "./frames.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { FLUSH_TAG, type Owed, PING_TAG, type ReplyOf, Requests, type Waiting } from "./requests.ts";
+import { errorOf } from "./error_reply.ts";
 
 /** The default msize: large enough that a bulk read costs little more than the copy. */
 export const MSIZE_DEFAULT = 512 * 1024 + IOHDRSZ;
@@ -43,6 +49,8 @@ export interface ClientOptions {
   readonly sendsBytes?: boolean;
   /** The server takes the flags of 9P2000 in 9P2000.L too (../flags_in_mode.ts). */
   readonly sendsFlags?: boolean;
+  /** Asks another node for the messages by which its tree can be cached. */
+  readonly asksForLeases?: boolean;
   /** Ends the negotiation, and the connection with it. */
   readonly signal?: AbortSignal;
 }
@@ -74,6 +82,10 @@ export class Client implements AsyncDisposable {
   overtaken = 0;
   /** The memory that is shared with the server, once that has agreed to use it. */
   pages: Pages | undefined;
+  /** Whether the server has agreed to `LEASES_VERSION`. */
+  hasLeases = false;
+  /** Sees all requests and replies in the order of the connection, which promises do not preserve. */
+  observer: Observer | undefined;
   #lastSent = 0;
   /** Runs before a request's error is thrown, and may add to its message. */
   amendError?: (error: NineError, request: TName, signal?: AbortSignal) => Promise<void>;
@@ -122,7 +134,7 @@ export class Client implements AsyncDisposable {
     options.signal?.addEventListener("abort", abort, { once: true });
     try {
       options.signal?.throwIfAborted();
-      await client.#negotiate(options.dialects ?? DIALECTS.toReversed());
+      await client.#negotiate(options.dialects ?? DIALECTS.toReversed(), options.asksForLeases);
       return client;
     } catch (thrown) {
       await client[Symbol.asyncDispose]();
@@ -320,6 +332,7 @@ export class Client implements AsyncDisposable {
     try {
       this.#send(name, tag, body);
       if (signal) this.#aborts.add(signal, abort);
+      this.observer?.sent(name, tag, signal);
     } catch (thrown) {
       this.#requests.remove(tag);
       reject(thrown);
@@ -457,9 +470,9 @@ export class Client implements AsyncDisposable {
       return this.#broken(`A malformed ${typeName(type)}, ${from.left} bytes are left`);
     }
     if (reply.kind === "Rerror" || reply.kind === "Rlerror") this.#errorReplies++;
+    this.observer?.answered(waiting.expected, reply);
     if (isFlush) return this.#flushed(tag - FLUSH_TAG, waiting);
-    if (waiting.number > this.#lastAnswered) this.#lastAnswered = waiting.number;
-    else if (waiting.expected !== "Rread" && waiting.expected !== "Rclunk") this.overtaken++;
+    if (waiting.expected !== "Rnews" && waiting.expected !== "Rlook") this.#countOrder(waiting);
     waiting.unlisten();
     if (waiting.cancelled) waiting.answered = true;
     else this.#requests.remove(tag);
@@ -471,6 +484,11 @@ export class Client implements AsyncDisposable {
       const error = Object.assign(errorOf(reply, reason), { replyNumber: this.#errorReplies });
       waiting.fail(waiting.cancelled?.reason === RECALLED && error.errno === Errno.EINTR ? RECALLED : error);
     } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
+  }
+
+  #countOrder({ number, expected }: Waiting): void {
+    if (number > this.#lastAnswered) this.#lastAnswered = number;
+    else if (expected !== "Rread" && expected !== "Rclunk") this.overtaken++;
   }
 
   /** An error reply to a Tflush, which the manual does not know, counts as one: the request is over. */
@@ -501,11 +519,12 @@ export class Client implements AsyncDisposable {
   }
 
   /** version(5): asks for one dialect after the other until the server agrees. */
-  async #negotiate(dialects: readonly Dialect[]): Promise<void> {
+  async #negotiate(dialects: readonly Dialect[], asksForLeases = false): Promise<void> {
     const asked = Math.max(this.#msize, MSIZE_SMALLEST);
     const { pages } = this.#frames.duplex;
+    const extension = pages ? PAGED_VERSION : asksForLeases && LEASES_VERSION;
     for (const dialect of dialects) {
-      const version = pages && dialect === "9P2000.L" ? PAGED_VERSION : dialect;
+      const version = extension && dialect === "9P2000.L" ? extension : dialect;
       if (this.end) throw this.end;
       const negotiation: Negotiation = Promise.withResolvers();
       this.#negotiation = negotiation;
@@ -522,6 +541,7 @@ export class Client implements AsyncDisposable {
       this.#msize = this.#frames.msize = reply.msize;
       this.#codec = codecOf(agreed);
       if (agreed === PAGED_VERSION) this.pages = pages;
+      this.hasLeases = agreed === LEASES_VERSION;
       return;
     }
     throw new NineError("EPROTO", `The server speaks none of ${dialects.join(", ")}`);
@@ -538,6 +558,12 @@ export class Client implements AsyncDisposable {
     }
     this.#negotiation!.resolve(reply);
   }
+}
+
+interface Observer {
+  sent(name: TName, tag: number, signal: AbortSignal | undefined): void;
+  /** `reply` may be an error or an Rflush, and its caller may have given up. */
+  answered(expected: MessageName, reply: Message): void;
 }
 
 interface Suspension {
@@ -562,27 +588,6 @@ function unknownEnd(request: string, ms: number): NineError {
 function ownReply<K extends TName>(reply: Message<ReplyOf<K>>): Message<ReplyOf<K>> {
   const { data } = reply as { data?: unknown };
   return data instanceof Uint8Array ? { ...reply, data: data.slice() } : reply;
-}
-
-/** .L and .u carry a number; in 9P2000, and where a .u server left it 0, the phrase has to do. */
-function errorOf(
-  reply: Message<"Rerror"> | Message<"Rlerror">,
-  reason?: string,
-): NineError {
-  if (reply.kind === "Rlerror") {
-    if (reason) return withoutStack(reply.ecode, escapeText(reason.slice(0, 1000)));
-    // Its phrase for 9P2000 would claim that the file is missing.
-    const text = reply.ecode === Errno.ESTALE ? "Stale file handle" : phraseOf(reply.ecode);
-    return withoutStack(reply.ecode, text);
-  }
-  const errno = reply.errno !== 0 ? reply.errno : errnoOfPhrase(reply.ename);
-  return new NineError(errno, printable(reply.ename));
-}
-
-/** A server's text, fit for a terminal and a log. */
-function printable(text: string): string {
-  const quoted = escapeJson(text.slice(0, 200));
-  return quoted.slice(1, -1);
 }
 
 /** The error for a request whose connection is gone. */

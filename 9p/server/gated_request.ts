@@ -51,7 +51,7 @@ export class GatedRequest implements Job {
 
   path(): string | undefined {
     const { message, fid, request } = this;
-    return fid && pathOf(request.session.server, fid.node, message.kind === "Twalk" ? message.wname : []);
+    return fid && pathOf(request.session.server, fid.node, "wname" in message ? message.wname : []);
   }
 
   keep(): void {

@@ -1,4 +1,7 @@
 import type { User } from "./file_server.ts";
+import type { Message } from "../wire/messages.ts";
+import type { Request } from "./request.ts";
+import type { Session } from "./session.ts";
 
 /** The settings that a listening socket applies to its sessions. */
 export interface Listener {
@@ -12,4 +15,13 @@ export interface Listener {
   explain?(thrown: unknown): string;
   /** Its client sends the flags of 9P2000 in 9P2000.L too (../flags_in_mode.ts). */
   readonly takesFlags?: boolean;
+  /** For a connection from another node: answers the messages by which that node caches this tree. */
+  serveLeases?(session: Session): LeaseServer;
+}
+
+/** Answers one session's messages of `LEASES_VERSION`. Each method writes its own reply. */
+export interface LeaseServer {
+  look(message: Message<"Tlook">, request: Request): Promise<void>;
+  news(message: Message<"Tnews">, request: Request): Promise<void>;
+  close(): void;
 }

@@ -12,7 +12,7 @@ import { Fid } from "./fid.ts";
 import type { FileServer, Later, User } from "./file_server.ts";
 import { handlersOf } from "./dialects/handlers.ts";
 import { fidOf, GatedRequest } from "./gated_request.ts";
-import type { Listener } from "./listener.ts";
+import type { LeaseServer, Listener } from "./listener.ts";
 import type { Replies } from "./replies.ts";
 import { replyLerror } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
@@ -44,6 +44,7 @@ const HARMLESS = new Set([
   "Treadlink",
   "Tstatfs",
   "Tgetlock",
+  "Tnews",
   // A walk that ends after its flush binds no fid.
   "Twalk",
   // A lock is taken in the moment in which that is answered.
@@ -90,6 +91,8 @@ export class Session {
   unboundFid: number | undefined;
   /** See `Client.askForFarewell`. */
   takesFarewell = false;
+  /** Set if the client is a node that caches this tree. */
+  leases: LeaseServer | undefined;
   readonly server: FileServer;
   #errorReplies = 0;
   /** Requests that are under way, and those that the gate holds. */
@@ -373,6 +376,8 @@ export class Session {
 
   /** Aborts everything and frees every fid, with its locks and handles; no reply goes out any more. */
   reset(): void {
+    this.leases?.close();
+    this.leases = undefined;
     this.#queue?.clear();
     for (const request of this.#waiting.values()) {
       request.dropped = true;

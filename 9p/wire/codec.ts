@@ -2,6 +2,7 @@ import type { Dialect, DialectField, Field, Random } from "./field.ts";
 import { NineError } from "../../os/mod.ts";
 import {
   type Body,
+  LEASES,
   type Message,
   type MessageName,
   MESSAGES,
@@ -22,6 +23,8 @@ export const NOFID = 0xffffffff;
 export const IOHDRSZ = 24;
 /** 9P2000.L with the messages of page exchange. A server without pages answers it with 9P2000.L. */
 export const PAGED_VERSION = "9P2000.L.pages";
+/** 9P2000.L with the messages of leases. Older nodes and other servers answer it with 9P2000.L. */
+export const LEASES_VERSION = "9P2000.L.leases";
 
 /** All messages of one dialect. */
 export interface Codec {
@@ -44,11 +47,13 @@ export interface Codec {
 const codecs = new Map<string, Codec>();
 
 /** The codec of a dialect, made once. */
-export function codecOf(version: Dialect | typeof PAGED_VERSION): Codec {
+export function codecOf(version: Dialect | typeof PAGED_VERSION | typeof LEASES_VERSION): Codec {
   let codec = codecs.get(version);
-  if (!codec) {
-    codecs.set(version, codec = version === PAGED_VERSION ? compile("9P2000.L", true) : compile(version));
-  }
+  if (codec) return codec;
+  if (version === PAGED_VERSION) codec = compile("9P2000.L", PAGED);
+  else if (version === LEASES_VERSION) codec = compile("9P2000.L", LEASES);
+  else codec = compile(version);
+  codecs.set(version, codec);
   return codec;
 }
 
@@ -56,9 +61,9 @@ type Decode = (tag: number, from: Reader) => Message;
 type Encode = (to: Writer, tag: number, body: unknown) => void;
 type AnyField = Field<unknown>;
 
-function compile(dialect: Dialect, isPaged = false): Codec {
+function compile(dialect: Dialect, extension?: readonly Dialect[]): Codec {
   const names = (Object.keys(MESSAGES) as MessageName[]).filter((name) =>
-    MESSAGES[name].dialects.includes(dialect) || isPaged && MESSAGES[name].dialects === PAGED
+    MESSAGES[name].dialects.includes(dialect) || MESSAGES[name].dialects === extension
   );
   const decoders: (Decode | undefined)[] = Array.from({ length: 256 }, () => undefined);
   const encoders = {} as Record<MessageName, Encode>;

@@ -121,6 +121,24 @@ export function list<T>(item: Field<T>, max: number): Field<T[]> {
   };
 }
 
+/** Several fields in a row, as the item of a list. */
+export function struct<T>(fields: { readonly [K in keyof T]: Field<T[K]> }): Field<T> {
+  const keys = Object.keys(fields) as (keyof T & string)[];
+  function build(valueOf: <V>(field: Field<V>) => V): T {
+    const value = {} as T;
+    for (const key of keys) value[key] = valueOf(fields[key]);
+    return value;
+  }
+  return {
+    read: (from) => build((field) => field.read(from)),
+    write(to, value) {
+      for (const key of keys) fields[key].write(to, value[key]);
+    },
+    show: (value) => `(${keys.map((key) => `${key}=${fields[key].show(value[key])}`).join(" ")})`,
+    any: (random) => build((field) => field.any(random)),
+  };
+}
+
 /** A field that other dialects than these do not have. */
 export function only<T>(dialects: readonly Dialect[], field: Field<T>, absent: T): DialectField<T> {
   return { ...field, dialects, absent };

@@ -23,6 +23,8 @@ import {
   u8,
 } from "./field.ts";
 import { type Stat, statField } from "./stat.ts";
+import { ATTRIBUTES } from "./attributes.ts";
+import { description, LOOK_ENTRIES_MAX, LOOK_NAMES_MAX, news } from "./leases.ts";
 
 /** walk(5): at most this many names in one Twalk. */
 export const MAXWELEM = 16;
@@ -34,6 +36,8 @@ const NUMERIC: readonly Dialect[] = ["9P2000.u", "9P2000.L"];
 const LINUX: readonly Dialect[] = ["9P2000.L"];
 /** In no dialect: only a node and its own server's process, which share pages, agree on these (`PAGED_VERSION`). */
 export const PAGED: readonly Dialect[] = [];
+/** In no dialect either: only two nodes agree on these (`LEASES_VERSION`). */
+export const LEASES: readonly Dialect[] = [];
 
 /** Stands for the stat of whichever dialect the row is compiled for. */
 export const stat: Field<Stat> = { ...statField("9P2000.u") };
@@ -159,28 +163,7 @@ export const MESSAGES = {
   // size[4] Rgetattr tag[2] valid[8] qid[13] mode[4] uid[4] gid[4] nlink[8] rdev[8] size[8] blksize[8] blocks[8]
   //   atime_sec[8] atime_nsec[8] mtime_sec[8] mtime_nsec[8] ctime_sec[8] ctime_nsec[8] btime_sec[8] btime_nsec[8]
   //   gen[8] data_version[8]
-  Rgetattr: row(25, LINUX, {
-    valid: u64,
-    qid,
-    mode: bits32,
-    uid: u32,
-    gid: u32,
-    nlink: u64,
-    rdev: u64,
-    size: u64,
-    blksize: u64,
-    blocks: u64,
-    atimeSec: seconds,
-    atimeNsec: u64,
-    mtimeSec: seconds,
-    mtimeNsec: u64,
-    ctimeSec: seconds,
-    ctimeNsec: u64,
-    btimeSec: seconds,
-    btimeNsec: u64,
-    gen: u64,
-    dataVersion: u64,
-  }),
+  Rgetattr: row(25, LINUX, ATTRIBUTES),
   // size[4] Tsetattr tag[2] fid[4] valid[4] mode[4] uid[4] gid[4] size[8] atime_sec[8] atime_nsec[8]
   //   mtime_sec[8] mtime_nsec[8]
   Tsetattr: row(26, LINUX, {
@@ -254,6 +237,30 @@ export const MESSAGES = {
   Tpwrite: row(182, PAGED, { fid: u32, offset: u64, count: u32, page: u32 }),
   // size[4] Rpwrite tag[2] count[4]
   Rpwrite: row(183, PAGED, { count: u32 }),
+
+  // size[4] Tlook tag[2] fid[4] newfid[4] nwname[2] nwname*(wname[s]) steps[1] flags[4] cookie[8] count[4]
+  Tlook: row(184, LEASES, {
+    fid: u32,
+    newfid: u32,
+    wname: list(string, LOOK_NAMES_MAX),
+    steps: u8,
+    flags: bits32,
+    cookie: exact64,
+    count: u32,
+  }),
+  // size[4] Rlook tag[2] news found[1] n[2] n*(file) path[s] n[2] n*(entry) count[4] data[count]
+  Rlook: row(185, LEASES, {
+    news,
+    found: u8,
+    file: list(description, 1),
+    path: string,
+    entries: list(description, LOOK_ENTRIES_MAX),
+    data,
+  }),
+  // size[4] Tnews tag[2] oldtag[2] mode[1]
+  Tnews: row(186, LEASES, { oldtag: u16, mode: u8 }),
+  // size[4] Rnews tag[2] news
+  Rnews: row(187, LEASES, { news }),
 } as const;
 
 type Messages = typeof MESSAGES;

@@ -2,6 +2,7 @@ import { type Attr, canWrite, type FileServer, NineError, S, type U64 } from "..
 import { Fuse } from "./kernel/abi.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { OpenFile } from "./open_file.ts";
+import type { NewDirectory } from "./new_directory.ts";
 
 /** Files that keep their fid. Others are walked to again when they are needed. */
 const HELD_FILES_MAX = 16_384;
@@ -16,6 +17,8 @@ export interface Dentry {
 
 /** A file or directory that the kernel knows. */
 export class Inode {
+  /** Set for a directory that this mount has made. */
+  made: NewDirectory | undefined;
   /** References of the kernel, which FORGET gives back. */
   lookups = 0;
   /** The one that was looked up last is the last. */
@@ -141,6 +144,7 @@ export class Inodes {
 
   /** Gives the inode a name, which it takes from whichever had it. */
   link(inode: Inode, dentry: Dentry): void {
+    dentry.dir.made?.add(dentry.name);
     if (this.holdsAll) this.server.hold?.(dentry.node);
     this.unlink(dentry.dir, dentry.name);
     (dentry.dir.children ??= new Map()).set(dentry.name, inode);

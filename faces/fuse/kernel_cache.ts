@@ -29,6 +29,7 @@ export class KernelCache {
   epoch = 0;
   /** Counts this mount's own changes. */
   changes = 0;
+  #failures = 0;
   /** The seconds of a directory's lease, 0 where it is not watched; undefined while the node's reports are not read. */
   #watched: WeakMap<Inode, number> | undefined;
   readonly #slots = new Slots(INVALIDATING_MAX);
@@ -62,6 +63,16 @@ export class KernelCache {
     return this.#watched?.get(dir) ?? 0;
   }
 
+  /** Whether each change in the directory is reported before it is answered. In a host folder, inotify comes later. */
+  isReportedAtOnce(dir: Inode): boolean {
+    return this.watchedSec(dir) === WATCHED_SEC;
+  }
+
+  /** Grows whenever a name may have appeared that this mount does not know. */
+  get surprises(): number {
+    return this.epoch + this.#failures;
+  }
+
   /** Changes whenever attributes may have changed. */
   get stamp(): number {
     return this.epoch + this.changes;
@@ -82,6 +93,7 @@ export class KernelCache {
 
   /** A change through this mount has failed, and may be done in part. */
   failed(): void {
+    this.#failures++;
     this.changes++;
   }
 

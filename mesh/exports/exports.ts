@@ -1,4 +1,5 @@
 import type { Export, User } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 
 /** An entry of `export:`, with the names of the nodes that it is for. */
 type ExportConfig = Export & { readonly to: readonly string[]; readonly require?: Level };
@@ -10,6 +11,8 @@ type Granted = ReadonlyMap<string, readonly Export[]>;
 
 /** The current rights of other nodes, from `export:` and `allow:` in lux9.yaml. */
 export class Exports {
+  /** Emits when the rights of any node may have changed. */
+  readonly changed = new Subscribers<[]>();
   #all: readonly ExportConfig[];
   #granted: Granted;
   #meets: Meets = () => false;
@@ -29,20 +32,25 @@ export class Exports {
   set(all: readonly ExportConfig[], granted: Granted = new Map()): void {
     this.#all = all;
     this.#granted = granted;
-    this.#byNode.clear();
+    this.#forgetAnswers();
   }
 
   /** Says which nodes meet a required level of attestation. Call it again whenever an answer changes. */
   setAttested(meets: Meets): void {
     this.#meets = meets;
-    this.#byNode.clear();
+    this.#forgetAnswers();
   }
 
   /** A relay gets no files, also if they were exported to it under an earlier role. */
   setRelays(names: readonly string[]): void {
     if (names.length === this.#relays.size && names.every((name) => this.#relays.has(name))) return;
     this.#relays = new Set(names);
+    this.#forgetAnswers();
+  }
+
+  #forgetAnswers(): void {
     this.#byNode.clear();
+    this.changed.emit();
   }
 
   /** The exports for the node of that name. */

@@ -4,6 +4,7 @@ import type { PeerStream } from "../net/mod.ts";
 import type { Exports } from "../exports/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";
 import { type PeerHost, type PeerTrees, peerTrees } from "./peer_trees.ts";
+import { PeerLeases } from "./leases/peer_leases.ts";
 
 /** Members and this node mount each other: `/n/NODE` here, and this node's exports there. */
 export class MountedPeers implements MeshPart {
@@ -57,7 +58,12 @@ export class MountedPeers implements MeshPart {
   take({ kind, duplex }: PeerStream, { name }: Member): boolean {
     if (kind !== "9p" || this.#node.serve === undefined) return false;
     const user = this.#exports.user(name);
-    this.#node.serve(duplex, { address: `mesh!${name}`, strict: false, identify: () => user });
+    this.#node.serve(duplex, {
+      address: `mesh!${name}`,
+      strict: false,
+      identify: () => user,
+      serveLeases: (session) => new PeerLeases(session, this.#node, this.#exports),
+    });
     return true;
   }
 

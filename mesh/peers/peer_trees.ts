@@ -11,6 +11,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import type { Connect, Remote } from "../../servers/remote/mod.ts";
+import type { Clock } from "../../servers/remote/cache/mod.ts";
 
 /** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
@@ -21,6 +22,8 @@ export interface PeerHost {
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */
   readonly call: Call;
+  /** The clock of the caches, for tests. */
+  readonly clock?: Clock;
   /** Serves this node's tree over a stream. */
   serve?(duplex: Duplex, who: Listener): void;
 }
@@ -64,7 +67,7 @@ const SILENT_MS = 2000;
 const IDLE_MS = 15_000;
 
 export function peerTrees(
-  { namespace, servers, users, owned, call }: PeerHost,
+  { namespace, servers, users, owned, call, clock }: PeerHost,
   onHidden: (name: string, by: string) => void,
   idleMs = IDLE_MS,
 ): PeerTrees {
@@ -97,7 +100,7 @@ export function peerTrees(
   return {
     async add({ key, name, connect, presence }) {
       // Loaded when first needed: most nodes have no peers.
-      const { remote } = await import("../../servers/remote/mod.ts");
+      const { cachedRemote } = await import("../../servers/remote/cache/mod.ts");
       if (shown.get(key)?.name === name) return;
       remove(key);
       for (const [other, { name: taken }] of shown) if (taken === name) remove(other);
@@ -115,7 +118,7 @@ export function peerTrees(
         return connect(AbortSignal.any([signal, entry.attempt.signal]));
       };
       const onDemand = { idleMs, presence };
-      const peer = remote(connectIfThere, {
+      const peer = cachedRemote(connectIfThere, {
         name,
         ownRoot: owned,
         silentMs: SILENT_MS,
@@ -123,6 +126,8 @@ export function peerTrees(
         asksForFarewell: true,
         principals,
         onDemand,
+        clock,
+        onDoubt: (file) => namespace.events.invalidate({ file }),
       });
       const entry: Shown = { name, remote: peer };
       shown.set(key, entry);

@@ -155,8 +155,10 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   /** Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused. */
   function takeAway(node: object, call: Call, act: () => Later<void>): Later<void> {
     if (inner.qid(node).type & Qt.DIR) return act();
-    return then(recipeOf(inner.parent(node), inner.name(node), call), (recipe) =>
-      then(act(), () => {
+    // Not one after the other: on another node, each takes a round trip.
+    const looking = recipeOf(inner.parent(node), inner.name(node), call);
+    return then(act(), () =>
+      then(looking, (recipe) => {
         if (recipe) removed.add(inner.qid(recipe));
       }));
   }

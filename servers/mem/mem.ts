@@ -20,6 +20,7 @@ import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/time/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
+import { STORED_PATH_MIN } from "../../9p/client_only.ts";
 
 export interface MemOptions {
   /** Owner and group of the root directory. */
@@ -45,7 +46,7 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
   const clock = options.clock ?? wallTime;
   const space = new Space(options);
-  let lastPath = 0;
+  let lastPath = STORED_PATH_MIN;
   /** With the root. As on tmpfs, each hard link counts. */
   let nameCount = 1;
 

@@ -130,18 +130,21 @@ export class Places {
 
   /** The place of that name, whose file was just walked to: the one that is known, where it is the same file. */
   arrived(dir: Place, name: string, file: RemoteFile, { life, uname }: Bound): Place {
-    const known = dir.children.get(name);
-    if (known && this.identify(known, file.qid)) {
-      // The old fid may stand for another name of the file by now, or lack what was bound there since.
-      known.rebind({ life, file, uname });
-      this.#touch(known);
-      return known;
+    const place = this.named(dir, name, file.qid);
+    // An old fid may stand for another name of the file by now, or lack what was bound there since.
+    place.rebind({ life, file, uname });
+    return place;
+  }
+
+  /** The place of a name that is known to lead to this file. A new place gets its fid when it first needs one. */
+  named(dir: Place, name: string, qid: Qid): Place {
+    let place = dir.children.get(name);
+    if (!place || !this.identify(place, qid)) {
+      if (place) this.detach(place);
+      place = new Place(dir, name, qid);
+      place.numbering = this.numbering;
+      dir.children.set(name, place);
     }
-    if (known) this.detach(known);
-    const place = new Place(dir, name, file.qid);
-    place.numbering = this.numbering;
-    place.bound = { life, file, uname };
-    dir.children.set(name, place);
     this.#touch(place);
     return place;
   }

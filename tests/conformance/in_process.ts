@@ -23,7 +23,11 @@ export interface Served {
 }
 
 /** Serves a tree to whoever claims to be somebody, as a listener with `users=trust` does, or to `user` alone. */
-export async function serve(server: FileServer<object, unknown>, user?: User): Promise<Served> {
+export async function serve(
+  server: FileServer<object, unknown>,
+  user?: User,
+  serveLeases?: Listener["serveLeases"],
+): Promise<Served> {
   const balance = new Balance();
   const principals = new Principals(USERS, USERS);
   const identify = user ? () => user : trust(principals);
@@ -34,7 +38,7 @@ export async function serve(server: FileServer<object, unknown>, user?: User): P
 
   function listen(name: string, strict: boolean): Deno.Listener {
     const path = `${folder}/${name}`;
-    const listener: Listener = { address: `unix!${path}`, strict, identify };
+    const listener: Listener = { address: `unix!${path}`, strict, identify, serveLeases };
     const socket = Deno.listen({ transport: "unix", path });
     accept(socket, listener);
     return socket;

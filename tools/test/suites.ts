@@ -106,6 +106,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/mcp/": ["faces/files/"],
   "tests/page/": ["faces/api/", "translators/wasi/", "translators/pipeline/", "state/text/"],
   "tests/policies/": ["namespace/", "node/audit/"],
+  "tests/remote_cache/": ["9p/", "mesh/peers/", "servers/remote/"],
   "tests/scenarios/": ["cli/", "node/"],
   "tests/simulated_mesh/": ["mesh/member/", "mesh/copies/", "state/"],
   "tests/scripts/": ["translators/gallery/js/", "translators/sdk/"],

@@ -2,7 +2,7 @@
 import { isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import { codecOf, IOHDRSZ, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
+import { codecOf, IOHDRSZ, LEASES_VERSION, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
@@ -53,7 +53,10 @@ export const common: Handlers<
     session.isPlan9 = undefined;
     session.msize = Math.min(msize, session.engine.msizeMax);
     session.dialect = dialectFor(version);
-    const agreed = version === PAGED_VERSION && session.outlet.pages ? version : session.dialect;
+    if (version === LEASES_VERSION) session.leases = session.listener.serveLeases?.(session);
+    const isExtended = version === PAGED_VERSION && session.outlet.pages ||
+      version === LEASES_VERSION && session.leases;
+    const agreed = isExtended ? version : session.dialect;
     session.codec = codecOf(agreed ?? "9P2000");
     request.reply("Rversion", { msize: session.msize, version: agreed ?? "unknown" });
   },
@@ -457,12 +460,16 @@ export function openNode(engine: Engine, node: unknown, flags: number, call: Cal
   return attempt(() => server.open?.(node, kept, call), opened, failed);
 }
 
-function closeOpened(session: Session, { node, handle, exclusive }: Opened, request: Request): Later<void> {
+export function closeOpened(
+  session: Session,
+  { node, handle, exclusive }: Opened,
+  request: Request,
+): Later<void> {
   session.engine.unclaim(exclusive);
   return session.server.close?.(node, handle, request);
 }
 
-function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUse {
+export function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUse {
   const { node, handle, flags, exclusive } = opened;
   const file = session.server.qid(node).path;
   return { kind: "open", handle, flags, removeOnClose, exclusive, file, list: listing() };

@@ -1,5 +1,5 @@
 import type { Dialect } from "../../wire/field.ts";
-import { type Message, type MessageName, MESSAGES, PAGED, type TName } from "../../wire/messages.ts";
+import { LEASES, type Message, type MessageName, MESSAGES, PAGED, type TName } from "../../wire/messages.ts";
 import { classic } from "./classic.ts";
 import { common } from "./common.ts";
 import type { Later } from "../file_server.ts";
@@ -19,6 +19,12 @@ export type Handlers<K extends TName> = { readonly [Name in K]: Handler<Name> };
 
 type ByType = readonly (Handler<never> | undefined)[];
 
+/** Only a session that has a lease server can decode these messages. */
+const leases: Handlers<"Tlook" | "Tnews"> = {
+  Tlook: (session, message, request) => session.leases!.look(message, request),
+  Tnews: (session, message, request) => session.leases!.news(message, request),
+};
+
 const TABLES: Record<Dialect, ByType> = {
   "9P2000": byType("9P2000"),
   "9P2000.u": byType("9P2000.u"),
@@ -31,10 +37,17 @@ export function handlersOf(dialect: Dialect): ByType {
 }
 
 function byType(dialect: Dialect): ByType {
-  const handlers: Record<string, unknown> = { ...common, ...classic, ...linux, ...linuxLocks, ...paged };
+  const handlers: Record<string, unknown> = {
+    ...common,
+    ...classic,
+    ...linux,
+    ...linuxLocks,
+    ...paged,
+    ...leases,
+  };
   const table: (Handler<never> | undefined)[] = Array.from({ length: 256 }, () => undefined);
   for (const [name, { type, dialects }] of Object.entries(MESSAGES)) {
-    if (name.startsWith("T") && (dialects === PAGED || dialects.includes(dialect))) {
+    if (name.startsWith("T") && (dialects === PAGED || dialects === LEASES || dialects.includes(dialect))) {
       table[type] = handlers[name] as Handler<never>;
     }
   }

@@ -29,7 +29,7 @@ import { attempt } from "../../../lib/async/later.ts";
 import { isForeignClient } from "./foreign_client.ts";
 
 /** Of the flags that clients send along, those that mean something to a server. */
-const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.NONBLOCK | O.SYNC | O.DSYNC;
+export const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.NONBLOCK | O.SYNC | O.DSYNC;
 const PERMISSIONS = 0o7777;
 /** Linux's XATTR_SIZE_MAX, bytes. */
 const XATTR_BYTES_MAX = 65536;

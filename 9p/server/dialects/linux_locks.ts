@@ -21,6 +21,9 @@ const NAMES = ["read", "write", "unlock"] as const;
 
 type LockMessage = Message<"Tlock"> | Message<"Tgetlock">;
 
+/** The part of a client id that `requestOf` has added. */
+const SESSION_PREFIX = /^\d+:/;
+
 export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
   Tlock(session, message, request) {
     const fid = session.fid(message.fid, request).asFile();
@@ -56,7 +59,12 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
       fid,
       request,
       asked.then((held) =>
-        replyConflict(held && { ...held, type: NAMES.indexOf(held.type) }, message, request)
+        replyConflict(
+          held &&
+            { ...held, type: NAMES.indexOf(held.type), clientId: held.clientId.replace(SESSION_PREFIX, "") },
+          message,
+          request,
+        )
       ),
     );
   },

@@ -1,3 +1,4 @@
+import { nextTick } from "node:process";
 import {
   bytesOfPath,
   type Creation,
@@ -15,6 +16,9 @@ import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { LAG_SEC } from "../lag/recent_opens.ts";
 import { creationOf, handOver } from "./creation.ts";
+import { NewDirectory } from "../new_directory.ts";
+
+const MISSING = new NineError("ENOENT", "Nobody has made that name in the new directory");
 
 /** Finding, making, moving and removing names. */
 export function nameOperations(fs: FileSystem, mayLag = false): Operations {
@@ -28,9 +32,20 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     more?: Partial<Creation>,
   ): Promise<Reply> {
     const { epoch } = fs.cache;
+    const made = new NewDirectory(fs.cache, request.header.pid);
     const node = await server.make(dir.node, name, { ...creationOf(fs, request, mode), ...more }, request);
     await handOver(fs, request, node, mode);
-    return fs.entry(await fs.enter({ dir, name, node }, undefined, request), epoch);
+    const inode = await fs.enter({ dir, name, node }, undefined, request);
+    if (inode.isDirectory) inode.made = made;
+    return fs.entry(inode, epoch);
+  }
+
+  async function lookUpInNew(dir: Inode, name: string, request: Request): Promise<Reply> {
+    // An invalidation that arrived in the same poll(2) as this request is applied by the time that all microtasks have run.
+    await Promise.resolve();
+    await new Promise((resolve) => nextTick(resolve));
+    if (dir.made!.lacks(name, request.header.pid)) throw MISSING;
+    return await fs.lookup(dir, name, request);
   }
 
   /** Walks to the name anew: a cached fid follows its file, which somebody else may have moved away. */
@@ -94,7 +109,9 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
 
   return {
     LOOKUP(request, dir) {
-      const found = fs.lookup(dir, request.name(), request);
+      const name = request.name();
+      const looksMissing = dir.made?.lacks(name, request.header.pid) && fs.cache.isReportedAtOnce(dir);
+      const found = looksMissing ? lookUpInNew(dir, name, request) : fs.lookup(dir, name, request);
       return mayLag ? found.catch(cachedAsMissing) : found;
     },
     MKDIR(request, dir) {

@@ -12,7 +12,7 @@ const { values: { files, mib, rounds, large, short } } = parseArgs({
     files: { type: "string", default: "2000" },
     mib: { type: "string", default: "1024" },
     large: { type: "boolean", default: false },
-    /** Only `tar -x`, `git add` and `rm -r`, on the default mount of a volume and on sshfs. */
+    /** Only `tar -x`, `git add` and `rm -r`, on the default mount of a volume and of a host folder, and on sshfs. */
     short: { type: "boolean", default: false },
     rounds: { type: "string", default: "3" },
   },
@@ -53,7 +53,7 @@ const CASES = short
 await using stack = new AsyncDisposableStack();
 const rig = stack.use(await Rig.start());
 const subjects = (await mountSubjects()).filter(({ name }) =>
-  !short || name === "daemon, volume" || name === "sshfs"
+  !short || name.startsWith("daemon") || name === "sshfs"
 );
 const archive = `${rig.folder}/source.tar`;
 await writeSourceTar(archive, Number(files));

@@ -162,6 +162,7 @@ export const create: Rule[] = [
         await client.rpc("Tlcreate", { fid, name, flags: O.WRONLY | O.TRUNC, mode: 0o644, gid: client.gid });
         return fid;
       };
+      if (t.subject.features.plan9Flags === false) t.skip("the subject keeps no append-only files");
       const log = await classic.create(theirs, "log", { perm: Dm.APPEND + 0o644 });
       if (!((await classic.stat(log)).mode & Dm.APPEND)) t.skip("the subject keeps no append-only files");
       await classic.write(log, 0, "one");

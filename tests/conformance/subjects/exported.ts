@@ -7,6 +7,7 @@ import { serve, USERS } from "../in_process.ts";
 import { PROBES, withProbes } from "../probes.ts";
 import { ALL } from "../rule.ts";
 import type { Started } from "../subject.ts";
+import { PeerLeases } from "../../../mesh/peers/leases/peer_leases.ts";
 
 type Server = FileServer<object, unknown>;
 type Node = Parameters<Namespace["path"]>[0];
@@ -18,7 +19,7 @@ export async function startExported(): Promise<Started> {
   const owned = { uid: "root", gid: "root" };
   const namespace = new Namespace(owned);
   const files = withProbes(mem(owned) as unknown as Server);
-  await namespace.mount(files, "/files", call, { label: "mem", isExportable: true });
+  await namespace.mount(files, "/files", call, { label: "mem", isExportable: true, isExclusive: true });
   const tree = namespace.server as Server;
   const server = exportedTree(tree, {
     stored: { walk: tree.walk, list: tree.list! },
@@ -30,7 +31,11 @@ export async function startExported(): Promise<Started> {
     principals: new Principals(USERS, USERS),
   });
   const exports = new Exports([{ path: "/files", to: ["beta"], write: true, compute: false }]);
-  const served = await serve(server, exports.user("beta"));
+  const served = await serve(
+    server,
+    exports.user("beta"),
+    (session) => new PeerLeases(session, { namespace, call }, exports),
+  );
   return {
     subject: {
       name: "exported",

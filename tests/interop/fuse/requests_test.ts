@@ -65,6 +65,27 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     },
   );
 
+  await t.step({
+    name: "names in a new directory are not looked up, yet a file that another client adds is found at once",
+    ignore: rigMissing("python3") !== undefined,
+    async fn() {
+      await using other = await rig.mount();
+      const python = (text: string) => `python3 -c 'from os import *\n${text}'`;
+      const probe = python(
+        'mkdir("volume/new")\nfor i in range(50): assert not path.exists(f"volume/new/{i}")\nrmdir("volume/new")',
+      );
+      // The mount answers for a second only, which a loaded machine can miss.
+      await until(async () => await count("Rlerror", probe) < 10, "the mount answers by itself");
+      for (const [here, there] of [["volume/g", `${other.directory}/volume/g`], ["host", rig.hostFolder]]) {
+        await inMount(python(`for i in range(100):
+          mkdir(f"${here}/n{i}")
+          assert not path.exists(f"${here}/n{i}/f") and not path.exists(f"${here}/n{i}/f")
+          mkdir(f"${there}/n{i}/f")
+          stat(f"${here}/n{i}/f")`));
+      }
+    },
+  });
+
   await t.step("commands take paths inside a mount, and ask the node that is mounted", async () => {
     await using part = await rig.mount("--aname", "/volume");
     const lux9 = (folder: string, words: string) =>

@@ -1,0 +1,214 @@
+import {
+  type CachingCall,
+  type Call,
+  canRead,
+  canWrite,
+  type Entry,
+  IDENTITY_XATTR,
+  type Later,
+  NineError,
+  Qt,
+  type U64,
+} from "../../../9p/mod.ts";
+import { Found, LOOK_BYTES_MAX, LOOK_ENTRIES_MAX, looksStored, Step } from "../../../9p/leases/mod.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
+import type { Handle } from "../handle.ts";
+import type { Connect } from "../link.ts";
+import type { OpenFiles } from "../open_files.ts";
+import type { Place } from "../place.ts";
+import { openFilesOf, type Remote, remote, type RemoteOptions } from "../remote.ts";
+import { type Clock, WALL_CLOCK } from "./leases.ts";
+import { ListingPage } from "./listing_page.ts";
+import { Lookups } from "./lookups.ts";
+import { type Allowance, ReadAhead } from "./read_ahead.ts";
+
+type Server = Remote["server"];
+
+export interface CachedRemoteOptions extends RemoteOptions {
+  readonly clock?: Clock | undefined;
+  /** Tells this node's mounts to drop the attributes of a file. */
+  onDoubt(file: U64): void;
+}
+
+const READ_AHEAD_BYTES_MAX = 8 * 1024 * 1024;
+/** Open directories whose entries are kept. */
+const PAGES_MAX = 32;
+const PAGE_BYTES = 4096;
+const NO_SUCH_XATTR = new NineError("ENODATA", "Another node shows only the attributes in user.*");
+
+/** Like `remote`, for the tree of another node. With a node that grants no leases, every request is passed on as it is. */
+export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Remote {
+  const tree = remote(connect, { ...options, asksForLeases: true });
+  const plain = tree.server;
+  const files = openFilesOf.get(plain)!;
+  const lookups = new Lookups(plain, files.reach, options.clock ?? WALL_CLOCK, options.onDoubt);
+  const server: Server = { ...plain, ...metadata(lookups), ...contents(lookups, files), ...changes(lookups) };
+  return Object.assign(tree, { server });
+}
+
+function metadata(lookups: Lookups): Partial<Server> {
+  const { plain } = lookups;
+  return {
+    walk: (dir, name, call) => lookups.walk(dir, name, call),
+    getattr(node, handle, call) {
+      const place = handle?.place ?? node;
+      const file = lookups.cached(place, call);
+      // A reader in a volume may still have the version that it opened.
+      if (file && (!handle || canWrite(handle.flags) || handle.file.qid.version === file.qid.version)) {
+        place.qid = { ...file.qid };
+        return lookups.leasesOf()!.attrOf(file)!;
+      }
+      return !handle && lookups.canLookAt(place)
+        ? lookups.getattr(place, call)
+        : plain.getattr(place, handle, call);
+    },
+    readlink: (place, call) => lookups.cached(place, call)?.target || plain.readlink!(place, call),
+    listxattr: (place, call) => lookups.cached(place, call)?.lacksXattrs ? [] : plain.listxattr!(place, call),
+    getxattr(place, name, call) {
+      if (!name.startsWith("user.") && name !== IDENTITY_XATTR && lookups.canLookAt(place)) {
+        throw NO_SUCH_XATTR;
+      }
+      return plain.getxattr!(place, name, call);
+    },
+  };
+}
+
+/** Opens, listings, reads and locks. */
+function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
+  const { plain } = lookups;
+  const allowance: Allowance = { bytes: READ_AHEAD_BYTES_MAX };
+  const readAheads = new WeakMap<Handle, ReadAhead>();
+  const pages = new Map<Handle, ListingPage>();
+
+  function keep(handle: Handle, page: ListingPage): ListingPage {
+    handle.listedIn = handle.life;
+    pages.set(handle, page);
+    evictOldest(pages, PAGES_MAX);
+    return page;
+  }
+
+  async function open(node: Place, flags: number, call: Call): Promise<Handle> {
+    const bytes = canWrite(flags) ? 0 : LOOK_BYTES_MAX;
+    const count = node.qid.type & Qt.DIR ? LOOK_ENTRIES_MAX : bytes;
+    const looked = await lookups.open(node, { steps: Step.OPEN, flags, count }, call);
+    if (!looked) return await plain.open!(node, flags, call);
+    const { life, file, place, leases, reply } = looked;
+    const handle = files.opened({ life, file, place, flags, user: call.user });
+    if (reply.found & Found.LISTED) keep(handle, new ListingPage(leases, reply, 0));
+    else if (reply.found & Found.READS_AHEAD && canRead(flags)) {
+      readAheads.set(handle, new ReadAhead(handle, files, allowance, leases, reply));
+    }
+    return handle;
+  }
+
+  async function listWithAttributes(handle: Handle, cookie: U64, max: number, call: Call): Promise<Entry[]> {
+    const entries = await files.use(handle, call.signal, async ({ fid }) => {
+      const leases = lookups.leasesOf(handle.life);
+      // A cookie means nothing on another connection.
+      if (!leases || cookie !== 0 && handle.listedIn !== handle.life) return undefined;
+      const reply = await leases.look({ fid, steps: Step.LIST, cookie, count: max }, call.signal);
+      return keep(handle, new ListingPage(leases, reply, cookie)).read(cookie, max, call);
+    });
+    return entries ?? await files.list(handle, cookie, max, call.signal);
+  }
+
+  return {
+    open: (place, flags, call) =>
+      lookups.canLookAt(place) ? open(place, flags, call) : plain.open!(place, flags, call),
+    list(dir, handle, cookie, max, withAttr, call) {
+      const entries = pages.get(handle)?.read(cookie, max, call);
+      if (entries) return entries;
+      if (cookie === 0) pages.delete(handle);
+      if (withAttr && lookups.canLookAt(dir)) return listWithAttributes(handle, cookie, max, call);
+      return plain.list!(dir, handle, cookie, max, withAttr, call);
+    },
+    read: (place, handle, offset, into, call) =>
+      readAheads.get(handle)?.read(offset, into, call, lookups.leasesOf(handle.life)) ??
+        plain.read!(place, handle, offset, into, call),
+    async close(place, handle, call) {
+      readAheads.get(handle)?.close();
+      const isStored = pages.delete(handle) || readAheads.delete(handle);
+      const holdsNothing = handle.locks.length === 0 && !(handle.file.qid.type & Qt.EXCL);
+      if (isStored && holdsNothing && !canWrite(handle.flags)) {
+        // Nothing is lost if the close of a reader fails, so nobody waits for it.
+        Promise.allSettled([files.close(handle, files.link.closing)]);
+        return;
+      }
+      await plain.close!(place, handle, call);
+      // An editable computed file is saved into its source at this moment.
+      if (canWrite(handle.flags) && !looksStored(handle.file.qid)) lookups.leasesOf()?.expectNews();
+    },
+    locks(place, handle) {
+      const locks = plain.locks!(place, handle);
+      return locks && {
+        getlock: locks.getlock,
+        async lock(lock, call) {
+          const isTaken = await locks.lock(lock, call);
+          // The new holder must see all that the last one did, also if inotify has not reported it yet.
+          if (isTaken && lock.type !== "unlock") lookups.leasesOf()?.reset();
+          return isTaken;
+        },
+      };
+    },
+  };
+}
+
+/** Every change goes to the other node before it returns. Its new attributes come back in the same round trip. */
+function changes(lookups: Lookups): Partial<Server> {
+  const { plain } = lookups;
+
+  function change<T>(place: Place, call: Call, act: (chained: CachingCall) => Later<T>): Later<T> {
+    const leases = looksStored(place.qid) ? lookups.leasesOf() : undefined;
+    if (!leases) return act(call);
+    // With `seen`, the walk to a new name is sent behind its creation.
+    return leases.follow(call.signal, () => act({ user: call.user, signal: call.signal, seen: new Map() }));
+  }
+
+  return {
+    write(place, handle, offset, data, call) {
+      const write = () => plain.write!(place, handle, offset, data, call);
+      // Whole pages in the middle of a file are usually followed by more writes, not by a stat.
+      return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(place, call, write);
+    },
+    async setattr(place, wanted, handle, call) {
+      if (!handle) await lookups.verify(place, call);
+      await change(place, call, () => plain.setattr!(place, wanted, handle, call));
+    },
+    async create(dir, name, what, flags, call) {
+      await lookups.verify(dir, call);
+      // The guard must get to check a file that exists already.
+      return await change(
+        dir,
+        call,
+        (chained) => plain.create!(dir, name, { ...what, mayExist: false }, flags, chained),
+      );
+    },
+    async make(dir, name, what, call) {
+      await lookups.verify(dir, call);
+      return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
+    },
+    async link(place, dir, name, call) {
+      await Promise.all([lookups.verify(place, call), lookups.verify(dir, call)]);
+      await change(dir, call, () => plain.link!(place, dir, name, call));
+    },
+    async remove(place, call) {
+      // A fid that has lost its name must not remove the file that has it now.
+      const hasName = lookups.cached(place, call) !== undefined;
+      // Those who hold the place need a fid to go on using the file.
+      if (hasName && place.holds > 0) lookups.bind(place, call);
+      await lookups.verify(hasName ? place.parent! : place, call);
+      await change(place, call, () => hasName ? plain.unlink(place, call) : plain.remove!(place, call));
+    },
+    async rename(place, dir, name, noReplace, call) {
+      const replaced = dir.children.get(name);
+      if (replaced?.holds) lookups.bind(replaced, call);
+      await Promise.all([lookups.verify(place, call), lookups.verify(dir, call)]);
+      await change(dir, call, () => plain.rename!(place, dir, name, noReplace, call));
+    },
+    async setxattr(place, name, value, flags, call) {
+      await lookups.verify(place, call);
+      await plain.setxattr!(place, name, value, flags, call);
+      lookups.leasesOf()?.expectNews();
+    },
+  };
+}

@@ -1,0 +1,272 @@
+import {
+  type Attr,
+  type Call,
+  Errno,
+  type Later,
+  type Message,
+  NineError,
+  phraseOf,
+  Qt,
+  type U64,
+  withoutStack,
+} from "../../../9p/mod.ts";
+import {
+  type Body,
+  type Description,
+  Found,
+  LOOK_NAMES_MAX,
+  looksStored,
+  RemoteFile,
+} from "../../../9p/leases/mod.ts";
+import { unless } from "../../../os/mod.ts";
+import type { Life } from "../link.ts";
+import type { Place } from "../place.ts";
+import type { Reach } from "../reach.ts";
+import type { Remote } from "../remote.ts";
+import { type Clock, isRecent, Leases } from "./leases.ts";
+import { CachedWalks } from "./cached_walks.ts";
+
+/** The result of a Tlook with a new fid. `file` is undefined if a name was missing. */
+export interface Looked {
+  readonly life: Life;
+  readonly leases: Leases;
+  readonly reply: Message<"Rlook">;
+  readonly file: RemoteFile | undefined;
+}
+
+/** A way to a file: names below a place that has a fid. */
+interface Route {
+  readonly from: Place;
+  readonly wname: string[];
+}
+
+/** How long a directory goes without the cache after an open has found one of its cached names outdated. */
+const UNSTEADY_MS = 3000;
+
+/** Answers walks and stats from the leases, or else with one Tlook. */
+export class Lookups {
+  readonly #leases = new WeakMap<Life, Leases>();
+  readonly #walks: CachedWalks;
+  readonly #unsteadyMs = new WeakMap<Place, number>();
+  /** The opens under way. A mount sends a walk and a stat along with its open, and needs them to be as fresh as that. */
+  readonly #opening = new Map<Place | undefined, number>();
+  /** The recipe that was reported missing together with a name. It is good for the next walk of the same request only. */
+  readonly #missingRecipe = new WeakMap<Call, { readonly dir: Place; readonly name: string }>();
+
+  constructor(
+    readonly plain: Remote["server"],
+    readonly reach: Reach,
+    readonly clock: Clock,
+    readonly onDoubt: (file: U64) => void,
+  ) {
+    this.#walks = new CachedWalks(clock);
+  }
+
+  /** Undefined while there is no connection, and for a node that grants no leases. */
+  leasesOf(life = this.reach.link.current): Leases | undefined {
+    if (!life?.client.hasLeases || life.client.end) return undefined;
+    return this.#leases.getOrInsertComputed(life, () =>
+      new Leases(life.client, this.clock, {
+        onDoubt: this.onDoubt,
+        onNews: (sentMs) => this.#walks.judge(sentMs, (place) => this.#isLeased(place)),
+      }));
+  }
+
+  /** Whether a Tlook is worth sending for the place. */
+  canLookAt(place: Place): boolean {
+    return place.parent !== undefined && looksStored(place.qid) && !this.#isUnsteady(place.parent) &&
+      this.leasesOf() !== undefined;
+  }
+
+  /** The description of a place, if the cache may answer for it. */
+  cached(place: Place, call: Call): Description | undefined {
+    const file = place.parent && !place.isDetached
+      ? this.#cachedChild(place.parent, place.name, call)
+      : undefined;
+    return file?.qid.path === place.qid.path ? file : undefined;
+  }
+
+  /** Other users' rights depend on permission bits, which the guard reads through this server. So they always get fresh ones. */
+  #cachedChild(dir: Place, name: string, { user }: Call): Description | undefined {
+    if (user.standing !== "owner" || !this.leasesOf()?.isTrusted()) return undefined;
+    if (this.#isUnsteady(dir) || this.#opening.has(dir.children.get(name))) return undefined;
+    this.reach.link.watch();
+    return this.#leasedChild(dir, name);
+  }
+
+  #leasedChild(dir: Place, name: string): Description | undefined {
+    const life = this.reach.link.current;
+    const names = dir.path();
+    if (!names || !life) return undefined;
+    const { path } = dir.parent ? dir.qid : life.root.qid;
+    return this.leasesOf(life)?.files.get(["", ...names, name].join("/"), path);
+  }
+
+  #isLeased({ parent, name, qid }: Place): boolean {
+    return parent !== undefined && this.#leasedChild(parent, name)?.qid.path === qid.path;
+  }
+
+  walk(dir: Place, name: string, call: Call): Later<Place> {
+    const recipe = this.#missingRecipe.get(call);
+    this.#missingRecipe.delete(call);
+    if (recipe?.dir === dir && recipe.name === name) throw missing();
+    const file = this.#cachedChild(dir, name, call);
+    if (!file) return this.#walkThere(dir, name, call);
+    const place = this.reach.places().named(dir, name, { ...file.qid });
+    this.#walks.add(place);
+    // With a fid, a working directory survives a rename on the other node.
+    if (place.qid.type & Qt.DIR) this.bind(place, call);
+    return place;
+  }
+
+  async #walkThere(dir: Place, name: string, call: Call): Promise<Place> {
+    const places = this.reach.places();
+    const before = dir.children.get(name);
+    const mayLook = !dir.parent || looksStored(dir.qid);
+    const { from, wname } = this.#freshRouteTo(dir, call);
+    const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
+    if (!looked) return await this.plain.walk(dir, name, call);
+    const { file, life, reply } = looked;
+    if (file) return places.arrived(dir, name, file, { life, file });
+    // The missing name may be that of the directory, which can have been moved with a program inside it.
+    if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
+      return await this.plain.walk(dir, name, call);
+    }
+    if (before && dir.children.get(name) === before) places.detach(before);
+    // Only the request of a client has a tag. The node's own calls last for ever.
+    if (reply.found & Found.NO_RECIPE && call.tag !== undefined) {
+      this.#missingRecipe.set(call, { dir, name: `${name}.fn` });
+    }
+    throw missing();
+  }
+
+  /** Asks for the attributes of a place that the cache has no answer for. */
+  async getattr(place: Place, call: Call): Promise<Attr> {
+    const { from, wname } = this.#routeTo(place);
+    const attr = wname.length > LOOK_NAMES_MAX ? undefined : await unless(
+      ["ENOTDIR"],
+      this.reach.by(from, call, async ({ life, file: { fid } }) => {
+        const leases = this.leasesOf(life);
+        const described = (await leases?.look({ fid, wname }, call.signal))?.file[0];
+        return described && leases!.attrOf(described);
+      }),
+    );
+    if (attr?.qid.path !== place.qid.path) return await this.plain.getattr(place, undefined, call);
+    place.qid = { ...attr.qid };
+    return attr;
+  }
+
+  /**
+   * Opens a place, and returns the place of the file that was opened. Names that the cache has just answered are walked again
+   * by the other node, so the open is as fresh as without a cache. Undefined if the standard requests have to do it.
+   */
+  async open(
+    place: Place,
+    fields: Partial<Body<"Tlook">>,
+    call: Call,
+  ): Promise<Looked & { place: Place; file: RemoteFile } | undefined> {
+    const route = this.#freshRouteTo(place, call);
+    this.bind(place, call);
+    this.#opening.set(place, (this.#opening.get(place) ?? 0) + 1);
+    try {
+      const looked = await this.#look(route, fields, call);
+      const file = looked?.file;
+      if (file && this.reach.places().identify(place, { ...file.qid })) return { ...looked, place, file };
+      // A file that is replaced all the time would outdate each cached walk again, and a mount tries only twice.
+      this.#unsteadyMs.set(place.parent!, this.clock.nowMs());
+      if (file) {
+        return {
+          ...looked,
+          file,
+          place: this.reach.places().named(place.parent!, place.name, { ...file.qid }),
+        };
+      }
+      if (looked && !(place.qid.type & Qt.DIR)) throw missing();
+      return undefined;
+    } finally {
+      const others = this.#opening.get(place)! - 1;
+      if (others > 0) this.#opening.set(place, others);
+      else this.#opening.delete(place);
+    }
+  }
+
+  /**
+   * Before a change: throws ESTALE if the cache has led to a file that no longer has this path. Otherwise `rm new/log` just after
+   * `mv new old` on the other node would remove `old/log`.
+   */
+  async verify(place: Place, call: Call): Promise<void> {
+    const route = this.#freshRouteTo(place, call);
+    const looked = route.wname.length > 0 ? await this.#look(route, {}, call) : undefined;
+    if (!looked) return;
+    const { life, file } = looked;
+    if (file?.qid.path !== place.qid.path) {
+      file?.letGo();
+      throw new NineError(
+        "ESTALE",
+        `${JSON.stringify(place.name)} has just been moved or replaced on the other node: try again`,
+      );
+    }
+    this.reach.places().arrived(place.parent!, place.name, file, { life, file });
+    for (let at: Place | undefined = place; at; at = at.parent) this.#walks.confirm(at);
+  }
+
+  /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
+  async bind(place: Place, { user }: Call): Promise<void> {
+    if (this.#hasFid(place) || place.requests > 0) return;
+    const call = { user, signal: this.reach.link.closing };
+    await Promise.allSettled([this.reach.once(place, call, () => Promise.resolve())]);
+  }
+
+  async #look(
+    { from, wname }: Route,
+    fields: Partial<Body<"Tlook">>,
+    call: Call,
+  ): Promise<Looked | undefined> {
+    if (wname.length > LOOK_NAMES_MAX) return undefined;
+    return await this.reach.by(from, call, async ({ life, file: { fid } }) => {
+      const leases = this.leasesOf(life);
+      if (!leases) return undefined;
+      const newfid = life.client.fids.take();
+      const reply = await leases.look({ ...fields, fid, newfid, wname }, call.signal);
+      const [found] = reply.file;
+      return { life, leases, reply, file: found && new RemoteFile(life.client, newfid, { ...found.qid }) };
+    });
+  }
+
+  /** Starts at the nearest place that has a fid, as getting one would take a round trip. */
+  #routeTo(place: Place): Route {
+    const wname: string[] = [];
+    let from = place;
+    for (; from.parent && !from.isDetached && !this.#hasFid(from); from = from.parent) {
+      wname.unshift(from.name);
+    }
+    return { from, wname };
+  }
+
+  /** Starts above the highest name that was just answered from the cache, so that the other node checks those names. */
+  #freshRouteTo(place: Place, { user }: Call): Route {
+    let route: Route = { from: place, wname: [] };
+    if (user.standing !== "owner") return route;
+    if (!this.#hasFid(place) && this.#isLeased(place)) route = this.#routeTo(place);
+    const below: string[] = [];
+    for (let at = place; at.parent && !at.isDetached; at = at.parent) {
+      below.unshift(at.name);
+      if (!this.#walks.isDoubtful(at)) continue;
+      const { from, wname } = this.#routeTo(at.parent);
+      route = { from, wname: [...wname, ...below] };
+    }
+    return route;
+  }
+
+  #hasFid(place: Place): boolean {
+    return place.bound !== undefined && place.bound.life === this.reach.link.current;
+  }
+
+  #isUnsteady(dir: Place): boolean {
+    return isRecent(this.clock, this.#unsteadyMs.get(dir), UNSTEADY_MS);
+  }
+}
+
+function missing(): NineError {
+  return withoutStack(Errno.ENOENT, phraseOf(Errno.ENOENT));
+}

@@ -1,0 +1,7 @@
+/**
+ * The tree of another node with a cache of names, attributes and read-ahead: what `/n` mounts (docs/design/remote-cache.md).
+ *
+ * @module
+ */
+export { cachedRemote } from "./cached_remote.ts";
+export type { Clock } from "./leases.ts";
