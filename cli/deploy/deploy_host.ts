@@ -91,7 +91,7 @@ async function takeSteps(
   }
   let report = await init(ssh, { name, yaml: host.yaml }, false);
   checkIdentity(name, report, status);
-  // An older program does not keep withdrawals by itself.
+  // Given the same settings again, an older version would restore rights that were withdrawn on the host.
   const repeated = host.yaml && report.withheld === undefined
     ? await repeatedConfig(homeFilesOn(ssh), host.yaml)
     : undefined;

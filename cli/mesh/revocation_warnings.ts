@@ -5,7 +5,7 @@ import { plural, warn } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
 import { meshStatusOf, readMesh } from "./order_mesh.ts";
 
-/** Warns beforehand if the voters that stay are too few to go on. A node that cannot tell must not prevent the removal. */
+/** Warns before a removal that would leave /agreed without a quorum. If this check fails, the removal still goes ahead. */
 export async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> {
   const text = await readMesh(tree, "voters.json").catch(() => undefined);
   if (text === undefined) return;
@@ -23,7 +23,7 @@ export async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> 
   );
 }
 
-/** Names what is left to do after a removal. That holds already, so a node that cannot answer must not fail the command. */
+/** Prints the steps that remain after a removal. The removal has taken effect, so an error here must not fail the command. */
 export async function warnAfterRevocation(
   tree: Tree,
   node: string,

@@ -3,7 +3,7 @@ import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.t
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, visible, warn, writeOutput } from "../output.ts";
+import { note, plural, visible, warn, writeOutput } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { TarWriter } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
@@ -58,7 +58,7 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
         warn(`${visible(path)}: ${reason}`);
       },
     });
-    note(`${files} files, ${bytesText(bytes)}`);
+    note(`${plural(files, "file")}, ${bytesText(bytes)}`);
   }).finally(async () => {
     if (snapshot === undefined) {
       await order(tree, ["snapshot", "rm", name, moment], "/ctl").catch((thrown) =>

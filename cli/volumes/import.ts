@@ -6,7 +6,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { inputIdentity } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, visible, warn } from "../output.ts";
+import { note, plural, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
@@ -100,7 +100,7 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
       },
     });
     await root.fsync();
-    note(`${files} files, ${bytesText(bytes)}`);
+    note(`${plural(files, "file")}, ${bytesText(bytes)}`);
     if (failed > 0) throw new Exit("failed", "");
   });
 }

@@ -66,12 +66,12 @@ export interface MeshStatus {
   readonly members: readonly MemberStatus[];
   /** Former members, with their last roles (`relay` for a vault); absent if there are none. */
   readonly removed?: readonly (Pick<MemberStatus, "name" | "role" | "formerNames"> & {
-    /** Whoever has its key can undo the removal, until the recovery key confirms that. */
+    /** A thief with the removed node's key can undo the removal, until it is confirmed with the recovery key. */
     readonly isReversible?: boolean;
-    /** A member that it revoked, and that undid this by revoking it in turn. */
+    /** Set if the removed node had revoked this member, which then annulled that by revoking the node. */
     readonly overruledBy?: string;
   })[];
-  /** Names in lux9.yaml or a policy that were written for another key than has them now. `holder` still has those rights. */
+  /** Names in lux9.yaml or a policy that another node has taken since. The rights stay with the original node, now called `holder`. */
   readonly reusedNames?: readonly { readonly name: string; readonly holder?: string }[];
   /** The invitations by which a node can still join; absent if there are none. `expires` is in seconds since 1970. */
   readonly invitations?: readonly {
@@ -91,7 +91,7 @@ export interface MeshStatus {
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
   /** The same for its shares. */
   readonly waitingShares?: MeshStatus["waiting"];
-  /** Shares of lux9.yaml from which a later command has departed; absent if there are none. */
+  /** Shares of lux9.yaml that a later command has changed; absent if there are none. */
   readonly overruledShares?: MeshStatus["waiting"];
   /** The home was copied or restored, or another home uses its key. */
   readonly isCopy?: boolean;

@@ -27,7 +27,7 @@ interface Entry {
   occasion: Occasion;
   /** Why it is not in force yet. */
   reason?: string;
-  /** How a later command has departed from it. */
+  /** How the share differs from this entry, if a later command has changed it. */
   difference?: string;
 }
 
@@ -56,7 +56,7 @@ export class DeclaredShares {
     this.#entries = new Map(shares.map((share) => {
       const before = this.#entries.get(share.volume);
       const isSame = before && isDeepStrictEqual(before.share, share);
-      // An explicit apply gives back only the withdrawals that its plan has named.
+      // `lux9 apply` grants a withdrawn right again only if its printed plan said so.
       const stays = isSame && !(occasion === "explicit" && before.difference);
       return [share.volume, stays ? before : { share, occasion }];
     }));
@@ -134,7 +134,7 @@ export class DeclaredShares {
     const removed = [...mesh.kept.membership.members.values()].filter((one) => one.removed).map(({ name }) =>
       name
     );
-    // A removed node may have lost the volume first. If it had not, its replacement inherits it anyway.
+    // Removed nodes are not awaited, as their access may have been withdrawn. A replacement inherits any access that remained.
     const awaited = missing.filter((name) => isNew || !removed.includes(name));
     const record = { volume, terms: termsText(entry.share), awaited };
     mesh.settings = {

@@ -58,7 +58,7 @@ export function membersOf(
   return { members, wishes, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
 }
 
-/** What a grant gives a relay besides relaying. */
+/** Reads from a grant whether its relay is really a vault node or a guest. */
 function relayTerms(history: History, { operation: { body } }: Entry): Pick<Member, "isVault" | "only"> {
   const terms = body.kind === "admit" ? history.get(body.invitation)?.operation.body : body;
   if (terms?.kind !== "invite" && terms?.kind !== "role") return {};
