@@ -17,6 +17,7 @@ const LOOK_MS = 500;
 const SETTLE_MS = 2000;
 const SETTLE_LOOK_MS = 50;
 const SHOWN_MAX = 10;
+const GOES_ON = "The node goes on syncing: see lux9 folder ls";
 
 interface SyncOptions {
   /** Runs during the scan. */
@@ -48,6 +49,28 @@ export async function syncFolder(
   checkComplete(row);
 }
 
+/** Shows how a first copy of `bytesAll` fills a folder, until the folder awaits no more files or has a problem. */
+export async function showArrival(tree: Tree, folder: string, bytesAll: number): Promise<void> {
+  const pace = new Pace();
+  let bytesBefore = 0;
+  await interruptible(() => GOES_ON, async (signal) => {
+    for (;;) {
+      const row = (await foldersOf(tree)).find((row) => row.folder === folder);
+      if (row?.state !== "syncing" || row.files > 0 && !row.awaitedBytes && !row.copyingBytes) return;
+      tellProgress(pace, row, bytesAll);
+      // The command should end soon after the last file.
+      const isNearEnd = row.files > 0 && bytesAll - row.bytes < 2 * (row.bytes - bytesBefore);
+      if (!isNearEnd) bytesBefore = row.bytes;
+      await pause(isNearEnd ? SETTLE_LOOK_MS : LOOK_MS, signal);
+      signal.throwIfAborted();
+    }
+  });
+}
+
+function tellProgress(pace: Pace, { files, bytes, copyingBytes = 0 }: FolderRow, bytesAll: number): void {
+  progress.tell(`${plural(files, "file")}, ${pace.text(bytes + copyingBytes, bytesAll)}`);
+}
+
 /** Exits with 1 if names have failed. `orderAndReport` has listed them. */
 export function checkComplete(row: FolderRow | undefined): void {
   if (row && folderGap(row)) throw new Exit("failed", "");
@@ -60,7 +83,7 @@ export async function orderAndReport(
   folder: string,
 ): Promise<FolderRow | undefined> {
   const rowOf = async () => (await foldersOf(tree)).find((row) => row.folder === folder);
-  await interruptible(() => "The node goes on syncing: see lux9 folder ls", async (signal) => {
+  await interruptible(() => GOES_ON, async (signal) => {
     const over = new AbortController();
     const first = await rowOf();
     using local = new TreeSize(() => ({ side: machineSide(), path: folder }), ".lux9ignore");
@@ -70,12 +93,7 @@ export async function orderAndReport(
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
         const row = await rowOf();
-        if (row === undefined) continue;
-        const text = pace.text(
-          row.bytes + (row.copyingBytes ?? 0),
-          Math.max(local.bytes ?? 0, remote?.bytes ?? 0),
-        );
-        progress.tell(`${plural(row.files, "file")}, ${text}`);
+        if (row) tellProgress(pace, row, Math.max(local.bytes ?? 0, remote?.bytes ?? 0));
       }
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());

@@ -1,8 +1,8 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import type { Tree } from "../../9p/mod.ts";
+import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
-import { syncFolder } from "../folders/sync_folder.ts";
+import { showArrival, syncFolder } from "../folders/sync_folder.ts";
 import { homeOf } from "../home.ts";
 import {
   checkAdoptable,
@@ -41,7 +41,11 @@ interface Options extends Where {
   yes?: boolean;
 }
 
+type Here = NonNullable<VolumeStatus["here"]>;
+
 const LOOK_MS = 100;
+/** While an open copy is arriving, each look makes the node count the missing contents. */
+const COUNTING_LOOK_MS = 1000;
 /** How long the news of a share may take to arrive, as when a script subscribes right after joining and sharing. */
 const ANNOUNCEMENT_MS = 5000;
 /** After so long a reason for waiting is printed, also where there is no terminal. */
@@ -74,6 +78,7 @@ changes when they are back. ^C stops waiting; the node goes on copying. With
 put beside the shared ones as FILE.before. --in-place does the same with a
 folder of this machine, which stays as DIR.before. With --sync, the folder and
 the volume each get the files of the other, and follow each other from then on.
+Files appear in the folder as they arrive.
 
 For a copy that is here already, --contents changes the setting: whole fetches
 what is missing, and on-demand frees the space of files larger than 64 KiB.
@@ -147,12 +152,14 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
       receiveOnly !== undefined ||
       here.state === "arriving");
   const displaced = placementOf(home, idOf(name));
+  // A merge compares contents, so it needs the complete copy.
+  const namesFirst = options.sync !== undefined && own === undefined && displaced === undefined;
   if (!goesOn) {
     const before = own !== undefined && own === idOf(name) ? `${name}-${BEFORE}` : undefined;
     const terms = Object.entries({ at, as, contents: copy ? undefined : contents, merge: before })
       .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
     if (receiveOnly) terms.push("receive-only");
-    const order = () => orderMesh(tree, ["subscribe", volume, ...terms]);
+    const order = () => orderCopy(tree, ["subscribe", volume, ...terms], namesFirst);
     // Until the shared volume has arrived, the folder goes on showing its own.
     await (displaced === undefined ? order() : whileUnmounted(tree, home!, displaced, order));
   }
@@ -161,7 +168,7 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   }
   await keepLocal(tree, name, local);
   if (contents !== undefined && goesOn && !copy) await orderMesh(tree, ["contents", volume, contents]);
-  const places = await arrived(tree, volume);
+  const { at: places, state, bytesAll = 0 } = await arrived(tree, volume, { namesFirst });
   const isAsBefore = !goesOn && copy?.contents === contents;
   if (contents !== undefined && copy && !isAsBefore) await switchContents(tree, volume, contents, options);
   print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
@@ -175,13 +182,32 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
   if (options.sync !== undefined) {
     const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
-    await syncFolder(tree, realFolder(options.sync), places[0], direction, { awaitsPeers: true });
+    const synced = realFolder(options.sync);
+    await syncFolder(tree, synced, places[0], direction, {
+      awaitsPeers: true,
+      async meanwhile() {
+        if (state === "whole") return;
+        // The folder's progress is much cheaper to ask for, and the mesh's status explains a transfer that has stopped.
+        await showArrival(tree, synced, bytesAll);
+        await arrived(tree, volume);
+      },
+    });
   }
   if (folder !== undefined) {
     await takeUpFolder(tree, home!, folder, {
       name,
       isWritable: shared?.access !== "read" && !isReceiveOnly,
     });
+  }
+}
+
+/** Nodes up to 0.2.0 refuse the word `names-first`. */
+async function orderCopy(tree: Tree, words: readonly string[], namesFirst: boolean): Promise<void> {
+  try {
+    await orderMesh(tree, namesFirst ? [...words, "names-first"] : words);
+  } catch (thrown) {
+    if (!namesFirst || errnoOf(thrown) !== Errno.EINVAL) throw thrown;
+    await orderMesh(tree, words);
   }
 }
 
@@ -223,13 +249,15 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   print(`All contents of ${visible(volume)} are here`);
 }
 
-/** Waits until the copy is complete, and returns its path. */
-function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
+/** Waits until the copy is complete or, with `namesFirst`, until it is open. */
+function arrived(tree: Tree, volume: string, { namesFirst = false } = {}): Promise<Here> {
   const told = new Set<string>();
   const pace = new Pace();
   const startMs = performance.now();
-  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason, isPaused }) => {
-    if (state === "whole") return at;
+  return watch(tree, volume, (here) => {
+    const { state, contents, bytes = 0, bytesAll = 0, reason, isPaused } = here;
+    const isOpen = contents !== undefined;
+    if (state === "whole" || namesFirst && isOpen) return here;
     // A copy that is here already is `arriving` while it is being opened.
     if (isPaused && performance.now() > startMs + PATIENCE_MS) throw pausedError(volume);
     progress.tell(reason === undefined ? pace.text(bytes, bytesAll) : visible(reason));
@@ -252,7 +280,7 @@ function pausedError(volume: string): Exit {
 async function watch<T>(
   tree: Tree,
   volume: string,
-  look: (here: NonNullable<VolumeStatus["here"]>) => T | undefined,
+  look: (here: Here) => T | undefined,
 ): Promise<T> {
   return await interruptible(() => "The node goes on copying: see lux9 mesh status", async (signal) => {
     for (;;) {
@@ -262,7 +290,8 @@ async function watch<T>(
       }
       const found = look(here);
       if (found !== undefined) return found;
-      await sleep(LOOK_MS, undefined, { signal });
+      const isCounting = here.state === "arriving" && here.contents !== undefined;
+      await sleep(isCounting ? COUNTING_LOOK_MS : LOOK_MS, undefined, { signal });
     }
   });
 }

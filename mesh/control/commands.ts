@@ -54,7 +54,8 @@ export async function runCommand(
       const contents = line.has("contents") ? line.oneOf("contents", CONTENTS) : undefined;
       const [as, at, merge] = ["as", "at", "merge"].map((option) => line.option(option));
       const receiveOnly = line.has("receive-only") || undefined;
-      return await volumes.subscribe({ volume: name, as, at, contents, merge, receiveOnly }, by);
+      const namesFirst = line.has("names-first");
+      return await volumes.subscribe({ volume: name, as, at, contents, merge, receiveOnly, namesFirst }, by);
     }
     case "contents": {
       const contents = CONTENTS.find((one) => one === line.at(1));

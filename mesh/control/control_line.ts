@@ -96,7 +96,8 @@ const USAGES = {
   withdraw: "withdraw NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME]",
   share: "share VOLUME [with=NODE,NODE] [read-only] [require=self-reported|tpm] [owner=NODE]",
   unshare: "unshare VOLUME",
-  subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only]",
+  subscribe:
+    "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only] [names-first]",
   "receive-only": "receive-only VOLUME on|off",
   contents: "contents VOLUME whole|on-demand [if-kept]",
   unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",

@@ -20,6 +20,8 @@ const schema = z.object({
       /** Where it is mounted, if not at /vol/NAME. */
       at: z.string().max(4096).optional(),
       contents: z.enum(["whole", "on-demand"]).default("whole"),
+      /** The first copy opens before its contents have arrived, for a synced folder. */
+      namesFirst: z.boolean().optional(),
       /** Nothing of it is sent or received. */
       isPaused: z.boolean().optional(),
       /** Local changes are refused. */

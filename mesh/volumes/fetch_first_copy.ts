@@ -16,6 +16,8 @@ export interface FetchOptions {
   /** The local name of the new volume. */
   readonly name: string;
   readonly contents: ContentsChoice;
+  /** See `CloneOptions.namesFirst`. */
+  readonly namesFirst?: boolean;
   readonly signal: AbortSignal;
   readonly transfers: Transfers;
   /** Whether the replica exists by now. */
@@ -79,11 +81,10 @@ export async function fetchFirstCopy(
         // A volume of that name may have been created meanwhile, as /data is on first use.
         await host.makeRoom(name);
         // The round trip ensures that the source has received the operation that claims this node's volume key.
-        await within(stallMs, mesh.ping(node));
-        const stream = await connect(source);
+        const dial = () => within(stallMs, mesh.ping(node)).then(() => connect(source));
         const { membership } = mesh.kept;
         const shared = membership.volumes.get(id)!;
-        await firstCopy(stream, {
+        await firstCopy(dial, {
           ...{
             ...options,
             folder,

@@ -20,11 +20,13 @@ import { degree } from "../net/mod.ts";
 import { overlayOf } from "../presence/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 import type { Transfers } from "./transfers.ts";
+import { within } from "../../lib/async/pause.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 
 /** How long to wait for changes that are in flight to another node. */
 const KEPT_MS = 5000;
 const LOOK_MS = 100;
+const ARRIVING_SURVEY_MS = 100;
 
 type CopyReport = Omit<NonNullable<VolumeStatus["here"]>, "name" | "at" | "state">;
 
@@ -154,7 +156,11 @@ export class MeshVolume {
     const others = mesh.kept.members.filter((member) =>
       member.key !== mesh.kept.key && shared?.holders.has(member.key) && accessTo(shared, member)
     );
-    await this.#antiEntropy.survey.run(isPassive);
+    const surveyed = this.#antiEntropy.survey.run(isPassive);
+    // The answers of peers queue behind the contents of a first copy, which is not equal to any of them anyway.
+    const isArriving = () => !this.#antiEntropy.isClosed && this.store.isArriving;
+    if (isArriving()) await within(ARRIVING_SURVEY_MS, surveyed);
+    if (!isArriving()) await surveyed;
     const lacks = new Map<Key, Amount | undefined>();
     const same = this.#antiEntropy.peers().flatMap(({ peer, hasSameRecords }) =>
       hasSameRecords ? [peer.key] : []
@@ -202,6 +208,7 @@ export class MeshVolume {
         ...hasAll ? [mesh.kept.self!.name] : [],
         ...peers.flatMap(({ peer, isComplete }) => isComplete && unsent.files === 0 ? [peer.name] : []),
       ],
+      ...this.store.isArriving && arrivalStatus(this.store.index.arrivingBytes()!, missing, connected),
     };
   }
 
@@ -323,6 +330,19 @@ export class MeshVolume {
       },
     };
   }
+}
+
+/** The progress of a first copy that is open already. */
+function arrivalStatus(
+  bytesAll: number,
+  missing: Amount | undefined,
+  connected: readonly CopyStatus[],
+): Partial<CopyReport> {
+  const hasSource = connected.some((copy) => !copy.missing?.files);
+  const reason = hasSource
+    ? connected.find(({ state }) => state === "failed")?.reason
+    : "No connected node has all contents: start one that has, or see lux9 mesh peers";
+  return { isEqual: false, bytes: Math.max(0, bytesAll - (missing?.bytes ?? bytesAll)), bytesAll, reason };
 }
 
 function connectedStatus(

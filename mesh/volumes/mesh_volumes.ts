@@ -157,7 +157,10 @@ export class MeshVolumes implements MeshPart {
   }
 
   /** Starts the first copy, and does not wait for it. `merge` is the new name of a local volume that is in the way. */
-  async subscribe(subscription: Subscription & { merge?: string }, by?: Call): Promise<void> {
+  async subscribe(
+    subscription: Subscription & { merge?: string; namesFirst?: boolean },
+    by?: Call,
+  ): Promise<void> {
     const shared = this.#named(subscription.volume);
     const own = this.#mesh.settings.copies[shared.id];
     if (own !== undefined) {
@@ -201,6 +204,7 @@ export class MeshVolumes implements MeshPart {
     this.#want(shared.id, {
       ...{ name, contents, isPaused: subscription.paused, isReceiveOnly: subscription.receiveOnly },
       ...at !== undefined && { at },
+      ...subscription.namesFirst && { namesFirst: true },
     });
   }
 
@@ -462,15 +466,17 @@ export class MeshVolumes implements MeshPart {
     const copy = this.#open.get(id);
     const { reason, progress } = this.#pending.get(id) ?? {};
     const hasLocalFiles = copy !== undefined && await this.#host.hasLocalFiles(own.name);
+    const report = await copy?.status(isPassive);
+    const isWhole = report !== undefined && report.bytesAll === undefined;
     return {
       here: {
         ...{ name: own.name, at: this.#host.placesOf(own.name) },
-        ...await copy?.status(isPassive) ?? { copies: [] },
+        ...report ?? { copies: [] },
         ...hasLocalFiles && { hasLocalFiles },
         ...own.isPaused && { isPaused: true },
         ...own.isReceiveOnly && { isReceiveOnly: true },
         transfers: this.#transfers.get(id)?.list() ?? [],
-        state: this.#accessTo(id) === undefined ? "alone" : copy !== undefined ? "whole" : "arriving",
+        state: this.#accessTo(id) === undefined ? "alone" : isWhole ? "whole" : "arriving",
         ...(reason ?? copy?.concern) !== undefined && { reason: reason ?? copy?.concern },
         ...progress !== undefined && { bytes: progress.bytes, bytesAll: progress.bytesAll },
       },

@@ -71,6 +71,7 @@ export class PendingVolume {
       claim(secretIn(host.keyFile));
       await fetchFirstCopy({
         ...{ host, mesh, id, name, contents, signal, transfers, onTrouble },
+        namesFirst: wanted.namesFirst,
         isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {
           this.progress = progress;
@@ -82,6 +83,8 @@ export class PendingVolume {
     // Before the mount, so that no write gets in first.
     const store = await host.store(name);
     signal.throwIfAborted();
+    // The first session needs the Worker, which can start while the source is dialled.
+    if (store.isArriving) store.state.wake();
     store.isReceiveOnly = isReceiveOnly;
     await host.mount(name, at);
     signal.throwIfAborted();

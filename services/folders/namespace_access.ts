@@ -10,7 +10,7 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { appendChunks } from "../../servers/volume/append_chunks.ts";
-import { absentChunks, arrival, piecesOf, sameBlocks } from "./stored_blocks.ts";
+import { absentChunks, arrival, awaitedContents, piecesOf, sameBlocks } from "./stored_blocks.ts";
 import { fetchAround } from "../../servers/volume/absent_contents.ts";
 
 type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
@@ -141,6 +141,11 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     cache: store.cache,
     lacks,
     isAbsent: (node) => store.hasAbsent && store.index.meta("contents") === "on-demand" && lacks(node),
+    awaited(node) {
+      const content = store.isArriving && settled(node);
+      if (!content) return undefined;
+      return awaitedContents(store, placeOf(node)!.inode.ino, content.slice(), () => opening.isClosed);
+    },
     absentChunks: (node, block, signal) => absentChunks(store, settled(node), block, signal),
     fetchAround(node, range, signal) {
       const contents = placeOf(node)?.inode.contents;

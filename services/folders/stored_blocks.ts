@@ -7,7 +7,7 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Piece } from "./sync/block_hashes.ts";
 import { BLOCK_BYTES } from "./sync/entry.ts";
 import { LONG_BYTES } from "./sync/pending/long_jobs.ts";
-import type { ChunkAt } from "./sync/tree/tree_access.ts";
+import type { AwaitedContents, ChunkAt } from "./sync/tree/tree_access.ts";
 
 /** A crafted list of chunks can have 2^53 entries. */
 const CHUNKS_MAX = 4_000_000;
@@ -67,6 +67,21 @@ function* leavesOf(
       offset + from,
     );
   }
+}
+
+/** Undefined if the file can be copied now. */
+export function awaitedContents(
+  store: VolumeStore,
+  ino: number,
+  content: Uint8Array,
+  isClosed: () => boolean,
+): AwaitedContents | undefined {
+  const { size } = decodeDescriptor(content);
+  // A long job copies a large file while it arrives.
+  const end = size > LONG_BYTES ? BLOCK_BYTES : size;
+  const hasArrived = () => isClosed() || !store.isArriving || !store.lacks(content, 0, end);
+  if (hasArrived()) return undefined;
+  return { size, order: ino, hasArrived, volumeCommits: () => isClosed() ? -1 : store.index.seq };
 }
 
 /** A whole copy gets the chunks of a large file after its name. A read would fetch them a second time. */

@@ -1,19 +1,40 @@
 import type { DatabaseSync } from "node:sqlite";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { mergedContents } from "../collect/mod.ts";
-import { AbsentRows, fileContents } from "../store/mod.ts";
+import { AbsentRows, ARRIVING_BYTES, fileContents, PURGED } from "../store/mod.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
 
+const DEFERRED_BYTES_MIN = 4 * 1024 * 1024;
+/** A session gets at most 128 chunks in each round trip. */
+const DEFERRED_MEAN_BYTES_MIN = 8 * 1024;
+
 /**
- * Marks all contents of an on-demand clone as absent. Those that text merges need are marked to be fetched
+ * Marks all contents of a clone without packs as absent. Those that text merges need are marked to be fetched
  * without waiting for a read.
  */
 export function noteContents(db: DatabaseSync): void {
   const absent = new AbsentRows(db);
+  const purged = db.prepare(`SELECT 1 FROM absent WHERE id = ? AND later = ${PURGED}`);
   const note = (descriptor: Uint8Array, isLater: boolean) => {
     const { id, depth, size } = decodeDescriptor(descriptor);
-    if (id !== undefined) absent.add({ id, depth, size }, isLater);
+    if (id !== undefined && purged.get(id) === undefined) absent.add({ id, depth, size }, isLater);
   };
   for (const content of fileContents(db)) note(content, true);
   for (const { size, descriptor } of mergedContents(db)) note(descriptor, size > MERGE_BYTES_MAX);
+}
+
+/** Marks a whole clone without packs as one whose contents follow in sessions. */
+export function noteArriving(db: DatabaseSync): void {
+  const bytes = new AbsentRows(db).filesAfter(0).reduce((sum, { size }) => sum + size, 0);
+  db.prepare("INSERT INTO meta(key, value) VALUES(?, ?)").run(ARRIVING_BYTES, bytes);
+}
+
+/** Whether sessions should fetch a whole clone's contents. Otherwise they come sooner in the source's stream of packs. */
+export function isWorthDeferring(db: DatabaseSync): boolean {
+  const { bytes, mean } = db.prepare("SELECT total(length) AS bytes, avg(length) AS mean FROM chunk")
+    .get() as { bytes: number; mean: number };
+  // If the source lacks contents itself, the copy might be arriving for ever.
+  const isSourceWhole =
+    db.prepare(`SELECT 1 FROM absent WHERE later <> ${PURGED} LIMIT 1`).get() === undefined;
+  return isSourceWhole && bytes >= DEFERRED_BYTES_MIN && mean >= DEFERRED_MEAN_BYTES_MIN;
 }

@@ -9,7 +9,7 @@ import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
 import { metaOf, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
-import { noteContents } from "./absent_contents.ts";
+import { isWorthDeferring, noteArriving, noteContents } from "./absent_contents.ts";
 import { type LackingFiles, lackingFiles, markAbsent } from "./lacking_contents.ts";
 import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 import {
@@ -76,6 +76,11 @@ export interface CloneOptions {
    */
   readonly contents?: ContentsChoice;
   /**
+   * A whole clone of some size becomes a volume as soon as it has the names. Sessions then fetch its contents file by file,
+   * so the first files can be used early.
+   */
+  readonly namesFirst?: boolean;
+  /**
    * The file with the key that this home's replicas sign with. Without it, the clone gets a key of its own.
    */
   readonly keyFile?: string;
@@ -117,6 +122,7 @@ export async function receiveClone(
   source: Source,
   {
     contents = "whole",
+    namesFirst = false,
     keyFile,
     checkPort,
     holders,
@@ -125,6 +131,7 @@ export async function receiveClone(
   }: CloneOptions = {},
 ): Promise<Cloned> {
   using clone = new Clone(folder, contents, keyFile, checkPort);
+  clone.mayDeferContents = namesFirst;
   const wish: Partial<Wish> = { do: "clone", key: clone.key, contents };
   await source.write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(wish)) });
   let told: Told | undefined;
@@ -147,7 +154,7 @@ export async function receiveClone(
     const from = await clone.contentsFrom(onTurn);
     // The contents of an earlier attempt count from now on, however long the next piece takes.
     onTurn();
-    const swarms = holders !== undefined && clone.isWorthSwarm;
+    const swarms = holders !== undefined && from !== BEHIND_ALL_PACKS && clone.isWorthSwarm;
     await source.write({ kind: FRAME.message, payload: packFrom(swarms ? BEHIND_ALL_PACKS : from) });
     if (swarms) await clone.swarm(from, holders, onTurn);
   }
@@ -176,6 +183,9 @@ export class Clone implements Disposable {
   #unchecked = 0;
   #isAsked = false;
   #isWhole = false;
+  /** See `CloneOptions.namesFirst`. */
+  mayDeferContents = false;
+  #defersContents = false;
   /** Keys to admit although the received state does not list them. Set by a restore, which has no source to do that. */
   admitted: readonly Uint8Array[] | undefined;
   /** Set by a restore that will replay this many records. */
@@ -256,6 +266,11 @@ export class Clone implements Disposable {
   /** The position from which packs are needed, since an earlier attempt may have received some. */
   async contentsFrom(onTurn: () => void): Promise<PackPlace> {
     this.#isAsked = true;
+    if (this.#defersContents) {
+      // Only the source's last message is left, which is not worth a round trip.
+      this.#isWhole = true;
+      return BEHIND_ALL_PACKS;
+    }
     return await this.#packs.keep(this.#chunksFrom({ pack: 0, offset: 0 }), this.#idOf(), onTurn);
   }
 
@@ -323,7 +338,8 @@ export class Clone implements Disposable {
     });
     db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES('place', ?)")
       .run(isSecond ? "" : fileIdentity(join(this.#work, DATABASE)));
-    if (this.contents !== "whole") noteContents(db);
+    if (!this.#getsPacks) noteContents(db);
+    if (this.#defersContents) noteArriving(db);
     run(db, "COMMIT");
     const { problems, damaged } = await this.#check.found(this.#work);
     if (problems.length > 0) {
@@ -336,7 +352,7 @@ export class Clone implements Disposable {
     run(db, "BEGIN IMMEDIATE");
     markAbsent(db, this.#disk, damaged);
     run(db, "COMMIT");
-    const lacking = this.contents === "whole" ? lackingFiles(db, this.#disk) : undefined;
+    const lacking = this.#getsPacks ? lackingFiles(db, this.#disk) : undefined;
     this.#guard.beforeCheckpoint();
     run(db, "PRAGMA wal_checkpoint(TRUNCATE)");
     const database = this.#disk.open(DATABASE);
@@ -425,7 +441,14 @@ export class Clone implements Disposable {
       throw new NineError("EINVAL", "The other copy did not add this one to the volume");
     }
     this.#checkChunks(db);
-    if (this.contents === "whole") this.#check.begin(this.#work);
+    const isResumed = readdirSync(join(this.#work, PACKS)).length > 0;
+    this.#defersContents = this.mayDeferContents && !isResumed && isWorthDeferring(db);
+    if (this.#defersContents) run(db, "DELETE FROM chunk");
+    if (this.#getsPacks) this.#check.begin(this.#work);
+  }
+
+  get #getsPacks(): boolean {
+    return this.contents === "whole" && !this.#defersContents;
   }
 
   /**

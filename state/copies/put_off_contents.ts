@@ -18,8 +18,11 @@ export class PutOffContents {
     if (piece.depth > 0 && this.#lists.size < LISTS_MAX) this.#lists.set(piece.id.toHex(), piece);
   }
 
-  /** The lists that are still incomplete. Undefined while another exchange has them. */
-  take(fetcher: object): Piece[] | undefined {
+  /**
+   * The lists that are still incomplete. Undefined while another exchange has them. An exchange that fills a first copy
+   * keeps the others out even if there are none.
+   */
+  take(fetcher: object, isFirstCopy = false): Piece[] | undefined {
     if (this.#fetcher !== undefined && this.#fetcher !== fetcher) return undefined;
     const before = this.#lists;
     this.#lists = new Map();
@@ -29,7 +32,7 @@ export class PutOffContents {
         if (first && this.reader.isAbsent(first.id)) this.add(part);
       }
     }
-    if (this.#lists.size > 0) this.#fetcher = fetcher;
+    if (this.#lists.size > 0 || isFirstCopy) this.#fetcher = fetcher;
     return [...this.#lists.values()];
   }
 

@@ -12,6 +12,7 @@ import {
 } from "../documents/mod.ts";
 import type { ContentsChoice, VaultRejoin } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
+import { ArrivingContents } from "./arriving_contents.ts";
 import { PutOffContents } from "./put_off_contents.ts";
 import { NineError } from "../../os/mod.ts";
 import { ReplayClock, REPLAYED_VERSION, transactionsOf } from "./replay.ts";
@@ -50,11 +51,13 @@ export class ReplicaKeeper {
   #replayClock: ReplayClock | undefined;
   readonly #options: ReplicaKeeperOptions;
   readonly #putOff: PutOffContents;
+  readonly #arriving: ArrivingContents;
   readonly merged = new MergedFiles();
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
     this.#putOff = new PutOffContents(options.contents.reader);
+    this.#arriving = new ArrivingContents(options.index, options.absent, options.contents.reader);
   }
 
   /** The paths of the remembered text merges since the total was `count`. */
@@ -69,13 +72,19 @@ export class ReplicaKeeper {
     if (choice === "whole" && this.#options.isBounded()) {
       throw new NineError("EINVAL", "This copy has a bound: lux9 volume cache VOLUME none makes it whole");
     }
-    if (choice !== undefined && choice !== before) write(() => index.setMeta(CHOICE, choice));
+    if (choice !== undefined && choice !== before) {
+      write(() => {
+        index.setMeta(CHOICE, choice);
+        this.#arriving.end();
+      });
+    }
     return new ReplicaStore({
       ...{ ...options, index, contents, copies, absent, fetched, nowSec, write, rights },
       documents: this.#options.documents(),
       isOnDemand: (choice ?? before) === "on-demand",
       durable: beShared,
       putOff: this.#putOff,
+      arriving: this.#arriving,
     });
   }
 
@@ -172,6 +181,7 @@ export class ReplicaKeeper {
         : documents().resolveOwn(received.edges, isGone, index.seq, sec);
       this.merged.note(documents().tree, index, nodes);
       reconcile(nodes.union(ended), version, held);
+      this.#arriving.endIfComplete();
     });
     return refused;
   }
@@ -231,6 +241,7 @@ export class ReplicaKeeper {
 
       index.setMeta(FOUND, 0);
       reconcile(nodes.union(documents().mergeAgain()), version, held);
+      this.#arriving.endIfComplete();
     });
     makeDurable();
   }

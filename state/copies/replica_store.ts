@@ -28,6 +28,7 @@ import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
+import type { ArrivingContents } from "./arriving_contents.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 import type { PutOffContents } from "./put_off_contents.ts";
 
@@ -42,6 +43,8 @@ const DAMAGED_MAX = 4096;
  * in its life, after its home was copied or restored.
  */
 const STATEMENTS_OF_KEY = 16;
+/** The link is idle between two sessions, so those that fill a first copy are long. Other changes wait meanwhile. */
+const FIRST_COPY_SESSION_MS = 30_000;
 
 /** The parts of a replica that outlast an exchange. */
 export interface ReplicaParts {
@@ -75,6 +78,7 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   /** Missing contents are requested file by file. */
   readonly isOrdered?: boolean;
   readonly putOff: PutOffContents;
+  readonly arriving: ArrivingContents;
   /** Makes all commits durable. */
   durable(): void;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
@@ -84,6 +88,8 @@ export interface ReplicaStoreOptions extends ReplicaParts {
 export class ReplicaStore implements SyncStore, Disposable {
   readonly self: Self;
   readonly nowMs: (() => number) | undefined;
+  readonly stepClockMs: (() => number) | undefined;
+  readonly repairMs: number | undefined;
   readonly #options: ReplicaStoreOptions;
   /** The ids of stored chunks that are damaged. */
   readonly #damaged = new Set<string>();
@@ -91,7 +97,12 @@ export class ReplicaStore implements SyncStore, Disposable {
   constructor(options: ReplicaStoreOptions) {
     this.#options = options;
     const { index, documents, name, isOnDemand, peer } = options;
-    if (options.yields && !options.heals && !isOnDemand) this.nowMs = () => performance.now();
+    if (peer !== undefined) this.stepClockMs = () => performance.now();
+    const isFirstCopy = peer !== undefined && options.arriving.isActive;
+    if (isFirstCopy) this.repairMs = FIRST_COPY_SESSION_MS;
+    if ((options.yields || isFirstCopy) && !options.heals && !isOnDemand) {
+      this.nowMs = () => performance.now();
+    }
     this.self = {
       volume: new TextEncoder().encode(String(index.meta("volume"))),
       format: EXCHANGE_FORMAT,
@@ -152,12 +163,16 @@ export class ReplicaStore implements SyncStore, Disposable {
     return whyRefused(record, authors, rights(), peer);
   }
 
-  async take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]> {
+  async take(
+    records: readonly SignedRecord[],
+    absent: readonly Stored[],
+    { hasMore = false } = {},
+  ): Promise<readonly Refused[]> {
     try {
       if (records.length > 0) this.#options.contents.admitFetched(records.length * RECORD_ROWS_BYTES);
       return await this.#options.take(records, absent);
     } finally {
-      this.#options.fetched.release(this);
+      if (!hasMore) this.#options.fetched.release(this);
     }
   }
 
@@ -203,7 +218,7 @@ export class ReplicaStore implements SyncStore, Disposable {
   }
 
   *lacking(): Generator<Piece> {
-    const { absent, heals, isOnDemand } = this.#options;
+    const { absent, heals, isOnDemand, arriving } = this.#options;
     if (heals) {
       this.#damaged.clear();
       for (const piece of damagedPieces(this.#options, DAMAGED_MAX)) {
@@ -211,8 +226,9 @@ export class ReplicaStore implements SyncStore, Disposable {
         yield piece;
       }
     }
-    const ordered = this.nowMs ? this.#options.putOff.take(this) : [];
+    const ordered = this.nowMs ? this.#options.putOff.take(this, arriving.isActive) : [];
     if (ordered === undefined) return;
+    if (arriving.isActive && !isOnDemand) yield* arriving.incomplete();
     yield* ordered;
     for (const content of this.#options.isOrdered ? absent.contentsIfMany(!isOnDemand) : []) {
       for (const piece of this.#options.contents.reader.lacking(decodeDescriptor(content))) {

@@ -19,8 +19,11 @@ export interface FoundRow extends AbsentRow {
 
 /** A value of the column `later`: the chunk was purged, and no peer is asked for it. */
 export const PURGED = 2;
+/** A key of `meta`, set while a first copy has its names and still lacks contents of current files: the size of all files. */
+export const ARRIVING_BYTES = "arrivingBytes";
 /** Rows read per query. */
 const PAGE_ROWS = 4096;
+const PAGE_FILES = 256;
 const FEW = 32;
 const NOTHING = new Uint8Array(0);
 
@@ -90,6 +93,19 @@ export class AbsentRows {
         if (rows.length < PAGE_ROWS) break;
         after = rows[rows.length - 1].at;
       }
+    }
+  }
+
+  /** The current files that have contents, from an inode number on. The table may change during the iteration. */
+  *filesAfter(after: number): Generator<{ ino: number; size: number; content: Uint8Array }> {
+    for (;;) {
+      const rows = this.#sql.nodes.all(after, PAGE_FILES) as { ino: number; data: Uint8Array }[];
+      for (const { ino, data } of rows) {
+        const { nlink, size, content } = unpackNode(ino, data);
+        if (nlink > 0 && content !== null) yield { ino, size, content };
+      }
+      if (rows.length < PAGE_FILES) return;
+      after = rows[rows.length - 1].ino;
     }
   }
 

@@ -8,6 +8,7 @@ import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
 import { PastReader } from "./history/past_reader.ts";
 import { type Author, authorOf, lostName } from "../tree/mod.ts";
+import { ARRIVING_BYTES } from "./absent_rows.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";
 import { formatOf } from "./schema.ts";
@@ -130,6 +131,11 @@ export class IndexReader implements Disposable {
   /** The number of absent chunks, not counting those that wait to be fetched on demand. */
   lacking(): number {
     return countLacking(this.#db);
+  }
+
+  /** The size of a first copy whose contents are still arriving; undefined for any other volume. */
+  arrivingBytes(): number | undefined {
+    return this.meta(ARRIVING_BYTES) as number | undefined;
   }
 
   get format(): number {

@@ -9,34 +9,83 @@ import type { Piece, Stored, SyncStore } from "./protocol/sync_store.ts";
 const LACKING_AT_ONCE = 4096;
 /** Larger contents may follow their records. See `SyncStore.nowMs`. */
 const LARGE_BYTES = 16 * 1024 * 1024;
+/** The complete part of a batch is committed once this much has arrived, so that one photo does not wait for fifty. */
+const STEP_BYTES = 32 * 1024 * 1024;
+/** With `SyncStore.stepClockMs`, also after this time. Each commit costs syncs of the disk. */
+const STEP_MS = 500;
 
-/**
- * A batch of records that waits for its chunks. A batch without records repairs missing or damaged chunks.
- */
-export interface PendingRecords {
+/** Records to apply in one transaction, with those of their contents that are not here. */
+export interface BatchStep {
   readonly records: readonly SignedRecord[];
-  readonly contents: readonly Stored[];
+  /** Contents that are still incomplete after the peer has sent all it has. */
+  readonly absent: readonly Stored[];
   /** Contents left to be fetched on demand. */
   readonly later: readonly Stored[];
+}
+
+/**
+ * A batch of records that waits for its chunks. A batch without records repairs missing or damaged chunks. It is
+ * committed in steps, while the chunks of its later records stay requested, so the link is not idle between steps.
+ */
+export class PendingRecords {
   readonly fetching: Fetching;
-}
+  readonly #store: SyncStore;
+  readonly #records: readonly SignedRecord[];
+  readonly #contents: readonly Stored[];
+  /** For each record, how many of the contents it and the records before it need. */
+  readonly #needs: number[] = [];
+  #handedOut = 0;
+  #lastStep: { readonly bytes: number; readonly ms: number };
 
-/** Plans the fetching for validated records. */
-export function pendingRecordsOf(store: SyncStore, good: Checked["good"]): PendingRecords {
-  const named = contentsIn(good.map(({ incoming }) => incoming.changes));
-  const later = named.filter((content) => store.putsOff?.(content));
-  const contents = later.length === 0 ? named : named.filter((content) => !store.putsOff?.(content));
-  const roots = contents.map((content) => store.pieceOf(content));
-  return {
-    records: good.map(({ signed }) => signed),
-    ...{ contents, later },
-    fetching: new Fetching(store, roots, ({ size }) => size > LARGE_BYTES),
-  };
-}
+  /** `good` are validated records. A repair has none, and brings its own fetching. */
+  constructor(store: SyncStore, good: Checked["good"], repair?: Fetching) {
+    this.#store = store;
+    this.#records = good.map(({ signed }) => signed);
+    this.#contents = contentsIn(
+      good.map(({ incoming }) => incoming.changes),
+      (count) => this.#needs.push(count),
+    );
+    const roots = this.#contents.map((content) =>
+      store.putsOff?.(content) ? undefined : store.pieceOf(content)
+    );
+    this.fetching = repair ?? new Fetching(store, roots, ({ size }) => size > LARGE_BYTES);
+    this.#lastStep = { bytes: 0, ms: store.stepClockMs?.() ?? 0 };
+  }
 
-/** The contents that are still incomplete after the peer has sent all it has. */
-export function absentIn({ contents, fetching }: PendingRecords): Stored[] {
-  return contents.filter((_, i) => fetching.absent.has(i));
+  /** While chunks still arrive: the records whose contents are complete, if it is time to commit them. */
+  dueStep(): BatchStep | undefined {
+    const now = { bytes: this.fetching.arrivedBytes, ms: this.#store.stepClockMs?.() ?? 0 };
+    const newBytes = now.bytes - this.#lastStep.bytes;
+    const isDue = newBytes >= STEP_BYTES || newBytes > 0 && now.ms - this.#lastStep.ms >= STEP_MS;
+    if (!isDue) return undefined;
+    const { firstUnfinished } = this.fetching;
+    const end = this.#needs.findLastIndex((count) => count <= firstUnfinished) + 1;
+    // Only a synced folder, whose store has `nowMs`, gains from seeing a repair in steps.
+    const hasNews = this.#records.length > 0 ? end > this.#handedOut : this.#store.nowMs !== undefined;
+    return hasNews ? this.#stepTo(end) : undefined;
+  }
+
+  /** Call when a step is committed. The time counts from here, so that commits cannot take all of it on a slow disk. */
+  committed(): void {
+    this.#lastStep = { bytes: this.fetching.arrivedBytes, ms: this.#store.stepClockMs?.() ?? 0 };
+  }
+
+  /** The remaining records, once the fetching is through. */
+  lastStep(): BatchStep {
+    return this.#stepTo(this.#records.length);
+  }
+
+  #stepTo(end: number): BatchStep {
+    const first = this.#needs[this.#handedOut - 1] ?? 0;
+    const contents = this.#contents.slice(first, this.#needs[end - 1]);
+    const records = this.#records.slice(this.#handedOut, end);
+    this.#handedOut = end;
+    return {
+      records,
+      absent: contents.filter((_, i) => this.fetching.absent.has(first + i)),
+      later: contents.filter((content) => this.#store.putsOff?.(content)),
+    };
+  }
 }
 
 /** Splits the current tree's missing and damaged chunks into repair batches. */
@@ -57,7 +106,8 @@ export class RepairBatches {
       else pieces.push(value);
     }
     if (pieces.length === 0) return undefined;
-    return { records: [], contents: [], later: [], fetching: new Fetching(this.#store, pieces, () => true) };
+    const fetching = new Fetching(this.#store, pieces, () => true, this.#store.repairMs);
+    return new PendingRecords(this.#store, [], fetching);
   }
 }
 

@@ -22,13 +22,7 @@ import type { SyncStore } from "./protocol/sync_store.ts";
 import { countChunks, countMessage, SessionCounters } from "./session_counters.ts";
 import { CallQueue } from "./call_queue.ts";
 import { countMissing, numbersOf, type Vector, vectorOf } from "./protocol/vector.ts";
-import {
-  absentIn,
-  lostOwnRecord,
-  type PendingRecords,
-  pendingRecordsOf,
-  RepairBatches,
-} from "./pending_records.ts";
+import { type BatchStep, lostOwnRecord, PendingRecords, RepairBatches } from "./pending_records.ts";
 
 export interface SessionLimits extends SendLimits {
   readonly batchBytes: number;
@@ -319,8 +313,8 @@ export class Session {
       }
       const want = this.#pending.fetching.ask();
       if (want) this.#urgent.push(want);
-      if (!this.#pending.fetching.isThrough) break;
-      await this.#apply(this.#pending);
+      if (!this.#pending.fetching.isThrough) return await this.#applyDueStep(this.#pending);
+      await this.#finish(this.#pending);
       this.#pending = undefined;
       if (receiving.count > this.#acknowledged) {
         this.#acknowledged = receiving.count;
@@ -359,7 +353,7 @@ export class Session {
     }
     for (const each of refused) this.#refuseRecord(each);
     if (this.#ending) return undefined;
-    return pendingRecordsOf(store, good);
+    return new PendingRecords(store, good);
   }
 
   /** Ends the session if the peer has records that this replica wrote and lost. */
@@ -373,16 +367,27 @@ export class Session {
     return true;
   }
 
-  async #apply(pending: PendingRecords): Promise<void> {
-    const absent = absentIn(pending);
-    this.#counters.absent += absent.length;
-    this.#counters.putOff += pending.later.length + Number(pending.fetching.hasPutOff);
-    if (pending.fetching.hasPutOff) this.#repairs = undefined;
-    if (pending.records.length === 0) {
-      this.#counters.absent += await this.#store.healed();
-      return;
+  async #applyDueStep(pending: PendingRecords): Promise<void> {
+    const step = pending.dueStep();
+    if (step === undefined) return;
+    await this.#apply(step, { hasMore: true });
+    pending.committed();
+  }
+
+  async #finish(pending: PendingRecords): Promise<void> {
+    if (pending.fetching.hasPutOff) {
+      this.#counters.putOff++;
+      this.#repairs = undefined;
     }
-    const refused = await this.#store.take(pending.records, [...absent, ...pending.later]);
+    const step = pending.lastStep();
+    if (step.records.length > 0) await this.#apply(step, { hasMore: false });
+    else this.#counters.absent += await this.#store.healed();
+  }
+
+  async #apply({ records, absent, later }: BatchStep, options: { hasMore: boolean }): Promise<void> {
+    this.#counters.absent += absent.length;
+    this.#counters.putOff += later.length;
+    const refused = await this.#store.take(records, [...absent, ...later], options);
     for (const each of refused) this.#refuseRecord(each);
   }
 

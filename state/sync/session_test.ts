@@ -3,6 +3,7 @@ import { NineError } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import { meet } from "./_channel.ts";
 import { Copy, keyOf } from "./_copy.ts";
+import { unpackMessage } from "./protocol/messages.ts";
 import type { Ending, Session } from "./mod.ts";
 
 const kinds = (sessions: readonly Session[]) => sessions.map(({ ending }) => ending?.kind);
@@ -260,4 +261,28 @@ Deno.test("message() waits for something to send until the session is over", asy
   };
   await Promise.all([pump(a, b), pump(b, a)]);
   assertEquals(kinds([a, b]), DONE);
+});
+
+Deno.test("the first files of a batch are committed while the chunks of later ones are requested", async () => {
+  const sender = fixture();
+  const textOf = (file: number) => Array.from({ length: 60 }, (_, word) => `${file}.${word}`).join(" ");
+  for (let file = 0; file < 20; file++) {
+    sender.tree.write(`photo ${file}`, textOf(file));
+    sender.flush();
+  }
+  let ms = 0;
+  const receiver = Object.assign(new Copy(2), { stepClockMs: () => ms });
+  const countsShown = new Set<number>();
+  const sessions = await meet(sender, receiver, {
+    hear(to, message) {
+      if (to === 0 || unpackMessage(message).kind !== "chunks") return;
+      ms += 1000;
+      const shown = JSON.stringify(receiver.tree.tree()).match(/photo \d+/g) ?? [];
+      for (const name of shown) assertEquals(receiver.tree.read(name), sender.tree.read(name));
+      countsShown.add(shown.length);
+    },
+  });
+  assertEquals(kinds(sessions), DONE);
+  assert(countsShown.size > 3, [...countsShown].join());
+  assertEquals(receiver.tree.tree(), sender.tree.tree());
 });

@@ -285,6 +285,11 @@ export class VolumeStore {
     return this.#view.hasAbsent;
   }
 
+  /** Whether this is a first copy that has all names, and still lacks contents of current files. */
+  get isArriving(): boolean {
+    return this.hasAbsent && this.index.arrivingBytes() !== undefined;
+  }
+
   /**
    * Whether a chunk that these bytes of a content need is absent. With `withLists`, any of the content's
    * lists counts too.

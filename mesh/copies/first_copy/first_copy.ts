@@ -13,6 +13,8 @@ export interface FirstCopyOptions {
   /** The volume's id. */
   readonly volume: string;
   readonly contents?: ContentsChoice;
+  /** See `CloneOptions.namesFirst`. */
+  readonly namesFirst?: boolean;
   /** The file with the home's signing key. */
   readonly keyFile?: string;
   /** The source's name, if it is no authority. The copy then has to be confirmed by an authority. */
@@ -39,14 +41,19 @@ const CHANNEL = 1;
 /**
  * Clones a peer's replica over the stream, and closes the stream. After an interruption, the next attempt reuses the
  * contents that have arrived, from any peer. Throws EIO if it did not finish, and EACCES if the peer refuses, is busy or has paused.
+ * Given a function that dials, it starts its Workers during the round trips of the dial.
  */
-export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Promise<Cloned> {
+export async function firstCopy(
+  stream: Duplex | (() => Promise<Duplex>),
+  options: FirstCopyOptions,
+): Promise<Cloned> {
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
   const { stallMs = STALL_MS, unconfirmedFrom } = options;
-  const link = new PeerLink(stream);
+  using workers = new DisposableStack();
   const worker = startWorker(new URL("./first_copy_worker.ts", import.meta.url), "first copy");
   // In a Worker, Deno 2.9 takes a second to start another one.
   const check = startWorker(new URL("../../../state/clone/rows_check_worker.ts", import.meta.url), "check");
+  for (const each of [worker, check]) workers.defer(() => each.terminate());
   const { port1: checkPort, port2 } = new MessageChannel();
   check.postMessage({ kind: "listen", port: port2 }, [port2]);
   const say = (message: ToCopyWorker, transfer: Transferable[] = []) => worker.postMessage(message, transfer);
@@ -58,6 +65,11 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   const done = Promise.withResolvers<Cloned>();
   // It may be rejected before it is awaited.
   done.promise.catch(() => {});
+  worker.onerror = check.onerror = (event) => {
+    event.preventDefault();
+    done.reject(new NineError("EIO", `The first copy ended: ${event.message}`));
+  };
+  const link = new PeerLink(typeof stream === "function" ? await stream() : stream);
   const room = { ahead: 0, wake: () => {} };
   // The peer's keep-alives are no progress: it also sends them while its volume is stuck.
   let movedMs = performance.now();
@@ -73,10 +85,6 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     if (stillMs < stallMs + checkMs) return;
     stop(new NineError("ETIMEDOUT", `The copy made no progress for ${Math.round(stillMs / 1000)} s`));
   }, Math.min(ALIVE_MS, stallMs));
-  worker.onerror = check.onerror = (event) => {
-    event.preventDefault();
-    done.reject(new NineError("EIO", `The first copy ended: ${event.message}`));
-  };
   worker.onmessage = ({ data }: MessageEvent<FromCopyWorker>) => {
     movedMs = performance.now();
     if (data.kind === "progress") {
@@ -116,6 +124,7 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
             kind: "start",
             folder,
             contents,
+            namesFirst: options.namesFirst,
             keyFile,
             unconfirmedFrom,
             checkPort,
@@ -149,7 +158,5 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     room.wake();
     link.close();
     for (const each of holderLinks) each.close();
-    worker.terminate();
-    check.terminate();
   }
 }

@@ -86,14 +86,17 @@ scope.onmessage = ({ data }) => {
 };
 
 async function make(
-  { folder, contents, keyFile, unconfirmedFrom, checkPort, holders }: Extract<
+  { folder, contents, namesFirst, keyFile, unconfirmedFrom, checkPort, holders }: Extract<
     ToCopyWorker,
     { kind: "start" }
   >,
 ): Promise<void> {
   try {
     const cloned = await receiveClone(folder, source, {
-      ...{ contents, keyFile, checkPort },
+      contents,
+      namesFirst,
+      keyFile,
+      checkPort,
       holders: holders > 1 ? holdersOf(holders) : undefined,
       onProgress(progress) {
         // Before the clone becomes a volume, so that no crash leaves one without the mark.

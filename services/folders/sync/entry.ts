@@ -7,6 +7,8 @@ import type { Entry } from "./types.ts";
 export const BLOCK_BYTES = 1 << 20;
 /** The error of a change that has no room in the volume's cache while nothing can be evicted. */
 export const CACHE_FULL = Errno.ENOBUFS;
+/** The error for a file of a first copy whose contents are on their way. */
+export const NOT_ARRIVED = Errno.ENODATA;
 /** 132 bits of SHA-256, in base64. */
 const HASH_LENGTH = 22;
 

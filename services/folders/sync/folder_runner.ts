@@ -106,7 +106,9 @@ export class FolderRunner {
     const unwatch = started.tree.watch((path, isDeep) => {
       if (changes.length <= CHANGES_MAX && changes.push([path, isDeep]) === 1) setTimeout(tell);
     });
-    const { room } = started.tree;
+    const { room, awaited } = started.tree;
+    const amend = (own: FolderStatus) =>
+      room.amendStatus({ ...own, awaitedBytes: awaited.bytes || undefined });
     const blockage = () => room.blocked?.reason;
     const unlessBlocked = async (work: Promise<void>) => {
       const blocked = Promise.withResolvers<void>();
@@ -132,7 +134,7 @@ export class FolderRunner {
         tell();
         return await within(
           STATUS_MS,
-          Promise.try(() => sync().status().then((own) => room.amendStatus(own))).catch(() => undefined),
+          Promise.try(() => sync().status().then(amend)).catch(() => undefined),
         ) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },

@@ -44,6 +44,8 @@ export interface FolderStatus {
   readonly bytes: number;
   /** How much of the large files that are being copied is done. */
   readonly copyingBytes?: number;
+  /** The size of the files whose contents a first copy has yet to bring. */
+  readonly awaitedBytes?: number;
   /** Files whose deletion waits, by the side that still has them. */
   readonly deletions: { readonly folder: number; readonly tree: number };
   /** Names that are skipped, or whose changes the direction or `admit` keeps back. The lists show the first 100. */

@@ -48,7 +48,13 @@ export class ChunkWalk {
   next(max: number): Needed[] {
     const here = this.#lists.filter(({ piece }) => this.#store.hasChunk(piece.id));
     this.#lists = this.#lists.filter((list) => !here.includes(list) && !this.#givenUp.has(list.root));
-    for (const { piece, root } of here) this.#enter(piece, root);
+    if (here.length > 0) {
+      const height = this.#stack.length;
+      for (const { piece, root } of here) this.#enter(piece, root);
+      // The top of the stack is walked first, and contents should become complete in the order of their roots.
+      this.#stack.push(...this.#stack.splice(height).reverse());
+      this.#stack.sort((a, b) => b.root - a.root);
+    }
     const needed: Needed[] = [];
     while (needed.length < max) {
       const frame = this.#stack.at(-1);
@@ -75,6 +81,19 @@ export class ChunkWalk {
     if (this.#givenUp.has(root)) return;
     this.#givenUp.add(root);
     for (const other of this.#related.get(root) ?? []) this.giveUp(other);
+  }
+
+  /** The first root that may still lack chunks, or Infinity. `awaited` has the roots whose chunks are under way. */
+  firstUnfinished(awaited: Iterable<number>): number {
+    const unfinished = new Set(awaited);
+    for (const { root } of [...this.#stack, ...this.#lists]) {
+      if (!this.#givenUp.has(root)) unfinished.add(root);
+    }
+    // A shared list is walked for only one of its roots. The loop adds to the set that it iterates.
+    for (const root of unfinished) {
+      for (const other of this.#related.get(root) ?? []) unfinished.add(other);
+    }
+    return unfinished.values().reduce((a, b) => Math.min(a, b), Infinity);
   }
 
   get givenUp(): ReadonlySet<number> {

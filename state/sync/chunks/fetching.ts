@@ -19,11 +19,13 @@ export class Fetching {
   readonly #beganMs: number | undefined;
   readonly #mayWait: readonly number[];
   #arrived = 0;
+  arrivedBytes = 0;
 
   constructor(
     store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk" | "nowMs">,
     roots: readonly (Piece | undefined)[],
     mayWait: (root: Piece) => boolean = () => false,
+    readonly patienceMs: number = PATIENCE_MS,
   ) {
     this.#mayWait = roots.flatMap((root, i) => root && mayWait(root) ? [i] : []);
     if (this.#mayWait.length > 0) this.#beganMs = store.nowMs?.();
@@ -34,7 +36,7 @@ export class Fetching {
   /** The next request; undefined if nothing is missing or enough chunks are in flight. */
   ask(): Want | undefined {
     const ms = this.#beganMs === undefined ? undefined : this.#store.nowMs!() - this.#beganMs;
-    if (ms !== undefined && ms > PATIENCE_MS && this.#arrived > 0 && !this.hasPutOff) {
+    if (ms !== undefined && ms > this.patienceMs && this.#arrived > 0 && !this.hasPutOff) {
       this.hasPutOff = true;
       for (const root of this.#mayWait) this.#walk.giveUp(root);
     }
@@ -62,6 +64,11 @@ export class Fetching {
     return this.#isThrough;
   }
 
+  /** The index of the first root that is neither complete nor given up, or Infinity. */
+  get firstUnfinished(): number {
+    return this.#walk.firstUnfinished(this.#asked.values().flatMap((roots) => roots));
+  }
+
   /** The indexes of the roots that stay incomplete. */
   get absent(): ReadonlySet<number> {
     return this.#walk.givenUp;
@@ -77,6 +84,7 @@ export class Fetching {
       }
       this.#asked.delete(id.toHex());
       if (bytes) this.#arrived++;
+      this.arrivedBytes += bytes?.length ?? 0;
       if (!bytes) { for (const root of roots) this.#walk.giveUp(root); }
     }
   }

@@ -55,6 +55,10 @@ export interface SyncStore {
    * chunks become absent, and `Summary.putOff` asks for another session.
    */
   readonly nowMs?: () => number;
+  /** With `nowMs`: how long a session may fetch missing contents, if longer than those few seconds. */
+  readonly repairMs?: number;
+  /** With this clock, the complete records of a batch are committed at short intervals, however slow the link is. */
+  readonly stepClockMs?: () => number;
   readonly self: Self;
 
   /**
@@ -87,11 +91,13 @@ export interface SyncStore {
    * may have brought them.
    *
    * `absent` lists the contents that the peer could not supply and those that were put off. The store must
-   * remember them as absent, and `lacking` reports the first kind from then on.
+   * remember them as absent, and `lacking` reports the first kind from then on. With `hasMore`, some of the
+   * chunks that were put are for records that follow, and must be kept for those.
    */
   take(
     records: readonly SignedRecord[],
     absent: readonly Stored[],
+    options?: { readonly hasMore: boolean },
   ): Promise<readonly Refused[]> | readonly Refused[];
 
   /** A content's root chunk; undefined if it needs none, or if its descriptor is invalid. */

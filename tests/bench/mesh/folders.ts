@@ -1,4 +1,5 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
+import { existsSync } from "node:fs";
 import { unless } from "../../../os/mod.ts";
 import { run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
@@ -14,7 +15,7 @@ import {
   waitUntil,
 } from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
-import { makeFar } from "../far_link.ts";
+import { limitRate, makeFar } from "../far_link.ts";
 
 export interface FolderOptions {
   /** The start of the names of the parts that are measured. */
@@ -32,6 +33,8 @@ export interface FolderRow {
   readonly what: string;
   /** The most that Lux9's time may be of syncthing's. Absent for a row without a target. */
   readonly ratioMax?: number;
+  /** A target for Lux9's own time. */
+  readonly msMax?: number;
   /** By the name of the subject. */
   readonly ms: Map<string, number[]>;
   /** Of both hosts until they are idle, and the higher peak of the two. */
@@ -42,6 +45,8 @@ const MIB = 2 ** 20;
 const CHANGES_A_ROUND = 5;
 const COMMAND_MS_MAX = 600_000;
 const AHEAD = 1;
+const PHOTO_BYTES = 4 * MIB;
+const FIRST_FILE_MS_MAX = 5000;
 
 /** Each round has new hosts and new contents, so that nothing is known from an earlier one. */
 export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]> {
@@ -54,8 +59,13 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
     await using syncthing = typeof started === "string" ? undefined : started;
     const subjects: FolderSubject[] = [lux9Folders(lab), ...syncthing ? [syncthing] : []];
     if (round % 2 === 1) subjects.reverse();
+    let isFar = false;
     for (const [name, part] of parts) {
-      if (name === "folder-far") await makeFar(lab.network);
+      if (name.startsWith("folder-link-")) await limitRate(lab.network, Number(name.split("-").at(-1)));
+      if (name.startsWith("folder-far") && !isFar) {
+        await makeFar(lab.network);
+        isFar = true;
+      }
       for (const subject of subjects) {
         const top = `${lab.network.folder}/${subject.name}`;
         const [source, target] = [`${top}/from/${name}`, `${top}/to/${name}`];
@@ -80,7 +90,12 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
             } ms, processor ${cost.cpuMs} ms, ${cost.megabytes} MB`,
           );
         };
-        await part({ subject, name, source, target, options, time });
+        const note: Turn["note"] = (what, msMax, ms) => {
+          const row = rows.getOrInsert(what, { what, msMax, ms: new Map(), costs: new Map() });
+          row.ms.getOrInsert(subject.name, []).push(ms);
+          console.error(`${what}, ${subject.name}: ${Math.round(ms)} ms`);
+        };
+        await part({ subject, name, source, target, options, time, note });
         await checkEqual(source, target);
       }
     }
@@ -101,6 +116,8 @@ interface Turn {
   readonly options: FolderOptions;
   /** Measures `act`, once all subjects are idle and the disk has nothing left to write. */
   time(what: string, ratioMax: number | undefined, act: () => Promise<void>): Promise<void>;
+  /** Records a time that the part has measured itself. */
+  note(what: string, msMax: number, ms: number): void;
 }
 
 const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
@@ -164,7 +181,10 @@ const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
     });
   },
 
-  /** The link stays slow, so this part comes last. */
+  // The link stays slow, so the following parts come last.
+  "folder-link-300": (turn) => photosOverLink(turn, 300),
+  "folder-link-100": (turn) => photosOverLink(turn, 100),
+
   async "folder-far"(turn) {
     await fill(turn, 500, 50_000);
     await turn.time(
@@ -173,7 +193,44 @@ const PARTS: Record<string, (turn: Turn) => Promise<void>> = {
       () => firstCopy(turn, 500, 50_000),
     );
   },
+
+  "folder-far-scanned": (turn) =>
+    copyScanned(turn, "500 scanned files of 50 kB, at 50 ms and 20 Mbit/s", AHEAD, 500, 50_000),
 };
+
+function photosOverLink(turn: Turn, megabits: number): Promise<void> {
+  const count = Math.ceil(turn.options.megabytes * MIB / PHOTO_BYTES);
+  return copyScanned(
+    turn,
+    `${count} scanned files of 4 MiB, at ${megabits} Mbit/s`,
+    1 / 0.95,
+    count,
+    PHOTO_BYTES,
+  );
+}
+
+/** Subscribes to a folder that the first host has read already, and measures the first file and the whole copy. */
+async function copyScanned(
+  turn: Turn,
+  what: string,
+  ratioMax: number,
+  count: number,
+  bytes: number,
+): Promise<void> {
+  const { subject, name, source, target } = turn;
+  await fill(turn, count, bytes);
+  await subject.share(name, source, count);
+  const paths = Array.from({ length: count }, (_, i) => pathOfFile(target, i));
+  async function watchFolder(): Promise<void> {
+    const began = performance.now();
+    await waitUntil("the first file is there", () => paths.some((path) => existsSync(path)), 100);
+    turn.note(`folders: the first of ${what}`, FIRST_FILE_MS_MAX, performance.now() - began);
+    await untilArrived(target, count, bytes);
+  }
+  await turn.time(`folders: ${what}`, ratioMax, async () => {
+    await Promise.all([subject.subscribe(name, target), watchFolder()]);
+  });
+}
 
 function lux9Folders(lab: Lab): FolderSubject {
   const [from, to] = HOSTS.map((name) => lab.node(name));

@@ -1,7 +1,7 @@
 /**
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
- *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|folder-far|reads|nodes] [--rounds N]
+ *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-photos|folder-large|folder-link[-100|-300]|folder-far|reads|nodes] [--rounds N]
  *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
  *                          [--syncthing-fsync] [--rest SECONDS]
  *
@@ -131,12 +131,14 @@ const folderRows = await foldersInStep({
   syncthingSyncs: values["syncthing-fsync"],
   restMs: Number(values.rest) * 1000,
 });
-for (const { what, ratioMax, ms, costs } of folderRows) {
+for (const { what, ratioMax, msMax, ms, costs } of folderRows) {
   const [own, other] = [ms.get("Lux9")!, ms.get("syncthing") ?? []];
-  const met = ratioMax === undefined || other.length === 0 || median(own) < ratioMax * median(other);
+  const isRatioMet = ratioMax === undefined || other.length === 0 || median(own) < ratioMax * median(other);
+  const met = isRatioMet && median(own) <= (msMax ?? Infinity);
   isMet &&= met;
-  const target = ratioMax === 1 ? "ahead of syncthing" : `${(1 / ratioMax!).toFixed(1)} of its speed`;
-  const verdict = ratioMax === undefined ? ["", ""] : [target, met ? "yes" : "**no**"];
+  const speed = ratioMax === 1 ? "ahead of syncthing" : `${Number((1 / ratioMax!).toFixed(2))} of its speed`;
+  const target = msMax === undefined ? speed : `≤ ${msMax / 1000} s`;
+  const verdict = (ratioMax ?? msMax) === undefined ? ["", ""] : [target, met ? "yes" : "**no**"];
   const costOf = (name: string, all = costs.get(name)) =>
     all
       ? `; ${inUnits(median(all.map(({ cpuMs }) => cpuMs)))} processor, ${

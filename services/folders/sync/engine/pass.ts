@@ -14,7 +14,7 @@ import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts
 import { SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
-import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile } from "../entry.ts";
+import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
 
 export interface PassOptions {
@@ -215,6 +215,7 @@ export class Pass {
     if (!(thrown instanceof NineError)) throw thrown;
     if (thrown.errno === CACHE_FULL) this.#cacheFull = thrown;
     if (thrown instanceof Unfinished) this.options.backlog.unfinished(path);
+    else if (thrown.errno === NOT_ARRIVED) this.options.backlog.awaited(path);
     else this.options.backlog.failed(path, thrown);
   }
 

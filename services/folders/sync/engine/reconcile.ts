@@ -1,5 +1,5 @@
 import { openForWriting } from "../disk/local_file.ts";
-import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
+import { BLOCK_BYTES, changedMeanwhile, NOT_ARRIVED, split } from "../entry.ts";
 import type { Side } from "../types.ts";
 import { syncAttributes } from "./attributes.ts";
 import { deleted, isUnchanged } from "./deletion.ts";
@@ -84,6 +84,10 @@ async function inBothFiles(pass: Pass, name: Name): Promise<void> {
   const isLocalAsBase = folder!.stamp === base?.folder.stamp &&
     (direction === "send-only" || isStampProof(disk, folder!));
   markOtherNames(pass, name);
+  // There is nothing to compare with yet, so the folder's file would be read in vain.
+  if (name.ahead && "errno" in name.ahead && name.ahead.errno === NOT_ARRIVED) {
+    return pass.options.backlog.awaited(path);
+  }
   const read = await seeLocal(pass, name, !isLocalAsBase);
   if (read === undefined) return;
   if (read.hashes === undefined && read.entry.stamp !== base!.folder.stamp) throw changedMeanwhile(path);

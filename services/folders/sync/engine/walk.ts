@@ -7,7 +7,7 @@ import {
 } from "../../../../state/store/sqlite_files.ts";
 import { attempt } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
-import { BLOCK_BYTES, childOf } from "../entry.ts";
+import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "../bases/base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
@@ -50,7 +50,7 @@ class LinkedRules extends NineError {
 
 /** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
 export async function walk(pass: Pass, marks: Marks): Promise<void> {
-  const { disk } = pass.options;
+  const { disk, backlog } = pass.options;
   const objectsFirst = new ObjectsFirst(pass);
   const made: Directory[] = [];
   const waiting: Directory[] = [{
@@ -68,6 +68,12 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
       }
       if (dir.madeIn) made.push(dir);
       await new Visit(pass, dir, waiting, objectsFirst).run();
+      // A directory that is filled over several passes needs its time set after each.
+      if (!dir.madeIn && dir.path !== "" && backlog.filling.has(dir.path)) {
+        const [parent, name] = split(dir.path);
+        const [entry] = await pass.options.tree.stat(parent, [name]);
+        if (entry) made.push({ ...dir, mtime: entry.mtime });
+      }
     } catch (thrown) {
       // A failed pass would never receive the file that replaces the symlink.
       if (dir.path === "" && !(thrown instanceof LinkedRules)) throw thrown;
@@ -80,7 +86,9 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
     if (madeIn === "tree") pass.send({ op: "attributes", path, attributes: { mtime } }, () => {}, () => {});
     else {
       using directory = attempt(() => disk.open(path));
-      if (directory?.entry.kind === "directory") directory.setAttributes({ mtime });
+      if (directory?.entry.kind === "directory" && directory.entry.mtime !== mtime) {
+        directory.setAttributes({ mtime });
+      }
     }
     await pass.pace();
   }
@@ -179,7 +187,19 @@ class Visit {
       await this.#batch([IGNORE_FILE]);
     }
     await this.#pass.drainStaged();
+    await this.#checkRulesArrived(names);
     return [...disk.list(this.#dir.path)].filter(holdsRules);
+  }
+
+  /** Without the rules that a first copy has yet to bring, the directory would send files that they exclude. */
+  async #checkRulesArrived(names: readonly string[]): Promise<void> {
+    const { backlog, tree } = this.#pass.options;
+    for (const name of names) {
+      const path = childOf(this.#dir.path, name);
+      if (backlog.isRetried(path) && await tree.isAwaited(path)) {
+        throw new NineError("EIO", `${path} has not arrived, so its directory waits: see lux9 mesh status`);
+      }
+    }
   }
 
   async #readRules(names: readonly string[]): Promise<void> {

@@ -14,7 +14,7 @@ export type Item =
     readonly sinceMs: number;
     readonly reason?: string;
     readonly isHarmless?: boolean;
-    /** It waits for a long job. */
+    /** It waits for a long job, or for its contents. */
     readonly isUnfinished?: boolean;
     readonly isFailure?: boolean;
     readonly question?: Question;
@@ -56,6 +56,8 @@ const RACES: readonly number[] = [
 const QUIET_TRIES = 6;
 /** A change that is put off for longer has failed. A file that is only being written is sent before that. */
 const PUT_OFF_MS_MAX = 40_000;
+/** The arrival of a file is reported, so this retry is only a safeguard. */
+const AWAITED_MS = 10_000;
 const SHOWN_MAX = 100;
 
 /** The folder's file system cannot hold a name. It is skipped, which is no failure. */
@@ -85,6 +87,8 @@ export class Backlog {
   readonly databases = new Set<string>();
   /** The files that the user has allowed to be replaced. That holds until their waiting change is made. */
   readonly released = new Set<string>();
+  /** The directories into which a first copy is putting files. */
+  readonly filling = new Set<string>();
   readonly leftovers = new Leftovers();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
@@ -103,6 +107,9 @@ export class Backlog {
 
   end(): void {
     this.leftovers.end();
+    if (!this.#items.values().some((item) => item.kind === "retry" && item.isUnfinished)) {
+      this.filling.clear();
+    }
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
     this.#reviewed.clear();
@@ -155,6 +162,14 @@ export class Backlog {
     // Thousands of large files may wait for their turn.
     const dueMs = nowMs + 1000 + 10 * this.#items.size;
     this.#items.set(path, { ...kept, kind: "retry", dueMs, isUnfinished: true });
+  }
+
+  /** The file's contents are on their way, which ends an earlier failure to get them. */
+  awaited(path: string): void {
+    this.filling.add(split(path)[0]);
+    const { sinceMs } = this.#retried(path);
+    const dueMs = performance.now() + AWAITED_MS + 10 * this.#items.size;
+    this.#items.set(path, { kind: "retry", dueMs, tries: 0, sinceMs, isUnfinished: true });
   }
 
   isRetried(path: string): boolean {

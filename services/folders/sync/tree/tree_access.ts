@@ -35,6 +35,8 @@ export interface VolumeAccess {
   lacks(node: object): boolean;
   /** Whether reading the file would fetch contents on demand. */
   isAbsent(node: object): boolean;
+  /** Defined for a file of a first copy whose contents are on their way. */
+  awaited(node: object): AwaitedContents | undefined;
   /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */
   absentChunks(node: object, block: number, signal: AbortSignal): Promise<ChunkAt[] | undefined>;
   /** Fetches the absent chunks that a write of this range needs. */
@@ -66,6 +68,16 @@ export interface VolumeAccess {
   pastVersions(id: number, size: number): Promise<Iterable<Uint8Array>>;
   /** Undefined if the file is not one that merges, or if the edits overlap. */
   merge(node: object, base: Uint8Array, sides: readonly Uint8Array[]): Uint8Array | undefined;
+}
+
+export interface AwaitedContents {
+  readonly size: number;
+  /** Files with lower numbers arrive first. */
+  readonly order: number;
+  /** Whether the wait is over. For a large file, it is over when the first block is here. */
+  hasArrived(): boolean;
+  /** A number that changes while the volume receives anything. */
+  volumeCommits(): number;
 }
 
 export interface ChunkAt extends Required<Piece> {

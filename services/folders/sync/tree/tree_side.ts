@@ -10,6 +10,8 @@ import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
 import type { ChunkAt, Original, TreeAccess, VolumeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
+import { holdsRules } from "../ignore/ignore_rules.ts";
+import { AwaitedFiles } from "./awaited_files.ts";
 import { CacheRoom } from "./cache_room.ts";
 
 /** The error for one file of a batch. */
@@ -31,7 +33,7 @@ export interface TreeRoot {
 }
 
 /** The methods that the engine calls, from its Worker. */
-export type TreeCalls = Omit<TreeSide, "watch" | "close" | "room">;
+export type TreeCalls = Omit<TreeSide, "watch" | "close" | "room" | "awaited">;
 
 const LISTED_MAX = 256;
 /** Each pause costs a switch of threads, which takes milliseconds where the cores are busy. */
@@ -40,6 +42,7 @@ const SLICE_MS = 5;
 /** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
 export class TreeSide {
   readonly room: CacheRoom;
+  readonly awaited = new AwaitedFiles();
   readonly #spec: FolderSpec;
   readonly #files: TreeFiles;
   readonly #writer: TreeWriter;
@@ -56,6 +59,7 @@ export class TreeSide {
   watch(onChange: (path: string, isDeep: boolean) => void): () => void {
     const { path: top, folder, isSingle } = this.#spec;
     const name = isSingle ? split(folder)[1] : "";
+    this.awaited.onChange = (path) => onChange(path, false);
     return this.#files.access.watch(top, (path, isDeep) => {
       if (this.#writer.isActing) return;
       if (path.startsWith(`${top}/`)) onChange(childOf(name, path.slice(top.length + 1)), isDeep);
@@ -137,6 +141,9 @@ export class TreeSide {
 
   async #load(path: string, node: object, attr: Attr, fetches: boolean): Promise<Loaded> {
     const { server, call } = this.#files;
+    // A whole directory waits for its ignore rules, so these are fetched out of turn.
+    const awaited = fetches || holdsRules(split(path)[1]) ? undefined : this.#files.volume.awaited(node);
+    if (awaited) throw this.awaited.add(path, awaited);
     const type = attr.mode & S.IFMT;
     const xattrs = type === S.IFLNK ? [] : await this.#files.xattrs(node);
     if (!fetches && this.#files.volume.isAbsent(node)) {
@@ -148,6 +155,13 @@ export class TreeSide {
       ? await this.#files.read(path, node, attr, 0)
       : undefined;
     return { entry: entryOf(attr), xattrs, bytes };
+  }
+
+  /** Whether the path has a file of a first copy whose contents are on their way. */
+  async isAwaited(path: string): Promise<boolean> {
+    using dir = await this.#files.directory(split(path)[0]);
+    const found = await this.#files.find(dir.node, this.#files.nameOf(...split(path)));
+    return found !== undefined && this.#files.volume.awaited(found.node) !== undefined;
   }
 
   /** Reads the attributes of a file whose contents this node lacks. Undefined for any other file. */
@@ -363,6 +377,7 @@ export class TreeSide {
   }
 
   async close(): Promise<void> {
+    this.awaited.clear();
     await this.dropUnfinished();
     this.#files.close();
   }
