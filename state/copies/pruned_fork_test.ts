@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { copyFolder } from "../simulated/folder_exchange.ts";
 import { Volume } from "../simulated/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "./_meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../simulated/meetings.ts";
 
 const LOST = 4;
 

@@ -6,7 +6,7 @@ import { carry } from "../simulated/carry_exchange.ts";
 import { copyFolder } from "../simulated/folder_exchange.ts";
 import { noise, Volume } from "../simulated/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "./_meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../simulated/meetings.ts";
 
 /** Makes one side's independent changes. */
 async function change(volume: Volume, who: string): Promise<void> {

@@ -4,8 +4,8 @@ import { DatabaseSync } from "node:sqlite";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard, fileIdentity } from "../guard/mod.ts";
 import { DATABASE } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { carry } from "./carry_exchange.ts";
+import { Volume } from "./volume_client.ts";
 import { nextStep } from "../worker/mod.ts";
 
 export async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
