@@ -31,6 +31,8 @@ export interface Invalidation {
   readonly isNew?: boolean;
   /** The file that had the name was moved away, not removed. */
   readonly isMoved?: boolean;
+  /** `file` is not known to have changed, but its attributes must be asked for again. Its cached contents may stay. */
+  readonly isUnconfirmed?: boolean;
   /** Nothing is stale, but files are borrowed: the node has questions for mounts in `BORROWS_MOUNT_PATH`. */
   readonly isBorrowed?: boolean;
 }
@@ -49,8 +51,9 @@ export type Watch<Node = object> = (dir: Node, watcher: Watcher) => Later<number
 
 /** A line that names nothing, as the one for dropped lines, stands for everything. Throws for what is no JSON object. */
 export function parseInvalidation(line: string): Invalidation {
-  const { file, dir, name, isNew, isMoved, isBorrowed } = JSON.parse(line);
+  const { file, dir, name, isNew, isMoved, isBorrowed, isUnconfirmed } = JSON.parse(line);
   if (isBorrowed === true) return { isBorrowed };
+  if (isUnconfirmed === true && typeof file === "number") return { file, isUnconfirmed };
   const place = typeof dir === "number" && typeof name === "string" && !name.includes("/")
     ? { dir, name, ...isNew === true && { isNew }, ...isMoved === true && { isMoved } }
     : {};

@@ -153,12 +153,13 @@ export class KernelCache {
     }
   }
 
-  invalidate({ file, dir, name }: Invalidation): void {
+  invalidate({ file, dir, name, isUnconfirmed }: Invalidation): void {
     const path = file ?? dir;
     if (path === undefined) return this.reset(true);
     this.epoch++;
     for (const inode of this.inodes.withQid(path)) {
-      this.#dropContents(inode);
+      if (isUnconfirmed) this.device.invalidateAttributes(inode.id);
+      else this.#dropContents(inode);
       const child = file !== undefined || name === undefined ? undefined : inode.children?.get(name);
       if (!child) continue;
       this.#dropContents(child);

@@ -127,7 +127,7 @@ export function peerTrees(
         principals,
         onDemand,
         clock,
-        onDoubt: (file) => namespace.events.invalidate({ file }),
+        onDoubt: (file) => namespace.events.invalidate({ file, isUnconfirmed: true }),
       });
       const entry: Shown = { name, remote: peer };
       shown.set(key, entry);
