@@ -12,6 +12,9 @@ const BLOCKS_MAX = 128;
 const FRESH_MS = 500;
 /** After blocks have expired unread, fewer are read ahead. Each time so many were read, it is one more again. */
 const REGAIN_BLOCKS = 16;
+/** A block that takes this much longer than the quickest has waited in a queue, and so does every other request on that link. */
+const QUEUE_MS_MAX = 200;
+const BLOCKS_AHEAD_MIN = 2;
 
 interface Block {
   /** Undefined if the read failed. The reader then asks again and gets the error. */
@@ -30,6 +33,7 @@ export class ReadAhead {
   #bytesInARow = 0;
   #writes = 0;
   #aheadMax = BLOCKS_AHEAD;
+  #quickestMs = Infinity;
 
   constructor(
     readonly inode: Pick<Inode, "writes" | "attr">,
@@ -97,9 +101,18 @@ export class ReadAhead {
     if (count <= 0 || this.#blocks.has(index)) return;
     if (kept.size >= BLOCKS_MAX) kept.values().next().value!();
     const block = { bytes: this.read(index * BLOCK_BYTES, count).catch(() => undefined), cameAtMs: Infinity };
-    block.bytes.then(() => block.cameAtMs = this.now());
+    const askedMs = this.now();
+    block.bytes.then(() => {
+      block.cameAtMs = this.now();
+      this.#limitQueue(block.cameAtMs - askedMs);
+    });
     this.#blocks.set(index, block);
     kept.set(block, () => this.#drop(index));
+  }
+
+  #limitQueue(tookMs: number): void {
+    this.#quickestMs = Math.min(this.#quickestMs, tookMs);
+    if (tookMs > this.#quickestMs + QUEUE_MS_MAX && this.#aheadMax >= BLOCKS_AHEAD_MIN + 1) this.#aheadMax--;
   }
 
   #drop(index: number): void {

@@ -235,7 +235,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         if (!piece) {
           const beganMs = performance.now();
           piece = await file.read(offset + done, into.subarray(done, size), request);
-          ahead?.took(performance.now() - beganMs);
+          // A quick answer for a distant file came from the node's cache, and says nothing about the link.
+          if (ahead && !fs.isDistant(inode.dentries.at(-1)?.dir)) ahead.took(performance.now() - beganMs);
         }
         if (piece.buffer !== into.buffer) into.set(piece, done);
         done += piece.length;

@@ -13,6 +13,8 @@ const WINDOW_BYTES_MAX = 512 * 1024;
 const GROWTH = 4;
 /** A shorter sequence starts no read-ahead. */
 const SEQUENCE_BYTES_MIN = 16 * 1024;
+/** After this many reads, a client that reads ahead by itself has begun to do so. */
+const SEQUENCE_READS_MIN = 8;
 
 /** The bytes that all open files of one remote tree may still hold. */
 export interface Allowance {
@@ -80,7 +82,8 @@ export class ReadAhead {
     this.#sequenceBytes += this.#position - offset;
     if (this.#readers++ > 0) this.#clientPipelines = true;
     if (
-      !this.#clientPipelines && this.#sequenceBytes >= SEQUENCE_BYTES_MIN && this.#sequenceBytes > into.length
+      !this.#clientPipelines && this.#sequenceBytes >= SEQUENCE_BYTES_MIN &&
+      this.#sequenceBytes >= SEQUENCE_READS_MIN * into.length
     ) {
       if (isLeased) this.#fillWindow();
       else if (current) this.#renewLease(current);
