@@ -10,6 +10,7 @@ import { tuneSocket } from "./sockets.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
 import { trustNoAuthority } from "../../lib/io/http_client.ts";
+import { runningTimeout } from "../../lib/time/running_timeout.ts";
 
 export type TcpAddress = Address & { net: "tcp" };
 
@@ -58,7 +59,8 @@ async function startTls(
   key: Key,
   signal: AbortSignal,
 ): Promise<TlsStream> {
-  const late = AbortSignal.timeout(stretched(CONNECT_MS));
+  using timeout = runningTimeout(stretched(CONNECT_MS));
+  const late = timeout.signal;
   const tcp = await Deno.connect({ hostname: host, port, signal: AbortSignal.any([signal, late]) }).catch(
     (thrown) => {
       throw thrown === late.reason
