@@ -13,7 +13,7 @@ const FRESH_MS = 500;
 /** After blocks have expired unread, fewer are read ahead. Each time so many were read, it is one more again. */
 const REGAIN_BLOCKS = 16;
 /** A block that takes this much longer than the quickest has waited in a queue, and so does every other request on that link. */
-const QUEUE_MS_MAX = 200;
+const QUEUE_MS_MAX = 100;
 const BLOCKS_AHEAD_MIN = 2;
 
 interface Block {
@@ -33,6 +33,8 @@ export class ReadAhead {
   #bytesInARow = 0;
   #writes = 0;
   #aheadMax = BLOCKS_AHEAD;
+  /** The blocks that the link carries without a long queue. */
+  #windowBlocks = BLOCKS_AHEAD_MIN;
   #quickestMs = Infinity;
 
   constructor(
@@ -61,7 +63,7 @@ export class ReadAhead {
     this.#expected = offset + count;
     const ahead = this.#isNear
       ? 0
-      : Math.min(Math.floor(this.#bytesInARow / BLOCK_BYTES) - 2, this.#aheadMax);
+      : Math.min(Math.floor(this.#bytesInARow / BLOCK_BYTES) - 2, this.#aheadMax, this.#windowBlocks);
     for (let next = index + 1; next <= index + ahead; next++) this.#ask(next);
     this.#drop(index - 2);
     const block = this.#blocks.get(index);
@@ -112,7 +114,8 @@ export class ReadAhead {
 
   #limitQueue(tookMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, tookMs);
-    if (tookMs > this.#quickestMs + QUEUE_MS_MAX && this.#aheadMax >= BLOCKS_AHEAD_MIN + 1) this.#aheadMax--;
+    const step = tookMs > this.#quickestMs + QUEUE_MS_MAX ? -1 : 1;
+    this.#windowBlocks = Math.max(BLOCKS_AHEAD_MIN, Math.min(BLOCKS_AHEAD, this.#windowBlocks + step));
   }
 
   #drop(index: number): void {

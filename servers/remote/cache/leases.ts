@@ -196,6 +196,7 @@ export class Leases {
   #confirmed(sentMs: number): void {
     const hasLater = isRecent(this.clock, this.#confirmedMs, TRUST_MS) && this.#confirmedMs! > sentMs;
     if (!hasLater) this.#confirmedMs = sentMs;
+    if (isRecent(this.clock, sentMs, TRUST_MS - POLL_MS)) this.#expiryTimer?.[Symbol.dispose]();
     this.events.onNews(sentMs);
   }
 
