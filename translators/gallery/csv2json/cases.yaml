@@ -287,3 +287,10 @@
   input: "part,name,sum\n12E3,True,\"1,234.50\"\nA7,Li,(2)\nB8,Wu,3\n"
   output: "[\n{\"part\":\"12E3\",\"name\":\"True\",\"sum\":1234.50},\n{\"part\":\"A7\",\"name\":\"Li\",\"sum\":-2},\n{\"part\":\"B8\",\"name\":\"Wu\",\"sum\":3}\n]\n"
   message: "Amounts"
+- name: the guard before a formula is removed
+  input: "a\n'=1\n"
+  output: "[\n{\"a\":\"=1\"}\n]\n"
+- name: the guard can be kept
+  with: { unguard: false }
+  input: "a\n'=1\n"
+  output: "[\n{\"a\":\"'=1\"}\n]\n"

@@ -40,5 +40,8 @@ parameters:
     type: boolean
     default: false
     description: Whether rows that repeat the header are kept
+  - name: unguard
+    type: boolean
+    description: With false, the apostrophe that guards a formula, as in '=1+1, stays in the text
 limits: { memory: 256MiB, time: 60s, output: 4GiB }
 capabilities: []

@@ -156,11 +156,10 @@
   input: "n,zip\n1,01067\n"
   output: "n,zip\n1,01067\n"
   quiet: true
-- name: a point for thousands in the result is noted
+- name: a point for thousands does not reach the result
   with: { query: "select v from input limit 1" }
   input: "k;v\na;1.234\nb;2,5\n"
-  output: "v\n1.234\n"
-  message: "The result has 1.234 for 1234"
+  output: "v\n1234\n"
 - name: tabs do not settle the decimal mark
   with: { query: "select sum(v) s from input" }
   input: "k\tv\na\t1.250\nb\t12\n"
@@ -194,3 +193,77 @@
   input: "a;b\n $-   ; -   € \n $4 ; 3 € \n"
   output: "a,b\n4,1.5\n"
   message: Amounts
+- name: a column gets decimal points if the next stage could misread its commas
+  input: "kg;price;fee\n1,250;1.200 €;2,50\n2,5;3,50 €;1,00\n"
+  output: "kg,price,fee\n1.250,\"1200 €\",\"2,50\"\n2.5,\"3.50 €\",\"1,00\"\n"
+- name: an earlier stage's guard is no part of the value, and the output is guarded again
+  with: { query: "select a, length(a) n from input" }
+  input: "a\n'=1\n''=1\n'x\n"
+  output: "a,n\n\"'=1\",2\n\"''=1\",3\n\"'x\",2\n"
+- name: a placeholder does not count in an average
+  with: { query: "select avg(n) a from input" }
+  input: "n\n1\nNA\n3\n"
+  output: "a\n2.0\n"
+- name: dates are read as people write them
+  with: { query: "select distinct date(d) d from input" }
+  input: "d\n15.01.2025\n15.1.25\n\"Jan 15th, 2025\"\n15-Jan-25\n15. Januar 2025\n1/15/2025\n2025/1/15\n20250115\n"
+  output: "d\n2025-01-15\n"
+- name: and times as logs write them
+  with: { query: "select distinct datetime(d) d from input" }
+  input: "d\n2025-01-15T14:00:00+0100\n2025-01-15 13:00:00+00\n\"2025-01-15 13:00:00,123\"\n15/Jan/2025:08:00:00 -0500\n\"Wed, 15 Jan 2025 13:00:00 GMT\"\nWed Jan 15 13:00:00 UTC 2025\n1/15/2025 1:00 PM\n"
+  output: "d\n\"2025-01-15 13:00:00\"\n"
+- name: a column shows the order of its dates
+  with: { query: "select date(d) d from input" }
+  input: "d\n01/02/2025\n13/02/2025\n"
+  output: "d\n2025-02-01\n2025-02-13\n"
+- name: a date with two readings is an error
+  with: { query: "select date(d) d from input" }
+  input: "d\n01/02/2025\n"
+  fails: true
+  message: "dates=dmy"
+- name: also when it is sorted
+  with: { query: "select * from input order by d" }
+  input: "d\n01/02/2025\n"
+  fails: true
+  message: "dates=dmy"
+- name: the parameter dates settles it
+  with: { query: "select date(d) d from input", dates: "mdy" }
+  input: "d\n01/02/2025\n"
+  output: "d\n2025-01-02\n"
+- name: written dates compare by date, and keep their text
+  with: { query: "select d from input where d >= '2025-01-01' order by d" }
+  input: "d\n01.02.2025\n31.12.2024\n15.01.2025\n"
+  output: "d\n15.01.2025\n01.02.2025\n"
+- name: a text that is no date is named
+  with: { query: "select date(d) d from input" }
+  input: "d\n31.02.2025\n"
+  fails: true
+  message: "\"31.02.2025\" cannot be read"
+- name: a query can look for bad dates
+  with: { query: "select d from input where date(d) is null" }
+  input: "d\n2025-01-15\nsoon\n"
+  output: "d\nsoon\n"
+  message: "gives NULL"
+- name: a spreadsheet's number for a date is refused
+  with: { query: "select date(d) d from input" }
+  input: "d\n45672\n"
+  fails: true
+  message: "1899-12-30"
+- name: the advice for numbers works
+  with: { query: "select date('1899-12-30', d || ' days') d, date(s, 'unixepoch') s from input" }
+  input: "d,s\n45672,1736935200\n"
+  output: "d,s\n2025-01-15,2025-01-15\n"
+- name: a cast to a date is refused
+  with: { query: "select cast(d as date) from input" }
+  input: "d\n2025-01-15\n"
+  fails: true
+  message: "write date(COLUMN)"
+- name: a stream has no file name
+  with: { filename: true }
+  input: "a\n1\n"
+  fails: true
+  message: "no file names"
+- name: Parquet is recognised
+  input: "PAR1\u0015\u0000\u0015\n"
+  fails: true
+  message: "a Parquet file"

@@ -34,5 +34,14 @@ parameters:
   - { name: quotes, type: boolean, default: true, description: As for csv2json }
   - { name: tidy, type: boolean, default: true, description: As for csv2json }
   - { name: repeats, type: boolean, default: false, description: As for csv2json }
+  - { name: unguard, type: boolean, description: As for csv2json }
+  - name: dates
+    values: [dmy, mdy, ymd]
+    description: The order of day, month and year in a date such as 01/02/25; without, its column must show it
+  - name: filename
+    type: boolean
+    description: Whether the table input gets the column filename, with the file that each row came from
+names: filename
+using: true
 limits: { memory: 2GiB, time: 120s, output: 4GiB }
 capabilities: []

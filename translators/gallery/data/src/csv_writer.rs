@@ -40,7 +40,7 @@ impl<W: Write> CsvWriter<W> {
 
     /// A user's text.
     pub fn text(&mut self, text: &[u8]) -> io::Result<()> {
-        if self.guards && is_formula(text) { self.value(&[b"'", text].concat()) } else { self.value(text) }
+        if self.guards && needs_guard(text) { self.value(&[b"'", text].concat()) } else { self.value(text) }
     }
 
     /// A number, a date or the like, which needs no guard.
@@ -78,6 +78,12 @@ impl<W: Write> CsvWriter<W> {
         };
         text.iter().any(is_special) || (self.quotes_like_sqlite && text.is_empty())
     }
+}
+
+/// A text that only looks guarded, as `'=1`, gets an apostrophe too. So a reader that removes one always gets the text back.
+pub(crate) fn needs_guard(text: &[u8]) -> bool {
+    let apostrophes = text.iter().take_while(|byte| **byte == b'\'').count();
+    is_formula(&text[apostrophes..])
 }
 
 /// Some spreadsheets trim a cell first, and those for East Asia also take the signs in full width.

@@ -38,7 +38,7 @@ pub enum Form {
 pub struct Cell<'a> {
     pub text: &'a str,
     pub form: Form,
-    kind: Type,
+    pub kind: Type,
 }
 
 impl<'a> Cell<'a> {

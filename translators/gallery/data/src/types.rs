@@ -8,6 +8,11 @@ use crate::csv::Notes;
 /// They say nothing about the type of their column.
 const MISSING: [&str; 11] = ["n/a", "#n/a", "na", "nan", "null", "none", "\\n", "-", "–", "—", "?"];
 
+/// Whether a trimmed cell is empty, or a placeholder such as `n/a`.
+pub fn is_missing(cell: &str) -> bool {
+    cell.is_empty() || MISSING.iter().any(|word| word.eq_ignore_ascii_case(cell))
+}
+
 #[derive(Clone, Copy, PartialEq)]
 pub enum Type {
     Text,
@@ -67,8 +72,7 @@ impl Evidence {
             (Some(_), None) => self.points += usize::from(has_mark),
             (None, Some(_)) => self.commas += 1,
             (None, None) if Type::Boolean.literal(cell).is_some() => self.booleans += 1,
-            (None, None) if cell.is_empty() || MISSING.iter().any(|word| word.eq_ignore_ascii_case(cell)) => {
-            }
+            (None, None) if is_missing(cell) => {}
             (None, None) => {
                 self.texts += 1;
                 self.has_leading_zero |= cell.bytes().all(|byte| byte.is_ascii_digit());

@@ -1,6 +1,6 @@
 /** A translator that `lux9 translator build` has made. translators/script/script_module.ts describes its text. */
 import { CODE, type Locate } from "./error_text.ts";
-import { host, variable } from "./host.ts";
+import { host, STDERR, variable } from "./host.ts";
 import type { Input } from "./input.ts";
 import { reportCaught } from "./missing.ts";
 import { print, printResult } from "./output.ts";
@@ -25,6 +25,7 @@ export class Script {
     const { done, exports } = host.load(this.code, CODE);
     await done;
     reportCaught("load");
+    if (variable("LUX9_LOAD_ONLY") !== undefined) return;
     const exported = (name: string) => {
       const found = exports[name];
       if (typeof found === "function") return found;
@@ -50,8 +51,16 @@ export class Script {
         return await printListing(exported("list")(input, values));
       case "read":
         return await printResult(exported("read")(input, member, values));
-      default:
-        return await printResult(exported("default")(input, values));
+      default: {
+        const result = await exported("default")(input, values);
+        if (result === undefined) {
+          host.write(
+            STDERR,
+            'The script returned nothing, so the output is empty: return "" if that is meant\n',
+          );
+        }
+        return await printResult(result);
+      }
     }
   }
 
@@ -67,8 +76,9 @@ export class Script {
     const values: Values = {};
     for (const arg of args) {
       const sign = arg.indexOf("=");
-      if (sign < 0) continue;
+      if (sign < 0) throw new TypeError(`The argument ${JSON.stringify(arg)} has no name: write NAME=VALUE`);
       const [name, text] = [arg.slice(0, sign), arg.slice(sign + 1)];
+      if (Object.hasOwn(values, name)) throw new TypeError(`The argument ${name} was given twice`);
       const type = this.#types[name];
       values[name] = type === "boolean" ? text === "true" : type === "number" ? Number(text) : text;
     }

@@ -4,15 +4,19 @@
 //! the result. That fails for 1.1 beside 1.10, and for functions of texts. Such a column is stored as text that sorts as
 //! numbers if the query allows it, and gets a note otherwise.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::collections::HashMap;
 
-use data::types::Type;
+use data::types::{Type, is_missing};
 use data::{Cell, Form, Table};
 use database::real_text;
 use database::rusqlite::types::ValueRef;
+use filter::Failure;
 
+use crate::dates::{Dates, ambiguity, is_iso};
 use crate::usage::{Query, Use};
+use crate::written_date::Reading;
 
 /// Up to so many digits, a whole number fits 64 bits.
 const DIGITS_MAX: usize = 18;
@@ -20,6 +24,8 @@ const DIGITS_MAX: usize = 18;
 #[derive(Clone, Copy, PartialEq)]
 pub enum Storage {
     Text,
+    /// Text that sorts as the dates that it stands for.
+    Dates,
     Integer,
     Real,
     /// Numbers of that type as text. With the flag, only equal texts are equal.
@@ -29,6 +35,7 @@ pub enum Storage {
 }
 
 pub struct Column<'a> {
+    pub table: &'a str,
     pub name: String,
     pub storage: Storage,
     /// The files that have it, and its place in each.
@@ -37,32 +44,124 @@ pub struct Column<'a> {
     spellings: HashMap<u64, Option<Cell<'a>>>,
     /// By their text, for `Storage::Spelled`.
     spelled: HashMap<&'a str, Cell<'a>>,
+    /// Whether a placeholder such as `n/a` is NULL, so that it does not count as 0 in an average.
+    skips_placeholders: bool,
+    /// Whether amounts with a decimal comma are written with a point.
+    writes_points: bool,
 }
 
 impl<'a> Column<'a> {
-    pub fn new(name: String, parts: Vec<(&'a Table, usize)>, uses: &[Use], query: &Query) -> Self {
-        let mut column =
-            Self { name, storage: Storage::Text, parts, spellings: HashMap::new(), spelled: HashMap::new() };
+    pub fn new(
+        table: &'a str,
+        name: String,
+        parts: Vec<(&'a Table, usize)>,
+        uses: &[Use],
+        query: &Query,
+    ) -> Self {
+        let mut column = Self {
+            table,
+            name,
+            storage: Storage::Text,
+            parts,
+            spellings: HashMap::new(),
+            spelled: HashMap::new(),
+            skips_placeholders: false,
+            writes_points: false,
+        };
         column.storage = column.plain_storage();
         match column.storage {
             _ if uses.is_empty() => {}
             Storage::Integer | Storage::Real => {
+                column.skips_placeholders =
+                    uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
+                        && !uses.iter().any(|one| matches!(one, Use::Shown | Use::Text))
+                        && !query.strings().any(is_missing);
                 column.note_strays(uses);
-                column.keep_spellings(uses, query)
+                column.keep_spellings(uses, query);
+                column.writes_points = !column.is_clear_as_written(query);
             }
-            _ => column.note_text(uses),
+            Storage::Mixed => column.note_text(uses),
+            _ => {}
         }
         column
+    }
+
+    /// Makes a column of written dates sort by date. Fails if the query needs that order, and a date has several readings.
+    pub fn with_dates(mut self, dates: &mut Dates, uses: &[Use], query: &Query) -> Result<Self, Failure> {
+        if self.storage != Storage::Text || uses.iter().all(|one| *one == Use::Shown) {
+            return Ok(self);
+        }
+        for (table, at) in &self.parts {
+            if dates.learn(table, *at) {
+                self.storage = Storage::Dates;
+            }
+        }
+        let is_ordered = |one: &Use| match one {
+            Use::Sorted | Use::Bounded => true,
+            Use::Matched => query.strings().any(is_iso),
+            Use::Other => ["min", "max", "order", "<", "<=", ">", ">="].iter().any(|word| query.has(word)),
+            _ => false,
+        };
+        if self.storage == Storage::Dates
+            && uses.iter().any(is_ordered)
+            && let Some(text) = self
+                .cells()
+                .map(|cell| cell.text)
+                .chain(query.strings())
+                .find(|text| dates.read(text) == Reading::Ambiguous)
+        {
+            return Err(Failure::input(ambiguity(text)));
+        }
+        if self.storage == Storage::Text
+            || uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
+        {
+            self.note_text(uses);
+        }
+        Ok(self)
+    }
+
+    /// A cell's text for the result.
+    pub fn spelling(&self, cell: Cell<'a>) -> Cow<'a, str> {
+        match cell.kind {
+            Type::Number(',', currency)
+                if self.writes_points
+                    && let Some(number) = cell.literal() =>
+            {
+                if currency.is_empty() {
+                    number
+                } else {
+                    format!("{number} {currency}").into()
+                }
+            }
+            _ => cell.text.into(),
+        }
+    }
+
+    /// Whether the next program reads any choice of these cells as the same numbers. It no longer sees the semicolons or the
+    /// other rows which showed that 1,250 is 1.25, and it takes one decimal mark for the whole column.
+    fn is_clear_as_written(&self, query: &Query) -> bool {
+        let has_one_reading = |cell: Cell| match cell.kind {
+            Type::Number(',', currency) if cell.form != Form::JsonNumber => Type::Number('.', currency)
+                .literal(cell.text)
+                .is_none_or(|other| Some(other) == cell.literal()),
+            _ => false,
+        };
+        // Such numbers have no cell, and are written with a point.
+        let has_new_numbers = query.has("update")
+            || query.has("insert")
+            || (self.spelled.is_empty() && self.spellings.values().any(Option::is_none));
+        !has_new_numbers && self.cells().all(has_one_reading)
     }
 
     pub fn stored(&self, cell: Cell<'a>) -> ValueRef<'a> {
         let text = ValueRef::Text(cell.text.as_bytes());
         match self.storage {
             _ if cell.form == Form::Null => ValueRef::Null,
-            Storage::Text => text,
+            Storage::Text | Storage::Dates => text,
             Storage::Integer | Storage::Real | Storage::Spelled(..) if cell.text.trim().is_empty() => {
                 ValueRef::Null
             }
+            _ if self.skips_placeholders && is_missing(cell.text.trim()) => ValueRef::Null,
             Storage::Spelled(..) => text,
             storage => match cell.literal().and_then(|literal| number(&literal)) {
                 Some(ValueRef::Integer(whole)) if storage == Storage::Real => ValueRef::Real(whole as f64),
@@ -198,7 +297,8 @@ impl<'a> Column<'a> {
 
     fn note_strays(&self, uses: &[Use]) {
         if uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared | Use::Other))
-            && let Some(cell) = self.cells().find(|cell| cell.literal().is_none())
+            && let Some(cell) =
+                self.cells().find(|cell| cell.literal().is_none() && self.stored(*cell) != ValueRef::Null)
         {
             eprintln!(
                 "In the column {0:?}, '{1:.40}' is greater than any number, and counts as its first digits or as 0; nullif({0:?}, '{1:.40}') leaves it out",

@@ -1,13 +1,17 @@
 //! Runs SQL over CSV and JSON, in a database in memory.
 
 mod column;
+mod date_functions;
+mod dates;
+mod inputs;
 mod result;
 mod tables;
 mod usage;
+mod written_date;
 
 use std::process::ExitCode;
 
-use data::{Source, parameter_names};
+use data::parameter_names;
 use database::quoted;
 use database::rusqlite::config::DbConfig;
 use database::rusqlite::fallible_iterator::FallibleIterator;
@@ -15,39 +19,54 @@ use database::rusqlite::{Batch, Connection, Error};
 use filter::Failure;
 
 use column::Column;
+use dates::Dates;
 use result::{Origins, write_csv, write_json};
 use usage::Query;
 
 fn main() -> ExitCode {
-    filter::run(&parameter_names(&["query", "to", "guard"]), |parameters, input, output| {
-        let query = parameters.text("query").unwrap_or("select * from input");
-        let is_json = match parameters.text("to") {
-            None | Some("csv") => false,
-            Some("json") => true,
-            Some(other) => {
-                return Err(Failure::parameters(format!("Parameter to is csv or json, not {other:?}")));
+    filter::run(
+        &parameter_names(&["query", "to", "guard", "dates", "filename"]),
+        |parameters, input, output| {
+            let query = parameters.text("query").unwrap_or("select * from input");
+            let is_json = match parameters.text("to") {
+                None | Some("csv") => false,
+                Some("json") => true,
+                Some(other) => {
+                    return Err(Failure::parameters(format!("Parameter to is csv or json, not {other:?}")));
+                }
+            };
+            let guards = parameters.flag_or("guard", true)?;
+            let connection = Connection::open_in_memory().map_err(Failure::input)?;
+            // A mistyped "column" would otherwise be a string.
+            connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false).map_err(Failure::input)?;
+            let words = Query::new(query);
+            if let Some(name) = words.date_cast() {
+                return Err(Failure::parameters(format!(
+                    "SQLite has no type {name}, so the cast would keep only the first number: write date(COLUMN), datetime(COLUMN) or time(COLUMN)"
+                )));
             }
-        };
-        let guards = parameters.flag_or("guard", true)?;
-        let connection = Connection::open_in_memory().map_err(Failure::input)?;
-        // A mistyped "column" would otherwise be a string.
-        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false).map_err(Failure::input)?;
-        let (files, words) = (Source::new(parameters, input)?.tables(usize::MAX)?, Query::new(query));
-        let columns = tables::load(&connection, &files, &words)?;
-        let explain = |error| explain(error, &columns);
-        let mut statements = Batch::new(&connection, query);
-        while let Some(mut statement) = statements.next().map_err(explain)? {
-            let origins = Origins::new(&statement, &columns, &words);
-            if statement.column_count() == 0 {
-                statement.raw_execute().map_err(explain)?;
-            } else if is_json {
-                write_json(&mut statement, &origins, output, explain)?;
-            } else {
-                write_csv(&mut statement, &origins, output, guards, explain)?;
+            let mut dates = Dates::new(parameters.text("dates"))?;
+            let inputs = inputs::read(parameters, input, &words)?;
+            let mut columns = Vec::new();
+            for files in &inputs {
+                columns.extend(tables::load(&connection, files, &words, &mut dates)?);
             }
-        }
-        Ok(())
-    })
+            date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;
+            let explain = |error| explain(error, &columns);
+            let mut statements = Batch::new(&connection, query);
+            while let Some(mut statement) = statements.next().map_err(explain)? {
+                let origins = Origins::new(&statement, &columns, &words);
+                if statement.column_count() == 0 {
+                    statement.raw_execute().map_err(explain)?;
+                } else if is_json {
+                    write_json(&mut statement, &origins, output, explain)?;
+                } else {
+                    write_csv(&mut statement, &origins, output, guards, explain)?;
+                }
+            }
+            Ok(())
+        },
+    )
 }
 
 fn explain(error: Error, columns: &[Column]) -> Failure {
@@ -55,7 +74,9 @@ fn explain(error: Error, columns: &[Column]) -> Failure {
         Error::SqlInputError { msg, .. } => msg,
         other => other.to_string(),
     };
-    let hint = if message.starts_with("no such column") && !columns.is_empty() {
+    let hint = if message == "no such column: filename" {
+        "; the parameter filename=true adds it".into()
+    } else if message.starts_with("no such column") && !columns.is_empty() {
         let names: Vec<String> = columns.iter().take(50).map(|column| quoted(&column.name)).collect();
         format!("; the input has {}", names.join(", "))
     } else if message.starts_with("no such table") {

@@ -1,7 +1,6 @@
 //! Writes the rows of a statement. A column that comes straight from the input has the text of its cells.
 
 use std::io::Write;
-use std::sync::Once;
 
 use data::json::is_number;
 use data::{Cell, CsvWriter, Form, Value};
@@ -25,7 +24,7 @@ impl<'a> Origins<'a> {
     pub fn new(statement: &Statement, columns: &'a [Column], query: &Query) -> Self {
         let columns = statement.columns_with_metadata().map(|shown| {
             columns.iter().find(|column| {
-                shown.table_name() == Some("input") && shown.origin_name() == Some(&column.name)
+                shown.table_name() == Some(column.table) && shown.origin_name() == Some(&column.name)
             })
         });
         Self { columns: columns.collect(), is_unsure: query.has("union") }
@@ -45,31 +44,12 @@ pub fn write_csv(
     guards: bool,
     explain: impl Fn(Error) -> Failure,
 ) -> Result<(), Failure> {
-    let noted = Once::new();
     database::write_csv(statement, output, guards, explain, |csv: &mut CsvWriter<_>, column, value| {
-        match origins.cell(column, value) {
-            Some(cell) => {
-                note_thousands_point(cell, &noted);
-                csv.value(cell.text.as_bytes())
-            }
+        match origins.columns[column].zip(origins.cell(column, value)) {
+            Some((origin, cell)) => csv.value(origin.spelling(cell).as_bytes()),
             None => write_cell(csv, value),
         }
     })
-}
-
-/// The result may lack the decimal commas that showed 1.234 to be 1234, and then its reader has no cause for doubt.
-fn note_thousands_point(cell: Cell, noted: &Once) {
-    if cell.text.contains('.')
-        && is_number(cell.text.as_bytes())
-        && let Some(number) = cell.literal().filter(|number| !number.contains('.'))
-    {
-        noted.call_once(|| {
-            eprintln!(
-                "The result has {:.40} for {number:.40}, which the next program may read as a fraction; to=json or COLUMN + 0 writes plain numbers",
-                cell.text
-            )
-        });
-    }
 }
 
 /// An array with one row a line, as csv2json writes it.
@@ -91,8 +71,10 @@ pub fn write_json(
             let value = row.get_ref(column).map_err(&explain)?;
             let cell = origins.cell(column, value);
             match value {
-                _ if let Some(Cell { form: Form::JsonString, text, .. }) = cell => {
-                    write!(output, "{}", Value::from(text))
+                _ if let Some(cell @ Cell { form: Form::JsonString, .. }) = cell
+                    && let Some(origin) = origins.columns[column] =>
+                {
+                    write!(output, "{}", Value::from(origin.spelling(cell)))
                 }
                 _ if let Some(literal) = cell.and_then(Cell::literal) => write!(output, "{literal}"),
                 ValueRef::Null => write!(output, "null"),

@@ -1,4 +1,5 @@
-//! Loads the input: the table `input` has the rows of all files, and the view `inputN` those of file N.
+//! Loads the input: the table `input` has the rows of all files, and the view `inputN` those of file N. A further input of
+//! a recipe is a table with the name of its key.
 
 use std::collections::{HashMap, HashSet};
 
@@ -8,6 +9,8 @@ use database::rusqlite::{self, Connection, params_from_iter};
 use filter::Failure;
 
 use crate::column::{Column, Storage, compare_spelled};
+use crate::dates::Dates;
+use crate::inputs::Files;
 use crate::usage::Query;
 
 /// SQLite's.
@@ -17,8 +20,9 @@ const ROW_NUMBER: &str = "_rowid_";
 
 pub fn load<'a>(
     connection: &Connection,
-    files: &'a [Table],
+    Files { table, contents: files, names: file_names }: &'a Files,
     query: &Query,
+    dates: &mut Dates,
 ) -> Result<Vec<Column<'a>>, Failure> {
     let mut all = Columns::default();
     let places: Vec<Vec<usize>> = files.iter().map(|file| places_of(file, &mut all)).collect();
@@ -27,7 +31,7 @@ pub fn load<'a>(
         return Err(Failure::input(format!("The input has {count} columns; the limit is {COLUMNS_MAX}")));
     }
     if count == 0 {
-        eprintln!("The input has no rows and no header, so the table input has only the column value");
+        eprintln!("The input has no rows and no header, so the table {table} has only the column value");
         all.place("value");
     }
     let mut parts = vec![Vec::new(); all.names.len()];
@@ -37,13 +41,19 @@ pub fn load<'a>(
     let names = distinct(all.names.iter().map(String::as_str)).into_iter().zip(&all.names);
     let columns = names.zip(parts).map(|((name, in_file), parts)| {
         let uses = [query.uses(&name), query.uses(in_file)].concat();
-        Column::new(name, parts, &uses, query)
+        Column::new(table, name, parts, &uses, query).with_dates(dates, &uses, query)
     });
-    let columns: Vec<Column> = columns.collect();
-    create(connection, &columns).map_err(Failure::input)?;
-    for (number, (file, places)) in (1..).zip(files.iter().zip(places)) {
+    let columns: Vec<Column> = columns.collect::<Result<_, _>>()?;
+    create(connection, table, &columns, dates).map_err(Failure::input)?;
+    if file_names.is_some() {
+        connection.execute_batch("alter table input add column filename text").map_err(|error| {
+            Failure::input(format!("The column filename cannot be added ({error}): leave out filename=true"))
+        })?;
+    }
+    for (number, (file, places)) in (1usize..).zip(files.iter().zip(places)) {
         let own: Vec<&Column> = places.into_iter().map(|place| &columns[place]).collect();
-        insert(connection, number, file, &own).map_err(Failure::input)?;
+        let name = file_names.as_ref().map(|names| names[number - 1].as_str());
+        insert(connection, table, number, file, name, &own).map_err(Failure::input)?;
     }
     Ok(columns)
 }
@@ -61,51 +71,68 @@ fn places_of(file: &Table, all: &mut Columns) -> Vec<usize> {
 }
 
 /// A declared type makes SQLite convert the other side of a comparison.
-fn create(connection: &Connection, columns: &[Column]) -> rusqlite::Result<()> {
+fn create(connection: &Connection, table: &str, columns: &[Column], dates: &Dates) -> rusqlite::Result<()> {
     let mut declarations = Vec::new();
     for (at, column) in columns.iter().enumerate() {
+        let collation = format!("{table} {at}");
+        let collated = format!("text collate {}", quoted(&collation));
         let declared = match column.storage {
             Storage::Text => "text",
             Storage::Integer => "integer",
             Storage::Real => "real",
             Storage::Mixed => "",
             Storage::Spelled(kind, is_exact) => {
-                connection.create_collation(&*format!("numbers{at}"), move |a, b| {
-                    compare_spelled(kind, is_exact, a, b)
-                })?;
-                &format!("text collate numbers{at}")
+                connection
+                    .create_collation(&*collation, move |a, b| compare_spelled(kind, is_exact, a, b))?;
+                &collated
+            }
+            Storage::Dates => {
+                let dates = dates.clone();
+                connection.create_collation(&*collation, move |a, b| dates.compare(a, b))?;
+                &collated
             }
         };
         declarations.push(format!("{} {declared}", quoted(&column.name)));
     }
-    connection.execute_batch(&format!("create table input({})", declarations.join(", ")))
+    connection.execute_batch(&format!("create table {}({})", quoted(table), declarations.join(", ")))
 }
 
 fn insert<'a>(
     connection: &Connection,
-    number: u32,
+    table: &str,
+    number: usize,
     file: &'a Table,
+    file_name: Option<&'a str>,
     columns: &[&Column<'a>],
 ) -> rusqlite::Result<()> {
-    let stored: Vec<String> = columns.iter().map(|column| quoted(&column.name)).collect();
+    let mut stored: Vec<String> = columns.iter().map(|column| quoted(&column.name)).collect();
     let shown = stored.iter().zip(distinct(file.names.iter().map(String::as_str)));
-    let shown: Vec<String> = shown.map(|(stored, name)| format!("{stored} as {}", quoted(&name))).collect();
+    let mut shown: Vec<String> =
+        shown.map(|(stored, name)| format!("{stored} as {}", quoted(&name))).collect();
+    if file_name.is_some() {
+        stored.push("filename".into());
+        shown.push("filename".into());
+    }
     let (values, select) = match stored.len() {
         0 => ("default values".into(), "*".into()),
         count => {
             (format!("({}) values ({})", stored.join(", "), vec!["?"; count].join(", ")), shown.join(", "))
         }
     };
-    let first = connection.last_insert_rowid() + 1;
     connection.execute_batch("begin")?;
-    let mut statement = connection.prepare(&format!("insert into input {values}"))?;
+    let mut statement = connection.prepare(&format!("insert into {} {values}", quoted(table)))?;
     for row in 0..file.height() {
         let cells = columns.iter().enumerate().map(|(at, column)| column.stored(file.cell(row, at)));
-        statement.execute(params_from_iter(cells))?;
+        statement.execute(params_from_iter(cells.chain(file_name.map(Into::into))))?;
+    }
+    connection.execute_batch("commit")?;
+    if table != "input" {
+        return Ok(());
     }
     let last = connection.last_insert_rowid();
+    let first = last + 1 - file.height() as i64;
     connection.execute_batch(&format!(
-            "create view input{number} as select {select} from input where {ROW_NUMBER} between {first} and {last}; commit"
+            "create view input{number} as select {select} from input where {ROW_NUMBER} between {first} and {last}"
 ))
 }
 

@@ -90,6 +90,23 @@ impl Query {
         self.tokens.iter().filter_map(|token| token.strip_prefix('\''))
     }
 
+    /// The type in a `cast(… as date)` or the like, if there is one.
+    pub fn date_cast(&self) -> Option<&str> {
+        let mut functions = Vec::new();
+        for (at, token) in self.tokens.iter().enumerate() {
+            let before = self.before(at);
+            if token == "(" {
+                functions.push(before);
+            } else if token == ")"
+                && functions.pop() == Some("cast")
+                && ["date", "datetime", "timestamp", "time"].contains(&before)
+            {
+                return Some(before);
+            }
+        }
+        None
+    }
+
     /// Whether no result is the input of another part of the query.
     pub fn is_flat(&self) -> bool {
         self.at(0) == "select"

@@ -30,6 +30,13 @@ impl<'a, R: Read> CsvFile<'a, R> {
         let notes = Notes::new(text.label());
         let sample = text.fill_buf()?;
         if sample.contains(&0) {
+            if sample.starts_with(b"PAR1") {
+                let advice = "convert it first, for example by a script with the npm package hyparquet";
+                return Err(io::Error::other(format!(
+                    "{}The input is a Parquet file: {advice}",
+                    text.label()
+                )));
+            }
             notes.say(
                 "The input has NUL bytes; if it is UTF-16 without a byte order mark, write encoding=utf-16le",
             );
@@ -62,6 +69,9 @@ impl<'a, R: Read> CsvFile<'a, R> {
         let mut reader = Reader::new(text, layout.dialect, layout.skip)?;
         let (mut row, mut awaits_header, mut tidied) = (Row::default(), options.header, None);
         while reader.read(&mut row)? {
+            if options.unguard {
+                row.remove_guards();
+            }
             if row.has_stray_quote {
                 notes.line(
                     row.line,

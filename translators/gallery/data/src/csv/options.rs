@@ -3,7 +3,7 @@
 use filter::{Failure, Parameters};
 
 pub const NAMES: &[&str] =
-    &["delimiter", "header", "types", "encoding", "skip", "decimal", "quotes", "tidy", "repeats"];
+    &["delimiter", "header", "types", "encoding", "skip", "decimal", "quotes", "tidy", "repeats", "unguard"];
 
 /// Names for characters that are awkward to type in a path.
 const DELIMITERS: [(&str, u8); 5] =
@@ -19,6 +19,7 @@ pub struct Options {
     pub quotes: bool,
     pub tidy: bool,
     pub repeats: bool,
+    pub unguard: bool,
 }
 
 impl Options {
@@ -45,6 +46,7 @@ impl Options {
             quotes: parameters.flag_or("quotes", true)?,
             tidy: parameters.flag("tidy")?,
             repeats: parameters.flag("repeats")?,
+            unguard: parameters.flag_or("unguard", true)?,
         })
     }
 }

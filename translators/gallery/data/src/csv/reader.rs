@@ -55,6 +55,22 @@ impl Row {
         self.fields().filter(|field| !field.trim_ascii().is_empty()).count()
     }
 
+    /// Removes the apostrophes that `CsvWriter` puts before formulas.
+    pub(super) fn remove_guards(&mut self) {
+        let is_guarded =
+            |field: &[u8]| field.first() == Some(&b'\'') && crate::csv_writer::needs_guard(field);
+        if !self.fields().any(is_guarded) {
+            return;
+        }
+        let guarded = self.clone();
+        self.bytes.clear();
+        self.ends.clear();
+        for field in guarded.fields() {
+            self.bytes.extend_from_slice(&field[usize::from(is_guarded(field))..]);
+            self.ends.push(self.bytes.len());
+        }
+    }
+
     /// DOS programs end a file with Ctrl-Z.
     pub fn is_blank(&self) -> bool {
         self.bytes.iter().all(|byte| matches!(byte, b' ' | b'\t' | 0x1a))

@@ -1,0 +1,42 @@
+//! The files of a run: a recipe's further inputs, which come first, and then the files of the table `input`.
+
+use std::io::Read;
+
+use data::{Source, Table, serde_json};
+use filter::{Failure, Parameters};
+
+use crate::usage::Query;
+
+/// The files that make up one table.
+pub struct Files {
+    pub table: String,
+    pub contents: Vec<Table>,
+    /// One for each file, if the table is to have the column `filename`.
+    pub names: Option<Vec<String>>,
+}
+
+pub fn read(parameters: &Parameters, input: impl Read, query: &Query) -> Result<Vec<Files>, Failure> {
+    let mut source = Source::new(parameters, input)?;
+    let mut all = Vec::new();
+    for key in list_in("LUX9_USING").unwrap_or_default() {
+        // The others are meant for other stages, and need not be tables.
+        if query.has(&key) || query.has(&format!("\"{key}")) {
+            all.push(Files { table: key, contents: vec![source.table(usize::MAX)?], names: None });
+        }
+        source.next_file()?;
+    }
+    let contents = source.tables(usize::MAX)?;
+    let names = parameters.flag("filename")?.then(|| names_of(contents.len())).transpose()?;
+    all.push(Files { table: "input".into(), contents, names });
+    Ok(all)
+}
+
+fn names_of(count: usize) -> Result<Vec<String>, Failure> {
+    list_in("LUX9_NAMES").filter(|names| names.len() == count).ok_or_else(|| {
+        Failure::parameters("The input has no file names: use filename=true in the first stage of a recipe, or of a path below /x")
+    })
+}
+
+fn list_in(variable: &str) -> Option<Vec<String>> {
+    serde_json::from_str(&std::env::var(variable).ok()?).ok()
+}
