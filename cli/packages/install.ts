@@ -24,6 +24,8 @@ import { cleanPath } from "../tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
 import { packageFolder } from "../../node/config/schema/package_pins.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { localEngine } from "../translators/modules/engine.ts";
+import { tryLoading } from "../translators/modules/try_loading.ts";
 
 interface Options extends HomeOptions {
   readonly yes?: boolean;
@@ -206,6 +208,8 @@ async function activate(
         throw new Exit("failed", `The package ${name} holds the translator ${files.name}`);
       }
       await checkForInstall(files, name);
+      await using engine = localEngine(home);
+      if (!options.dryRun) await tryLoading(files, engine);
       moduleHash = files.hash;
       wanted = reading(files.manifest.capabilities);
       if (old) granted = reading((await statusOf(tree, name)).grants);

@@ -20,6 +20,8 @@ import { print, printJson } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { REGISTRY } from "./registries.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { localEngine } from "../translators/modules/engine.ts";
+import { homeOf } from "../home.ts";
 
 const DESCRIPTOR = "package.yaml";
 const DESCRIPTOR_BYTES_MAX = 64 * 1024;
@@ -85,7 +87,8 @@ type Described = Omit<Package, "files" | "publisher"> & { paths: string[] };
 
 /** The folder, or a temporary copy if older nodes could not read its manifest. */
 async function portableTranslator(folder: string, held: DisposableStack): Promise<string> {
-  const { manifestText = "", bytes } = await currentModule(folder);
+  await using engine = localEngine(homeOf(undefined));
+  const { manifestText = "", bytes } = await currentModule(folder, engine);
   if (portableManifest(manifestText) === manifestText) return folder;
   const copy = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-" });
   held.defer(() => Deno.removeSync(copy, { recursive: true }));

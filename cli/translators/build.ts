@@ -2,9 +2,12 @@ import type { Command } from "../command_line/command.ts";
 import { type BuildOptions, buildTranslator } from "../../translators/sdk/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
-import { print, visible } from "../output.ts";
+import { note, print, visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import type { WasmEngine } from "../../translators/engine/mod.ts";
+import { homeOf } from "../home.ts";
+import { localEngine } from "./modules/engine.ts";
 
 const NEWLINE = 10;
 /** Some compilers are silent for minutes, so their output alternates with the progress line. */
@@ -25,21 +28,25 @@ export function defineBuild(command: Command): void {
     .argument("[dir]", "the translator's folder", ".")
     .details(`
 Writes module.wasm as the folder's build.json says. TypeScript needs no other tool: its types are checked, and it is
-bundled with its npm packages. For other languages build.json has a command, which runs with your permissions: build
+bundled with its npm packages. Python needs python3 with pip.
+For other languages build.json has a command, which runs with your permissions: build
 only folders in which you would also run make. lux9 doctor shows which tools are missing.
 
 Examples:
   lux9 translator build
   lux9 translator build shout`)
-    .action(build);
+    .action(async (dir: string) => {
+      await using engine = localEngine(homeOf(undefined));
+      await build(dir, engine);
+    });
 }
 
-export function buildOptions(): BuildOptions {
-  return Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE;
+export function buildOptions(engine: WasmEngine | undefined): BuildOptions {
+  return { ...Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE, engine, onStep: note };
 }
 
-export async function build(dir: string): Promise<void> {
-  await buildTranslator(dir, buildOptions());
+export async function build(dir: string, engine: WasmEngine): Promise<void> {
+  await buildTranslator(dir, buildOptions(engine));
   const { path, bytes, hash } = await readModuleFiles(dir);
   await wasmShape(bytes, path);
   print(`${visible(path)}: ${bytesText(bytes.byteLength)}, sha256 ${hash}`);

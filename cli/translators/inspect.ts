@@ -108,7 +108,7 @@ async function shapeOf(
   what: string,
 ): Promise<Pick<Inspected, "imports" | "problem">> {
   return await wasmShape(bytes, what).then(
-    ({ imports }) => ({ imports }),
+    (shape) => shape ? { imports: shape.imports } : {},
     (thrown) => ({ problem: reasonOf(thrown) }),
   );
 }

@@ -10,10 +10,14 @@ import { isGalleryName } from "./modules/local_modules.ts";
 import { currentModule } from "./modules/current_module.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 import { WASM } from "./modules/module_files.ts";
-import { print, visible } from "../output.ts";
+import { note, print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import type { WasmEngine } from "../../translators/engine/mod.ts";
+import { homeOf } from "../home.ts";
+import { localEngine } from "./modules/engine.ts";
+import { tryLoading } from "./modules/try_loading.ts";
 
 interface Options extends Where {
   name?: string;
@@ -28,7 +32,7 @@ export function defineInstall(command: Command): void {
   withWhere(command)
     .argument(
       "[what...]",
-      "a .ts or .js file, a translator's folder, a .wasm, or a name of the gallery (default: this folder)",
+      "a .ts, .js or .py file, a translator's folder, a .wasm, or a name of the gallery (default: this folder)",
     )
     .option("--name <name>", "the name to install it under (default: the manifest's, else the file's)")
     .option("--all", "install the whole gallery")
@@ -38,20 +42,29 @@ export function defineInstall(command: Command): void {
 The modules of the gallery come with lux9, and work without being installed: ${GALLERY.join(", ")}.
 An installed copy stays the same when lux9 is updated.
 
-A script is built first; a stale module of another language is refused. Module and manifest are checked before they are sent. A module that is already installed under the name is replaced
+A script is built first; a stale module of another language is refused. The module is then compiled and loaded in the
+engine, and is not installed if that fails. A module that is already installed under the name is replaced
 atomically. ./NAME is always a folder. NAME is the gallery's module if there is no such folder with a module, or if it
 is one of ${FIRST_NAMES.join(", ")}. Only those are replaced by --all.
 
 Examples:
   lux9 translator install
   lux9 translator install shout.ts --mesh
+  lux9 translator install clean.py
   lux9 translator install jq csv2json
   lux9 translator install ./build/tool.wasm --name tidy
   lux9 translator install --all`)
-    .action(installAll);
+    .action(async (what: string[], options: Options) => {
+      await using engine = localEngine(homeOf(options.home));
+      await installAll(what, options, engine);
+    });
 }
 
-export async function installAll(what: string[], { name, all, mesh, ...where }: Options): Promise<void> {
+export async function installAll(
+  what: string[],
+  { name, all, mesh, ...where }: Options,
+  engine: WasmEngine,
+): Promise<void> {
   const wanted = all ? [...what, ...GALLERY] : what.length === 0 ? ["."] : what;
   if (name !== undefined && wanted.length > 1) {
     throw new Exit("usage", `--name ${name} works with one module, not with ${wanted.length}`);
@@ -62,14 +75,23 @@ export async function installAll(what: string[], { name, all, mesh, ...where }: 
   for (const [i, one] of wanted.entries()) {
     const [isByAll, mayBeOwn] = [all === true && i >= what.length, !FIRST_NAMES.includes(one)];
     const isOwnFolder = mayBeOwn && !isByAll && existsSync(join(one, WASM));
-    const files = await currentModule(isGalleryName(one) && !isOwnFolder ? galleryFolder(one) : one);
+    const isBuiltIn = isGalleryName(one) && !isOwnFolder;
+    const files = await currentModule(isBuiltIn ? galleryFolder(one) : one, engine);
     const as = name ?? files.name;
-    checked.push({ files, as, manifest: await checkForInstall(files, as), yields: isByAll && mayBeOwn });
+    checked.push({
+      files,
+      as,
+      isBuiltIn,
+      manifest: await checkForInstall(files, as),
+      yields: isByAll && mayBeOwn,
+    });
+    // Loading writes compiled code into the home.
+    if (!isBuiltIn && !where.dryRun) await tryLoading(files, engine);
   }
   await using tree = await reach(where);
   for (const { as } of mesh ? checked : []) await askPublishers(tree, "publish", as, true);
   let hasFailed = false;
-  for (const { files, as, manifest, yields } of checked) {
+  for (const { files, as, isBuiltIn, manifest, yields } of checked) {
     if (
       yields && (await modulesOf(tree)).get(as) === "installed" &&
       (await statusOf(tree, as)).hash !== files.hash
@@ -86,7 +108,15 @@ export async function installAll(what: string[], { name, all, mesh, ...where }: 
     }
     await install(tree, as, files, manifest);
     await reportInstalled(tree, as, files.hash);
-    if (mesh && !printDeliveries(await askPublishers(tree, "publish", as), "node")) hasFailed = true;
+    if (!isBuiltIn && isGalleryName(as)) {
+      note(
+        `It takes the place of the built-in ${as}, also in recipes. "lux9 translator rm ${as}" brings that back`,
+      );
+    }
+    if (!mesh) continue;
+    const deliveries = await askPublishers(tree, "publish", as);
+    const isRefused = deliveries.some(({ state }) => state === "kept" || state === "old");
+    if (!printDeliveries(deliveries, "node") || isRefused) hasFailed = true;
   }
   if (hasFailed) throw new Exit("failed", "");
 }

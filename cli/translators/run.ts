@@ -1,9 +1,9 @@
 import type { Command } from "../command_line/command.ts";
 import { parseDuration } from "../../lib/amounts.ts";
-import type { Stdin } from "../../translators/engine/mod.ts";
+import type { Stdin, WasmEngine } from "../../translators/engine/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
+import { parsePipeline, type Stage, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
@@ -32,7 +32,7 @@ export function define(command: Command): void {
   command
     .argument(
       "<pipeline>",
-      "one or more modules, as gunzip,csv2json,jq:.[0]; a name with a slash is the path of a file",
+      "one or more modules, as gunzip,csv2json,jq:.[0]; a name with a slash is the path of a module, or of a .ts, .js or .py file",
     )
     .argument("[file]", "the input of the first module (default: the standard input)")
     .option(
@@ -51,6 +51,7 @@ Examples:
   lux9 run csv2json,jq:.[0] < data.csv
   lux9 run 'grep:pattern=error,head:n=5' app.log
   lux9 run ./my-module/module.wasm:start=10 notes.md
+  lux9 run ./clean.py sales.csv
   curl -s https://example.org/log.gz | lux9 run gunzip,sha256`)
     .action(run);
 }
@@ -59,7 +60,9 @@ Examples:
 async function run(pipeline: string, file: string | undefined, options: RunOptions): Promise<void> {
   const home = homeOf(options.home);
   const timeMs = timeOf(options.time);
-  const steps = await stepsOf(pipeline, home);
+  const stages = asUsage(() => parsePipeline(pipeline, { paths: true }));
+  await using engine = localEngine(home, stages.length);
+  const steps = await stepsOf(stages, home, engine);
   using input = await openInput(file);
   // The progress line would overwrite the user's typing.
   if (file === undefined && Deno.stdin.isTerminal()) progress.end();
@@ -70,7 +73,6 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   let results: StepResult[];
   try {
     await using folder = await runFolder(home);
-    await using engine = localEngine(home, steps.length);
     results = await runPipeline(steps, {
       engine,
       stdin: stdinOf(input ?? Deno.stdin),
@@ -89,18 +91,20 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   } finally {
     Deno.removeSignalListener("SIGINT", stop);
   }
-  if (isReaderGone) Deno.exit(SIGPIPE_EXIT);
+  if (isReaderGone) {
+    await engine.close();
+    Deno.exit(SIGPIPE_EXIT);
+  }
   if (aborter.signal.aborted) throw new Exit("interrupted", "");
   const failed = firstFailure(results);
   for (const one of results) sayStderr(one);
   if (failed) throw new Exit("failed", failureText(failed));
 }
 
-async function stepsOf(pipeline: string, home: string): Promise<Step[]> {
-  const stages = asUsage(() => parsePipeline(pipeline, { paths: true }));
+async function stepsOf(stages: readonly Stage[], home: string, engine: WasmEngine): Promise<Step[]> {
   const modules = await Promise.all(
     stages.map(({ name }, i) =>
-      findLocal(name, home).catch((thrown) => Promise.reject(withCommaHint(thrown, stages, i)))
+      findLocal(name, home, engine).catch((thrown) => Promise.reject(withCommaHint(thrown, stages, i)))
     ),
   );
   return asUsage(() => stages.map((stage, i) => stepOf(stage, modules[i])));

@@ -62,11 +62,11 @@ Examples:
 
 export async function test(dir: string, { home, json }: Options): Promise<void> {
   const cases = await loadCases(dir);
-  const module = await currentModule(dir);
-  await wasmShape(module.bytes, module.path);
   const where = homeOf(home);
   await using folder = await runFolder(where);
-  await using engine = localEngine(where, 1);
+  await using engine = localEngine(where);
+  const module = await currentModule(dir, engine);
+  await wasmShape(module.bytes, module.path);
   // Checked before the cases, so that missing wasmtime is not reported as a failed case.
   await engine.prepare(
     { hash: module.hash, path: module.path },

@@ -34,7 +34,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 
 export function define(command: Command): void {
   command.details(`
-A translator is a function in TypeScript, or a program for WASI preview 1 in any language, that turns its input into its
+A translator is a function in TypeScript or Python, or a WASI program in any language, that turns its input into its
 output. Once it is installed as NAME, use it by path (/x/NAME/data/file) or in recipes.
 
 Examples:

@@ -158,7 +158,12 @@ export class MeshTranslators {
         ? { state: "away" }
         : await askJson(OUTCOME, mesh, key, { ask: "follow", name }, AbortSignal.timeout(DELIVERY_MS_MAX))
           .catch((thrown) => isAway(mesh, key) ? { state: "away" as const } : outcomeOf(thrown));
-      return { publisher: mesh.kept.self!.name, node, name, ...outcome };
+      return {
+        publisher: mesh.kept.self!.name,
+        node,
+        name,
+        ...isTooOld(outcome) ? { state: "old" } : outcome,
+      };
     });
   }
 
@@ -167,4 +172,9 @@ export class MeshTranslators {
     if (!mesh?.kept.self || mesh.kept.self.removed) throw inNoMesh();
     return mesh;
   }
+}
+
+/** A node of 0.2.0 has no code for this case. It only complains of a key in the manifest, which this node has found valid. */
+function isTooOld({ state, reason = "" }: Outcome): boolean {
+  return state === "failed" && /^manifest\.yaml:\d+.*unknown key/is.test(reason);
 }

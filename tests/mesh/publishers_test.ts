@@ -41,7 +41,9 @@ interopTest("translators reach the nodes that trust their publisher", await netw
     assert.ok(!existsSync(moduleOn(alpha, "wc")));
     await publish(wc, "--name", "mine");
     await beta.run("translator", "install", head, "--name", "mine");
-    assert.match(await publish(wc, "--name", "mine"), /beta: not installed: the node's own mine stays/);
+    const refused = await alpha.try("translator", "install", "--mesh", wc, "--name", "mine");
+    assert.equal(refused.code, 1);
+    assert.match(refused.out, /beta: not installed: the node's own mine stays/);
     assert.match(await beta.run("explain", "/x/mine/data/a"), /alpha has a different version of mine/);
     const advice = await alpha.run("advise");
     assert.match(advice, /beta has a different version of mine/);

@@ -6,6 +6,7 @@ import { runOnV8 } from "../../translators/gallery/v8_wasi_fixture.ts";
 import { keyOf } from "../../translators/compute/key.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
 import { buildTranslator, newTranslator } from "../../translators/sdk/mod.ts";
+import { run } from "../interop/command.ts";
 import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { computingNode, text } from "./computing_node.ts";
 
@@ -132,6 +133,22 @@ Deno.test("a translator in TypeScript", async (t) => {
       built(folder, { "main.js": impure }),
       /main\.js imports node:fs, which a translator does not have/,
     );
+  });
+
+  await t.step("one file can be run, and replaces a working version only if it loads", async () => {
+    const file = join(node.home, "lone.js");
+    const lux9 = (...words: string[]) =>
+      run(LAUNCHER, ["--home", node.home, ...words], { cwd: node.home, timeoutMs: 240_000 });
+    await Deno.writeTextFile(file, "export default (input, { n }) => n;");
+    equal((await lux9("run", "lone.js:n=01067", file)).stdout, "01067");
+    equal((await lux9("translator", "install", file)).code, 0);
+    await Deno.writeTextFile(file, "const text = Buffer.from('a');\nexport default () => text;");
+    match(
+      (await lux9("translator", "install", file)).stderr,
+      /lone\.js:1.*Buffer.*fails while it is loaded/s,
+    );
+    equal(await read("lone:n=1", ""), "1");
+    match(await read("lone:37", ""), /"37" has no name: write NAME=VALUE/);
   });
 
   await t.step("dev installs at each save, unless a case fails", async () => {

@@ -80,7 +80,9 @@ function explain(outcome: Outcome, limits: RunRequest["limits"]): RunFailure {
     case "exit code":
     case "trap": {
       const isStarved = endedForMemory(outcome, limits.memoryBytes);
-      const memory = `its memory has ${outcome.memoryBytes} bytes; the limit is ${limits.memoryBytes}`;
+      // The size of a component's memory is not known.
+      const size = outcome.memoryBytes > 0 ? `its memory has ${outcome.memoryBytes} bytes; ` : "";
+      const memory = `${size}the limit is ${limits.memoryBytes}`;
       if (isStarved) {
         return failure("memory", `The program ran out of memory: ${memory}${words}`);
       }
@@ -112,9 +114,8 @@ function explain(outcome: Outcome, limits: RunRequest["limits"]): RunFailure {
  * the signs are that its memory is near the limit, or that its standard error says so.
  */
 function endedForMemory({ memoryBytes, stderr, trap }: Outcome, max: number): boolean {
-  if (memoryBytes === 0) return false;
   if (trap !== undefined && trap.code !== "unreachable code reached") return false;
-  if (max - memoryBytes < 2 * 65536) return true;
+  if (memoryBytes > 0 && max - memoryBytes < 2 * 65536) return true;
   return /out of memory|memory allocation of \d+ bytes failed/i.test(new TextDecoder().decode(stderr));
 }
 

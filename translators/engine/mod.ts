@@ -1,5 +1,5 @@
 /**
- * Runs WASI preview 1 commands in sandboxes: wasmtime through FFI, in Workers, with limits on everything.
+ * Runs WASI commands in sandboxes: wasmtime through FFI, in Workers, with limits on everything.
  *
  * @module
  */

@@ -15,6 +15,8 @@ export interface RunRequest {
   readonly stdin: Stdin;
   /** The guest gets its input as a regular file, which it can read at any offset. A stream needs a `size` then. */
   readonly isSeekable?: boolean;
+  /** A trial: the module is instantiated, or a script's top level runs, but nothing is translated. */
+  readonly isLoadOnly?: boolean;
   readonly preopens?: readonly Preopen[];
   readonly output: OutputPlan;
   /** The user. Callers take turns, however many runs one of them asks for. */

@@ -12,14 +12,14 @@ import { Scripts } from "./modules/scripts.ts";
 import { GALLERY, galleryFolder } from "../gallery/mod.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 import { type Capacity, capacityOf } from "./capacity.ts";
+import type { CompilerOptions } from "./modules/compiler.ts";
 
-export interface WasmEngineOptions {
+export interface WasmEngineOptions extends Pick<CompilerOptions, "compileSecondsMax" | "onCompile"> {
   /** Where compiled modules are kept. Made if missing, mode 0700. */
   readonly folder: string;
   readonly folderBytesMax?: number;
   /** Of a .wasm. */
   readonly moduleBytesMax?: number;
-  readonly compileMsMax?: number;
   /** Runs at one time. */
   readonly workersMax?: number;
   /** Runs of one caller, and of all, that may wait. */
@@ -86,7 +86,8 @@ export class WasmEngine {
       folderBytesMax: options.folderBytesMax ?? 1024 ** 3,
       moduleBytesMax,
       landlockAbiMax: options.landlockAbiMax,
-      compileMsMax: (source) => options.compileMsMax ?? compileMsMaxOf(source),
+      compileSecondsMax: options.compileSecondsMax,
+      onCompile: options.onCompile,
       processesMax: this.#capacity.compilersMax,
       onDrop: (key, address) => this.#started?.pool.drop(key, address),
     });
@@ -234,13 +235,6 @@ export class WasmEngine {
       throw error;
     }
   }
-}
-
-/** The limit guards against hostile modules. A built-in one is none, and may take minutes on a slow or busy board. */
-function compileMsMaxOf(module: ModuleSource): number {
-  const isBuiltIn = "path" in module &&
-    GALLERY.some((name) => module.path === `${galleryFolder(name)}/module.wasm`);
-  return isBuiltIn ? 20 * 60_000 : 60_000;
 }
 
 /** js runs code from any user who may read `/x`. */

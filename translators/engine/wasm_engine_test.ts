@@ -380,13 +380,11 @@ engineTest({
 engineTest({
   name: "WasmEngine gives up a compilation that takes too long, and does not try it at each read",
   async fn() {
-    await using test = testEngine({ compileMsMax: 400 });
+    await using test = testEngine({ compileSecondsMax: 1 });
     const { engine, request, folder } = test;
     const slow = slowToCompile();
-    const startedAt = performance.now();
     const { failure } = await engine.run(request(slow));
     assert.equal(failure?.reason, "slow compile", failure?.error.message);
-    assertTook(performance.now() - startedAt, 5000, "It");
     const again = performance.now();
     assert.equal((await engine.run(request(slow))).failure?.reason, "slow compile");
     assertTook(performance.now() - again, 200, "It");

@@ -5,7 +5,7 @@ import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } 
 import type { Times } from "../../lib/time/clock_grain.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
 import { statIfThere } from "../../os/mod.ts";
-import { isScriptModule } from "../script/mod.ts";
+import { isPythonModule, isScriptModule } from "../script/mod.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";
 import type { Module } from "./module.ts";
@@ -103,7 +103,7 @@ export class Library {
       size: bytes.byteLength,
       manifest,
       grants: [],
-      ...isScriptModule(bytes) && { isScript: true },
+      ...(isScriptModule(bytes) || isPythonModule(bytes)) && { isScript: true },
     };
     keep(module);
     return this.#withGrants(module);

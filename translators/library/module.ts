@@ -7,7 +7,7 @@ export interface Module {
   readonly path: string;
   /** SHA-256 of that file, hex: what results, grants and compiled code are keyed by. */
   readonly hash: string;
-  /** It only carries a script, which the built-in js runs. */
+  /** It carries a script in JavaScript or Python. */
   readonly isScript?: true;
   readonly size: number;
   readonly manifest: Manifest;

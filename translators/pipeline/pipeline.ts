@@ -20,7 +20,7 @@ const ARGS_MAX = 64;
  * comma or colon within brackets or quotes belongs to its argument; `%2C`, `%3A` and `%2F` stand for those that do not,
  * and for a slash, which a path cannot have. Blanks around a name do not count, nor does the end of a line behind an
  * argument. EINVAL. With `paths`, a name with a slash in it is the path of a module's file, in which the same `%` escapes
- * stand.
+ * stand. So is the name of a script, such as `clean.py`.
  */
 export function parsePipeline(text: string, { paths = false }: { readonly paths?: boolean } = {}): Stage[] {
   const parts = split(text, ",");
@@ -35,7 +35,7 @@ export function parsePipeline(text: string, { paths = false }: { readonly paths?
     if (args.length > ARGS_MAX) {
       throw new NineError("EINVAL", `${args.length} arguments for ${name}; the limit is ${ARGS_MAX}`);
     }
-    if (paths && name.includes("/")) return stageOf(unescape(name), args);
+    if (paths && /\/|^[\w-]+\.(m?[jt]s|py)$/.test(name)) return stageOf(unescape(name), args);
     if (!NAME.test(name)) {
       throw new NineError(
         "EINVAL",

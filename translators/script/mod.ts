@@ -1,7 +1,8 @@
 /**
- * The file of a translator in TypeScript or JavaScript: a WebAssembly module that only carries its script.
+ * The file of a translator in TypeScript, JavaScript or Python: a WebAssembly module that only carries its script.
  *
  * @module
  */
-export { leb128, readLeb128, section, vector } from "./binary.ts";
+export { isComponent, isCoreModule, leb128, readLeb128, section, sectionsOf, vector } from "./binary.ts";
 export { isScriptModule, type Places, SCRIPT_HEAD_BYTES, scriptModule, scriptOf } from "./script_module.ts";
+export { isPythonModule, type PythonFiles, pythonModule, pythonPartsOf } from "./python_module.ts";

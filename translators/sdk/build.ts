@@ -1,9 +1,13 @@
+import assert from "node:assert/strict";
 import { userInfo } from "node:os";
 import { basename, dirname, isAbsolute, join, normalize } from "node:path";
 import { z } from "zod";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { exists, NineError, reasonOf } from "../../os/mod.ts";
 import { recordBuild, sourcesOf } from "./build_record.ts";
 import { bundle, type RunTool } from "./script/bundle.ts";
+import type { WasmEngine } from "../engine/mod.ts";
+import { bundlePython, type PythonTools } from "./python/bundle.ts";
+import { readParameters } from "./script/declarations.ts";
 
 /** How a translator's folder becomes a module: its `build.json`. */
 export type Recipe = z.infer<typeof schema>;
@@ -16,7 +20,7 @@ const relativePath = z.string().min(1).max(4096).refine(
 const schema = z.strictObject({
   /** A program and its arguments; no shell reads them. Run in the folder. */
   command: z.array(z.string().max(4096)).min(1).max(100).optional(),
-  /** Instead of a command: the main file of TypeScript or JavaScript. */
+  /** Instead of a command: the main file of TypeScript, JavaScript or Python. */
   script: relativePath.optional(),
   /** Added to the environment. */
   environment: z.record(z.string().max(256), z.string().max(4096)).default({}),
@@ -65,6 +69,10 @@ export interface BuildOptions {
   readonly onOutput?: (bytes: Uint8Array) => void;
   /** Added to the environment, below what the recipe says. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** A build of Python needs it, to compile the script. */
+  readonly engine?: WasmEngine;
+  /** Announces a step that takes long. */
+  readonly onStep?: (text: string) => void;
 }
 
 /**
@@ -73,15 +81,19 @@ export interface BuildOptions {
  */
 export async function buildTranslator(
   folder: string,
-  { onOutput, environment: common = {} }: BuildOptions = {},
+  options: BuildOptions = {},
 ): Promise<string> {
   const { command = [], script, environment, output } = await readRecipe(folder);
   const module = join(folder, MODULE);
-  const run: RunTool = (words, more) =>
-    runIn(folder, words, { ...common, ...more, ...environment }, onOutput);
+  const run = toolRunner(folder, options, environment);
   if (script !== undefined) {
     const sources = await sourcesOf(folder);
-    await Deno.writeFile(module, (await bundle(folder, script, run)).bytes);
+    const main = join(folder, script);
+    if (!exists(main)) throw new NineError("ENOENT", `${main} is missing: build.json names it as the script`);
+    const bytes = script.endsWith(".py")
+      ? await bundlePython(main, await readParameters(folder), pythonTools(run, options))
+      : (await bundle(folder, script, run, options)).bytes;
+    await Deno.writeFile(module, bytes);
     await recordBuild(folder, sources);
     return module;
   }
@@ -99,10 +111,16 @@ export async function buildTranslator(
 export async function buildScriptFile(
   file: string,
   name: string,
-  { onOutput, environment }: BuildOptions = {},
+  options: BuildOptions = {},
 ): Promise<{ bytes: Uint8Array<ArrayBuffer>; manifest: string }> {
-  const run: RunTool = (words, more) => runIn(dirname(file), words, { ...environment, ...more }, onOutput);
-  const { bytes, exports } = await bundle(dirname(file), basename(file), run, { isAlone: true });
+  if (!exists(file)) throw new NineError("ENOENT", `${file} is missing`);
+  const run = toolRunner(dirname(file), options);
+  if (file.endsWith(".py")) {
+    const wantsNames = /^names\s*(:\s*bool\s*)?=\s*True\b/m.test(await Deno.readTextFile(file));
+    const bytes = await bundlePython(file, [], pythonTools(run, options));
+    return { bytes, manifest: `name: "${name}"\n${wantsNames ? "names: true\n" : ""}` };
+  }
+  const { bytes, exports } = await bundle(dirname(file), basename(file), run, { ...options, isAlone: true });
   const isTree = exports.includes("list") && (exports.includes("read") || !exports.includes("default"));
   if (!isTree && !exports.includes("default")) {
     throw new NineError(
@@ -114,8 +132,23 @@ export async function buildScriptFile(
     `name: "${name}"`,
     ...isTree ? ["tree: true"] : [],
     ...exports.includes("inverse") ? ["inverse: true"] : [],
+    ...exports.includes("names") ? ["names: true"] : [],
   ];
   return { bytes, manifest: `${lines.join("\n")}\n` };
+}
+
+function pythonTools(run: RunTool, { engine, onStep }: BuildOptions): PythonTools {
+  assert(engine, "A build of Python needs an engine");
+  return { run, engine, onStep };
+}
+
+function toolRunner(
+  folder: string,
+  options: BuildOptions,
+  ownEnvironment: Recipe["environment"] = {},
+): RunTool {
+  return (words, environment, onOutput = options.onOutput) =>
+    runIn(folder, words, { ...options.environment, ...environment, ...ownEnvironment }, onOutput);
 }
 
 async function runIn(

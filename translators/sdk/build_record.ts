@@ -8,7 +8,7 @@ import { hashOf, stampsBelow } from "./source_watch.ts";
 const RECORD_FILE = ".built.json";
 const RECORD = z.object({ module: z.string(), sources: z.record(z.string(), z.string()) });
 const CODE =
-  /\.([cm]?[jt]sx?|[ch](pp|xx)?|cc|s|rs|go|zig|wat|swift|nim|py|rb|sh|mk)$|(^|\/)(build\.json|deno\.jsonc?|Cargo\.toml|go\.mod|Makefile)$/;
+  /\.([cm]?[jt]sx?|[ch](pp|xx)?|cc|s|rs|go|zig|wat|swift|nim|py|rb|sh|mk)$|(^|\/)(build\.json|deno\.jsonc?|Cargo\.toml|go\.mod|Makefile|requirements\.txt)$/;
 /** The path of an import, `#include "table.inc"`, `path = "../crate"`, `//go:embed words.txt`, `replace a => ../a` */
 const MENTION = /["']([^"'\n\0]{1,255})(?=["'])|(?:go:embed |=> (?=\.\.))(\S+)/g;
 const LOCKS = ["deno.lock", "Cargo.lock"];

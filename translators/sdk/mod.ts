@@ -9,3 +9,5 @@ export { newTranslator } from "./new_translator.ts";
 export { type BuildOptions, buildScriptFile, buildTranslator, readRecipe } from "./build.ts";
 export { changedSource } from "./build_record.ts";
 export { sourceChanges } from "./source_watch.ts";
+export { scriptSources } from "./script_sources.ts";
+export { trialRun } from "./trial_run.ts";

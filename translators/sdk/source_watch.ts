@@ -10,18 +10,31 @@ const POLL_MS = 150;
 const FILES_MAX = 10_000;
 /** A larger file counts as changed when its time is. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024;
-const MADE = new Set(["module.wasm", DECLARATIONS, "deno.lock", "Cargo.lock", "target", "node_modules"]);
+const MADE = new Set([
+  "module.wasm",
+  DECLARATIONS,
+  "deno.lock",
+  "Cargo.lock",
+  "target",
+  "node_modules",
+  "__pycache__",
+]);
 /** Hidden files, and the backups and locks of editors. */
 const NO_SOURCE = /^\.|~$|^#.*#$/;
 
 /**
- * Yields at once, and again whenever the folder's sources differ from those of the last time. Contents decide, so a build that
- * writes the same files again does not start itself. Ends when the signal aborts.
+ * Yields at once, and again whenever the sources differ from those of the last time. Contents decide, so a build that
+ * writes the same files again does not start itself. Ends when the signal aborts. `sources` is a folder, or lists files.
  */
-export async function* sourceChanges(folder: string, signal: AbortSignal): AsyncGenerator<void> {
+export async function* sourceChanges(
+  sources: string | (() => Promise<string[]>),
+  signal: AbortSignal,
+): AsyncGenerator<void> {
   let hashes = new Map<string, string>();
   const look = async () => {
-    const stamps = await stampsBelow(folder, new Map());
+    const stamps = typeof sources === "string"
+      ? await stampsBelow(sources, new Map())
+      : stampsOf(await sources());
     const next = new Map<string, string>();
     for (const [path, stamp] of stamps) next.set(stamp, hashes.get(stamp) ?? await hashOf(path, stamp));
     hashes = next;
@@ -38,6 +51,15 @@ export async function* sourceChanges(folder: string, signal: AbortSignal): Async
     }
     before = now;
   }
+}
+
+function stampsOf(paths: readonly string[]): Map<string, string> {
+  const stamps = new Map<string, string>();
+  for (const path of paths) {
+    const info = statIfThere(path);
+    if (info?.isFile) stamps.set(path, stampOf(path, info));
+  }
+  return stamps;
 }
 
 export async function stampsBelow(

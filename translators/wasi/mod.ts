@@ -1,7 +1,7 @@
 /**
  * WASI preview 1 (wasi_snapshot_preview1), the whole of it, as a table of functions over a guest's memory. It
  * is pure: files come from a FileServer that answers at once, and streams, clock, randomness and sleep from
- * the embedder. It works with any engine.
+ * the embedder. It works with any engine. preview2/ has the part of WASI 0.2 that a filter needs.
  *
  * @module
  */
@@ -18,3 +18,6 @@ export type { GuestMemory } from "./memory.ts";
 export { type Preopen, type Randomness, type WasiOptions, WasiProcess } from "./process.ts";
 export { ChaCha20, SEED_BYTES } from "./random.ts";
 export { WasiExit, WasiStop } from "./stop.ts";
+export { type HostFunction, INTERFACE_OF_RESOURCE, interfaceOf, INTERFACES } from "./preview2/interfaces.ts";
+export { ComponentProcess, WasiMisuse } from "./preview2/process.ts";
+export { type CallArguments, type Resource, RESOURCES, type Value } from "./preview2/value.ts";

@@ -26,7 +26,10 @@ const TRAP_CODES = [
   "interrupt",
   "out of fuel",
 ] as const;
-export type TrapCode = typeof TRAP_CODES[number] | `trap ${number}`;
+export type TrapCode = typeof TRAP_CODES[number] | `trap ${number}` | "other";
+
+/** An exception that the guest does not catch has this message, and no code. */
+const UNCAUGHT = "thrown Wasm exception";
 
 const trapSlot = new BigUint64Array(1);
 const trapSlotBytes = new Uint8Array(trapSlot.buffer);
@@ -57,13 +60,27 @@ export function enter(
 
 function leave(native: Native, error: Deno.PointerValue, trap: Deno.PointerValue): Left {
   using ownedTrap = trap && new Owned("trap", trap, native.wasm_trap_delete);
-  if (error !== null) return { message: lastLine(takeErrorText(native, error)) };
+  if (error !== null) return leftByMessage(lastLine(takeErrorText(native, error)));
   const code = new Uint8Array(1);
   const isCoded = native.wasmtime_trap_code(ownedTrap!.ptr(), code);
   const text = new Uint8Array(VEC_BYTES);
   native.wasm_trap_message(ownedTrap!.ptr(), text);
   const message = lastLine(takeText(native, text));
-  return isCoded ? { code: TRAP_CODES[code[0]] ?? `trap ${code[0]}`, message } : { message };
+  if (isCoded) return { code: TRAP_CODES[code[0]] ?? `trap ${code[0]}`, message };
+  return message.endsWith(UNCAUGHT) ? { code: "other", message } : { message };
+}
+
+/** The C API gives no code for a component's trap. These texts are those of the pinned version. */
+function leftByMessage(line: string): Left {
+  const message = line.replace(/^\d+: /, "");
+  if (message === "wasm trap: call stack exhausted") return { code: "stack overflow", message };
+  if (message.startsWith("wasm trap: all fuel consumed")) return { code: "out of fuel", message };
+  if (message.startsWith("wasm trap: wasm `unreachable`")) {
+    return { code: "unreachable code reached", message };
+  }
+  const [, called] = /^unknown import: `(.+#.+)`/.exec(message) ?? [];
+  if (called) return { code: "other", message: `it called ${called}, which a translator does not have` };
+  return message.startsWith("wasm trap: ") ? { code: "other", message } : { message };
 }
 
 function lastLine(text: string): string {

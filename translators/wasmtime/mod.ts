@@ -4,15 +4,21 @@
  * @module
  */
 export { findProblem } from "./command_check.ts";
+export { Component } from "./component/component.ts";
+export { ComponentHost } from "./component/host.ts";
+export { LinkedComponent } from "./component/linked_component.ts";
+export type { Guest, GuestEnd } from "./guest.ts";
+export { LinkedModule } from "./linked_module.ts";
 export { enter, type Left } from "./enter.ts";
 export { collectGarbage } from "./garbage.ts";
 export { Host } from "./host.ts";
 export { checkLibrary, findLibrary, openLibrary, WASMTIME_HOW, WASMTIME_VERSION } from "./library.ts";
-export { compileModule, moduleOf, serializeModule } from "./module.ts";
+export { compileModule, created, moduleOf, serializeModule } from "./module.ts";
 export { selfTest } from "./native_check.ts";
 export { Owned, type Pointer } from "./owned.ts";
 export {
   fingerprint,
+  INSTANCES_MAX,
   MEMORY_BYTES_MAX,
   newEngine,
   runsThatFit,

@@ -6,12 +6,13 @@ export function moduleOf(native: Native, pointer: Deno.PointerValue): Owned {
   return new Owned("module", pointer, native.wasmtime_module_delete);
 }
 
-/** A module from its .wasm. It is the only place that compiles, and cannot be interrupted. */
+/** A module from its .wasm. Compiling cannot be interrupted. */
 export function compileModule(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuffer>): Owned {
-  const slot = new BigUint64Array(1);
-  const out = new Uint8Array(slot.buffer);
-  refuse(native, native.wasmtime_module_new(engine.ptr(), wasm, BigInt(wasm.length), out));
-  return moduleOf(native, Deno.UnsafePointer.create(slot[0]));
+  const length = BigInt(wasm.length);
+  return moduleOf(
+    native,
+    created(native, (out) => native.wasmtime_module_new(engine.ptr(), wasm, length, out)),
+  );
 }
 
 export function serializeModule(native: Native, module: Owned): Uint8Array<ArrayBuffer> {
@@ -23,4 +24,14 @@ export function serializeModule(native: Native, module: Owned): Uint8Array<Array
 /** Throws the error that a function returned, if it did. */
 export function refuse(native: Native, error: Deno.PointerValue): void {
   if (error !== null) throw new Error(takeErrorText(native, error).trimEnd());
+}
+
+/** The pointer that a function writes to its parameter `out`. Throws the error that the function returns instead. */
+export function created(
+  native: Native,
+  call: (out: Uint8Array<ArrayBuffer>) => Deno.PointerValue,
+): Deno.PointerValue {
+  const slot = new BigUint64Array(1);
+  refuse(native, call(new Uint8Array(slot.buffer)));
+  return Deno.UnsafePointer.create(slot[0]);
 }

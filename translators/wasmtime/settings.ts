@@ -7,6 +7,8 @@ import { canReserve } from "./can_reserve.ts";
 export const MEMORY_BYTES_MAX = 2 ** 32 - 2 ** 16;
 export const TABLE_ELEMENTS_MAX = 2 ** 18;
 export const TABLES_MAX = 4;
+/** Core instances in one run. A component has one for each of its libraries, and a few that connect them. */
+export const INSTANCES_MAX = 64;
 /** Also from a host call out of a full stack there must be room for JavaScript: in a Worker, V8 has about 1 MiB in all. */
 const STACK_BYTES_MAX = 256 * 1024;
 /** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
@@ -24,7 +26,7 @@ export interface Settings {
 
 /** Whatever changes compiled code is in here: compiled modules are kept under it. */
 export function fingerprint({ metered }: Settings): string {
-  return `wasmtime ${WASMTIME_VERSION}, settings 1, ${metered ? "metered" : "not metered"}`;
+  return `wasmtime ${WASMTIME_VERSION}, settings 2, ${metered ? "metered" : "not metered"}`;
 }
 
 /**
@@ -53,7 +55,7 @@ export function newEngine(
   native.wasmtime_config_shared_memory_set(c, false);
   native.wasmtime_config_wasm_gc_set(c, false);
   native.wasmtime_config_wasm_function_references_set(c, false);
-  native.wasmtime_config_wasm_exceptions_set(c, false);
+  native.wasmtime_config_wasm_exceptions_set(c, true);
   native.wasmtime_config_wasm_tail_call_set(c, true);
   native.wasmtime_config_wasm_multi_memory_set(c, false);
   native.wasmtime_config_wasm_memory64_set(c, false);
@@ -67,7 +69,7 @@ export function newEngine(
 
 /** Wasmtime's C API cannot report that a pool does not fit: it aborts the process. */
 function hasRoomForPool(storesMax: number): boolean {
-  const slots = storesMax * POOL_HEADROOM;
+  const slots = (storesMax + 1) * POOL_HEADROOM;
   return canReserve(slots * MEMORY_SLOT_BYTES, "inaccessible") &&
     canReserve(slots * TABLES_MAX * TABLE_SLOT_BYTES, "writable");
 }
@@ -87,12 +89,14 @@ function newPooling(native: Native, storesMax: number): Owned {
     native.wasmtime_pooling_allocation_config_delete,
   );
   const p = pooling.ptr();
-  native.wasmtime_pooling_allocation_config_total_core_instances_set(p, storesMax);
-  native.wasmtime_pooling_allocation_config_total_memories_set(p, storesMax);
-  native.wasmtime_pooling_allocation_config_total_tables_set(p, storesMax * TABLES_MAX);
-  // Stacks are for asynchronous calls and heaps for references, neither of which there is here. Each takes address space.
-  native.wasmtime_pooling_allocation_config_total_stacks_set(p, 1);
+  native.wasmtime_pooling_allocation_config_total_core_instances_set(p, storesMax * INSTANCES_MAX);
+  // Exceptions live in a heap, which takes the slot of a memory. One is enough: no built-in module throws, and other
+  // modules have a process to themselves.
   native.wasmtime_pooling_allocation_config_total_gc_heaps_set(p, 1);
+  native.wasmtime_pooling_allocation_config_total_memories_set(p, storesMax + 1);
+  native.wasmtime_pooling_allocation_config_total_tables_set(p, storesMax * TABLES_MAX);
+  // Stacks are for asynchronous calls, of which there are none here. Each takes address space.
+  native.wasmtime_pooling_allocation_config_total_stacks_set(p, 1);
   native.wasmtime_pooling_allocation_config_max_tables_per_module_set(p, TABLES_MAX);
   native.wasmtime_pooling_allocation_config_table_elements_set(p, BigInt(TABLE_ELEMENTS_MAX));
   native.wasmtime_pooling_allocation_config_max_memory_size_set(p, BigInt(MEMORY_BYTES_MAX));

@@ -1,3 +1,5 @@
+import { COMPONENT_SYMBOLS } from "./component/symbols.ts";
+
 /**
  * The functions of wasmtime's C API 50.0.1 that this folder calls, each below its C prototype (wasm.h, wasmtime/*.h).
  *
@@ -5,6 +7,7 @@
  * (settings.ts). What C writes into is a `buffer`, never undefined unless the header allows NULL.
  */
 export const SYMBOLS = {
+  ...COMPONENT_SYMBOLS,
   // --- Configuration and engine ---
   /** `wasm_config_t *wasm_config_new(void);` */
   wasm_config_new: { parameters: [], result: "pointer" },
@@ -92,6 +95,8 @@ export const SYMBOLS = {
   wasmtime_pooling_allocation_strategy_set: { parameters: ["pointer", "pointer"], result: "void" },
 
   // --- Errors, traps, vectors ---
+  /** `void wasm_byte_vec_new(own wasm_byte_vec_t *out, size_t size, const wasm_byte_t *data);` */
+  wasm_byte_vec_new: { parameters: ["buffer", "usize", "buffer"], result: "void" },
   /** `void wasm_byte_vec_delete(own wasm_byte_vec_t *vec);` */
   wasm_byte_vec_delete: { parameters: ["buffer"], result: "void" },
   /** `wasmtime_error_t *wasmtime_error_new(const char *message);` */

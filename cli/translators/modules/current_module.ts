@@ -1,26 +1,34 @@
-import { basename, dirname, extname, join, normalize } from "node:path";
+import { basename, dirname, join, normalize } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
 import { buildScriptFile, buildTranslator, changedSource, readRecipe } from "../../../translators/sdk/mod.ts";
 import { note, visible } from "../../output.ts";
 import { buildOptions } from "../build.ts";
-import { type ModuleFiles, moduleFrom, nameFrom, readModuleFiles, WASM } from "./module_files.ts";
+import {
+  isScriptFile,
+  type ModuleFiles,
+  moduleFrom,
+  nameFrom,
+  readModuleFiles,
+  WASM,
+} from "./module_files.ts";
+import type { WasmEngine } from "../../../translators/engine/mod.ts";
 
-/** The module of a script, a folder or a `.wasm`, as its sources are now. */
-export async function currentModule(path: string): Promise<ModuleFiles> {
-  if (statIfThere(path)?.isDirectory) await freshen(path);
-  else if (basename(path) === WASM) await freshen(dirname(path));
-  else if (/^\.m?[jt]s$/.test(extname(path))) {
+/** The module of a script, a folder or a `.wasm`, as its sources are now. Building Python takes an `engine`. */
+export async function currentModule(path: string, engine?: WasmEngine): Promise<ModuleFiles> {
+  if (statIfThere(path)?.isDirectory) await freshen(path, engine);
+  else if (basename(path) === WASM) await freshen(dirname(path), engine);
+  else if (isScriptFile(path)) {
     const { script = "" } = await readRecipe(dirname(path)).catch(() => ({ script: "" }));
-    if (normalize(script) === basename(path)) return await currentModule(dirname(path));
-    const { bytes, manifest } = await buildScriptFile(path, nameFrom(path), buildOptions());
+    if (normalize(script) === basename(path)) return await currentModule(dirname(path), engine);
+    const { bytes, manifest } = await buildScriptFile(path, nameFrom(path), buildOptions(engine));
     return moduleFrom(path, bytes, manifest);
   }
   return await readModuleFiles(path);
 }
 
 /** Builds a stale script. A folder may be a stranger's, so its command or environment takes an explicit build. */
-async function freshen(folder: string): Promise<void> {
+async function freshen(folder: string, engine: WasmEngine | undefined): Promise<void> {
   if (!exists(join(folder, "build.json"))) return;
   const isBuilt = exists(join(folder, WASM));
   const changed = isBuilt ? await changedSource(folder) : undefined;
@@ -29,7 +37,7 @@ async function freshen(folder: string): Promise<void> {
   const reason = `${join(folder, changed ?? "")} has changed since the last build`;
   if (script !== undefined && Object.keys(environment).length === 0) {
     if (isBuilt) note(`${visible(reason)}: building again`);
-    await buildTranslator(folder, buildOptions());
+    await buildTranslator(folder, buildOptions(engine));
   } else if (isBuilt) {
     throw new NineError("ESTALE", `${reason}: run lux9 translator build ${shellWord(folder)}`);
   }

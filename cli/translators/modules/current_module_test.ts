@@ -59,11 +59,24 @@ Deno.test("a stale module that a command builds is refused, and other files do n
 Deno.test("a lone script's exports make its manifest", () =>
   inFolder(async (folder) => {
     write(folder, {
-      "My_Tree.js": "export const list = () => [], read = list, inverse = list;",
+      "My_Tree.js": "export const list = () => [], read = list, inverse = list, names = true;",
       "none.js": "1;",
     });
-    const { name, tree, inverse } = (await currentModule(`${folder}/My_Tree.js`)).manifest;
-    assert.deepEqual([name, tree, inverse], ["my-tree", true, true]);
+    const { name, tree, inverse, names } = (await currentModule(`${folder}/My_Tree.js`)).manifest;
+    assert.deepEqual([name, tree, inverse, names], ["my-tree", true, true, true]);
     assert.ok(!existsSync(`${folder}/lux9.d.ts`));
     await assert.rejects(currentModule(`${folder}/none.js`), /exports no translator/);
+  }));
+
+Deno.test("a lone script needs no annotations, and takes its packages' versions from package.json", () =>
+  inFolder(async (folder) => {
+    write(folder, {
+      "rows.ts": "export default (input) => { const rows = []; rows.push(input.text(), 1); return rows; };",
+      "package.json": '{"dependencies": {"gray-matter": "4.0.2"}}',
+      // This package turns off a module of Node.js for browsers.
+      "matter.js": 'import "npm:gray-matter"; export { default } from "gray-matter";',
+    });
+    await currentModule(`${folder}/rows.ts`);
+    const text = new TextDecoder().decode((await currentModule(`${folder}/matter.js`)).bytes);
+    assert.deepEqual(new Set(text.match(/gray-matter\/[\d.]+/g)), new Set(["gray-matter/4.0.2"]));
   }));

@@ -1,10 +1,30 @@
+import { homedir } from "node:os";
 import { join } from "node:path";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
+import { statIfThere } from "../../../os/mod.ts";
 import { WasmEngine } from "../../../translators/engine/mod.ts";
+import { note } from "../../output.ts";
+import { progress } from "../../terminal/mod.ts";
+
+/** No built-in module is as large. */
+const ANNOUNCED_BYTES_MIN = 8 * 1024 * 1024;
 
 /** An engine of this process, with the compiled modules that it and the home's node share. */
-export function localEngine(home: string, workersMax?: number): WasmEngine {
-  return new WasmEngine({
-    folder: join(home, "cache", "compiled"),
-    ...(workersMax === undefined ? {} : { workersMax }),
-  });
+export function localEngine(home: string, workersMax = 1): WasmEngine {
+  return new WasmEngine({ folder: join(cacheFor(home), "compiled"), workersMax, onCompile: showCompiling });
+}
+
+/** Under sudo, root's files in another user's home would lock that user's node out of its own cache. */
+function cacheFor(home: string): string {
+  const owner = statIfThere(home)?.uid ?? Deno.uid();
+  if (owner === Deno.uid()) return join(home, "cache");
+  return join(Deno.env.get("XDG_CACHE_HOME") || join(homedir(), ".cache"), "lux9");
+}
+
+/** Wasmtime does not tell how far it is, so the progress line shows the size and the time so far. */
+function showCompiling(bytes: number): Disposable {
+  const what = `${bytesText(bytes)} of WebAssembly`;
+  if (bytes >= ANNOUNCED_BYTES_MIN) note(`Compiling ${what}. This happens once, and can take some minutes`);
+  progress.tell(`compiling ${what}`);
+  return { [Symbol.dispose]: () => progress.tell("") };
 }

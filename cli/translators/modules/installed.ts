@@ -1,7 +1,7 @@
 import { parseDocument } from "yaml";
 import { portableManifest } from "../../../translators/library/mod.ts";
 import { Errno, errnoName, errnoOf, NineError, reasonOf, type Tree } from "../../../9p/mod.ts";
-import { parseManifest } from "../../../translators/manifest/mod.ts";
+import { type Manifest, parseManifest } from "../../../translators/manifest/mod.ts";
 import {
   BUILT_IN,
   checkName,
@@ -18,20 +18,41 @@ import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
 import { PIN_FILE, PUBLISHER_FILE } from "../../../node/config/schema/package_pins.ts";
+import { isComponent, isPythonModule, sectionsOf } from "../../../translators/script/mod.ts";
+
+/** The section that declares a module's exceptions. */
+const TAG_SECTION = 13;
 
 /**
- * Checks before installing that the engine can run the module, and that its manifest is valid under the new name. Returns
+ * Checks before installing that the module is a WASI command, and that its manifest is valid under the new name. Returns
  * the manifest's text, if there is one.
  */
 export async function checkForInstall(files: ModuleFiles, name: string): Promise<string | undefined> {
   checkName(name);
   await wasmShape(files.bytes, files.path);
-  if (files.manifestText === undefined || files.manifest.name === name) return files.manifestText;
-  const document = parseDocument(files.manifestText);
+  const requires = featuresOf(files.bytes);
+  const { tree, inverse, capabilities } = files.manifest;
+  if (requires?.includes("components") && (tree || inverse || capabilities.length > 0)) {
+    throw new NineError(
+      "EINVAL",
+      `${files.path} can only be a filter, as all components and Python scripts: remove tree, inverse and capabilities from its manifest`,
+    );
+  }
+  if (!requires && (files.manifestText === undefined || files.manifest.name === name)) {
+    return files.manifestText;
+  }
+  const document = parseDocument(files.manifestText ?? "");
   document.set("name", name);
+  if (requires) document.set("requires", requires);
   const text = document.toString({ lineWidth: 0 });
   parseManifest(text, MANIFEST);
   return text;
+}
+
+/** The features that the module needs and Lux9 0.2.0 lacks. Such a node refuses the manifest, and keeps the version that it has. */
+function featuresOf(wasm: Uint8Array): Manifest["requires"] {
+  if (isComponent(wasm) || isPythonModule(wasm)) return ["components"];
+  return sectionsOf(wasm).some(({ id }) => id === TAG_SECTION) ? ["exceptions"] : undefined;
 }
 
 /**

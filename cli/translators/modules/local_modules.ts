@@ -3,13 +3,20 @@ import { basename, dirname, join } from "node:path";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
 import { visible, warn } from "../../output.ts";
-import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
+import { isScriptFile, type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
+import type { WasmEngine } from "../../../translators/engine/mod.ts";
 
 /**
  * The module that a stage names, without a node: one of the home's, else one that comes with the program, else, where
- * the name has a slash, the file or folder itself.
+ * the name has a slash, the file or folder itself. A script is built first.
  */
-export async function findLocal(name: string, home: string): Promise<ModuleFiles> {
+export async function findLocal(name: string, home: string, engine: WasmEngine): Promise<ModuleFiles> {
+  if (isScriptFile(name)) {
+    const { currentModule }: typeof import("./current_module.ts") = await import(
+      import.meta.resolve("./current_module.ts")
+    );
+    return await currentModule(name, engine);
+  }
   if (name.includes("/")) {
     const files = await readModuleFiles(name);
     const folder = dirname(files.path);

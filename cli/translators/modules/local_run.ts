@@ -5,7 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 import { runLimits } from "../../../translators/manifest/mod.ts";
 import { argvOf, type Stage } from "../../../translators/pipeline/mod.ts";
 import { GrowingFile } from "./growing_file.ts";
-import type { ModuleFiles } from "./module_files.ts";
+import { isScriptFile, type ModuleFiles } from "./module_files.ts";
 
 /** The longest that the engine lets anything run, ms. */
 export const TIME_MS_MAX = 24 * 3_600_000;
@@ -33,7 +33,9 @@ export function requestOf(
   },
 ): RunRequest {
   return {
-    module: { hash: module.hash, path: module.path },
+    module: isScriptFile(module.path)
+      ? { hash: module.hash, bytes: module.bytes }
+      : { hash: module.hash, path: module.path },
     args: [module.name, ...argv],
     limits: {
       ...runLimits(module.manifest.limits),

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join, resolve } from "node:path";
 import { MODULE_BYTES_MAX } from "../../../translators/library/mod.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { NineError, statIfThere, unless } from "../../../os/mod.ts";
 import { defaultManifest, type Manifest, NAME, parseManifest } from "../../../translators/manifest/mod.ts";
 import { yamlText } from "../../../lib/yaml/mod.ts";
 
@@ -60,11 +60,16 @@ export function moduleFrom(
   return { name: manifest.name, path: wasm, bytes, hash, manifest, manifestText };
 }
 
+/** Whether the path names a source file that lux9 builds by itself. */
+export function isScriptFile(path: string): boolean {
+  return /\.(m?[jt]s|py)$/.test(path) && !statIfThere(path)?.isDirectory;
+}
+
 /** The default name, from the file or its folder. `--name` overrides it. */
 export function nameFrom(wasm: string): string {
   const file = basename(wasm) === WASM
     ? basename(dirname(resolve(wasm)))
-    : basename(wasm).replace(/\.(wasm|m?[jt]s)$/, "");
+    : basename(wasm).replace(/\.(wasm|m?[jt]s|py)$/, "");
   const name = file.toLowerCase().replace(/[^a-z0-9-]+/g, "-").replace(/^[^a-z]+/, "").slice(0, 32);
   return NAME.test(name) ? name : "module";
 }

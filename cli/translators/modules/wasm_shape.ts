@@ -1,4 +1,5 @@
 import { NineError, reasonOf } from "../../../os/mod.ts";
+import { isComponent } from "../../../translators/script/mod.ts";
 
 /** The imports and exports in a module's sections. */
 export interface WasmShape {
@@ -9,22 +10,19 @@ export interface WasmShape {
 
 const WASI = "wasi_snapshot_preview1";
 const MAGIC = [0x00, 0x61, 0x73, 0x6d];
-const MODULE_VERSION = 1;
 
 /**
- * The imports and exports of a WASI command, without running it. Throws EINVAL, naming the kind of file, for a component,
- * a library without `_start`, or a file that is not WebAssembly.
+ * The imports and exports of a WASI command, without running it. Throws EINVAL, naming the kind of file, for a library
+ * without `_start`, or a file that is not WebAssembly. Undefined for a component, which only the engine can read.
  */
-export async function wasmShape(bytes: Uint8Array<ArrayBuffer>, what: string): Promise<WasmShape> {
+export async function wasmShape(
+  bytes: Uint8Array<ArrayBuffer>,
+  what: string,
+): Promise<WasmShape | undefined> {
   if (bytes.length < 8 || MAGIC.some((byte, i) => bytes[i] !== byte)) {
     throw new NineError("EINVAL", `${what} is not WebAssembly: it does not begin with \\0asm`);
   }
-  if (new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true) !== MODULE_VERSION) {
-    throw new NineError(
-      "EINVAL",
-      `${what} is a component, and translators are core modules: build it for WASI preview 1 (wasm32-wasip1)`,
-    );
-  }
+  if (isComponent(bytes)) return undefined;
   let module: WebAssembly.Module;
   try {
     module = await WebAssembly.compile(bytes);
@@ -37,7 +35,8 @@ export async function wasmShape(bytes: Uint8Array<ArrayBuffer>, what: string): P
   if (strange) {
     throw new NineError(
       "EINVAL",
-      `${what} imports ${strange.module}.${strange.name}; a translator can import only ${WASI}`,
+      `${what} imports ${strange.module}.${strange.name}; a translator can import only ${WASI}. ` +
+        "It was built for another host, such as a browser or Extism: build it as a WASI command",
     );
   }
   if (!brought.some(({ name, kind }) => name === "_start" && kind === "function")) {

@@ -17,7 +17,7 @@ const CODE = [10, 1, 2, 0, 0x0b];
 
 Deno.test("wasmShape tells the imports of a command, and does not run it", async () => {
   const bytes = await Deno.readFile(join(galleryFolder("head"), "module.wasm"));
-  const { imports, exports } = await wasmShape(bytes, "head");
+  const { imports, exports } = (await wasmShape(bytes, "head"))!;
   assert.ok(imports.includes("wasi_snapshot_preview1.fd_read"), String(imports));
   assert.ok(exports.includes("_start"));
   const own = await wasmShape(wasm(TYPES, FUNCTIONS, [7, 1, ...text("_start"), 0, 0], CODE), "own");
@@ -28,7 +28,6 @@ for (
   const [what, bytes, complaint] of [
     ["an empty file", new Uint8Array(), /not WebAssembly/],
     ["a script", new TextEncoder().encode("#!/bin/sh\necho"), /not WebAssembly/],
-    ["a component", Uint8Array.from([0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0]), /wasm32-wasip1/],
     ["a cut module", wasm(TYPES).subarray(0, 11), /not a valid WebAssembly/],
     ["a library", wasm(TYPES, FUNCTIONS, [7, 1, ...text("run"), 0, 0], CODE), /exports no _start/],
     ["an import of another host", wasm(TYPES, [2, 1, ...text("env"), ...text("f"), 0, 0]), /imports env\.f/],

@@ -1,7 +1,19 @@
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { readCompiled } from "../protocol/compiled_file.ts";
 import type { ModuleTicket } from "../protocol/messages.ts";
-import { moduleOf, type Native, Owned, type Pointer, takeErrorText } from "../../wasmtime/mod.ts";
+import {
+  Component,
+  ComponentHost,
+  created,
+  type Guest,
+  Host,
+  LinkedComponent,
+  LinkedModule,
+  moduleOf,
+  type Native,
+  type Owned,
+  type Pointer,
+} from "../../wasmtime/mod.ts";
 
 /** Modules that a Worker has linked. */
 const LINKED_MAX = 64;
@@ -14,18 +26,23 @@ export class LinkError extends Error {}
 /** A Worker's modules, each linked once to the Worker's own functions. */
 export class LoadedModules {
   readonly #native: Native;
-  readonly #linked = new Map<string, Owned>();
+  readonly #linked = new Map<string, Guest>();
   readonly #engines: readonly [Pointer, Pointer];
-  readonly #linkers: readonly [Owned, Owned];
+  readonly #host: Host;
+  readonly #componentHost: ComponentHost;
+  /** For the core modules of each engine. */
+  readonly #linkers: readonly Owned[];
 
-  constructor(native: Native, engines: readonly [Pointer, Pointer], linkers: readonly [Owned, Owned]) {
+  constructor(native: Native, engines: readonly [Pointer, Pointer]) {
     this.#native = native;
     this.#engines = engines;
-    this.#linkers = linkers;
+    this.#host = new Host(native);
+    this.#componentHost = new ComponentHost(native);
+    this.#linkers = engines.map((engine) => this.#host.newLinker(engine));
   }
 
-  /** Ready to be instantiated; `loaded` is a module that nobody had before, for others to use. */
-  link(ticket: ModuleTicket): { linked: Owned; loaded?: bigint } {
+  /** Ready to be instantiated; `loaded` is a core module that nobody had before, for others to use. */
+  link(ticket: ModuleTicket): { linked: Guest; loaded?: bigint } {
     const known = this.#linked.get(ticket.key);
     if (known !== undefined) {
       // The last one used is the last one dropped.
@@ -38,7 +55,12 @@ export class LoadedModules {
     if (ticket.address !== undefined) {
       return { linked: this.#link(ticket, Deno.UnsafePointer.create(ticket.address)!) };
     }
-    using module = this.#load(ticket);
+    const compiled = readCompiled(ticket.file);
+    if (compiled === undefined) {
+      throw new StaleModule(`${ticket.file} was changed since this program wrote it`);
+    }
+    if (compiled.kind === "component") return { linked: this.#linkComponent(ticket, compiled.code) };
+    using module = this.#load(ticket, compiled.code);
     const linked = this.#link(ticket, module.ptr());
     return { linked, loaded: BigInt(Deno.UnsafePointer.value(module.consume())) };
   }
@@ -51,32 +73,49 @@ export class LoadedModules {
   close(): void {
     for (const key of [...this.#linked.keys()]) this.drop(key);
     for (const linker of this.#linkers) linker.close();
+    this.#host.close();
+    this.#componentHost.close();
   }
 
-  #link(ticket: ModuleTicket, module: Pointer): Owned {
+  #load({ metered }: ModuleTicket, code: Uint8Array<ArrayBuffer>): Owned {
     const native = this.#native;
-    const linker = this.#linkers[Number(ticket.metered)].ptr();
-    const slot = new BigUint64Array(1);
-    const error = native.wasmtime_linker_instantiate_pre(linker, module, new Uint8Array(slot.buffer));
-    if (error !== null) throw new LinkError(takeErrorText(native, error).split("\n")[0]);
-    const linked = new Owned(
-      "linked module",
-      Deno.UnsafePointer.create(slot[0]),
-      native.wasmtime_instance_pre_delete,
+    const engine = this.#engines[Number(metered)];
+    const deserialize = (out: Uint8Array<ArrayBuffer>) =>
+      native.wasmtime_module_deserialize(engine, code, BigInt(code.length), out);
+    return moduleOf(native, failingAs(StaleModule, () => created(native, deserialize)));
+  }
+
+  #link({ key, metered }: ModuleTicket, module: Pointer): Guest {
+    const linker = this.#linkers[Number(metered)].ptr();
+    return this.#keep(
+      key,
+      failingAs(LinkError, () => new LinkedModule(this.#native, this.#host, linker, module)),
     );
-    this.#linked.set(ticket.key, linked);
-    evictOldest(this.#linked, LINKED_MAX, (key) => this.drop(key));
+  }
+
+  #linkComponent({ key, metered }: ModuleTicket, code: Uint8Array<ArrayBuffer>): Guest {
+    const engine = this.#engines[Number(metered)];
+    const component = failingAs(StaleModule, () => Component.deserialize(this.#native, engine, code));
+    try {
+      return this.#keep(key, failingAs(LinkError, () => new LinkedComponent(this.#componentHost, component)));
+    } catch (thrown) {
+      component.close();
+      throw thrown;
+    }
+  }
+
+  #keep(key: string, linked: Guest): Guest {
+    this.#linked.set(key, linked);
+    evictOldest(this.#linked, LINKED_MAX, (oldest) => this.drop(oldest));
     return linked;
   }
+}
 
-  #load({ file, metered }: ModuleTicket): Owned {
-    const code = readCompiled(file);
-    if (code === undefined) throw new StaleModule(`${file} was changed since this program wrote it`);
-    const slot = new BigUint64Array(1);
-    const engine = this.#engines[Number(metered)];
-    const out = new Uint8Array(slot.buffer);
-    const error = this.#native.wasmtime_module_deserialize(engine, code, BigInt(code.length), out);
-    if (error !== null) throw new StaleModule(takeErrorText(this.#native, error).split("\n")[0]);
-    return moduleOf(this.#native, Deno.UnsafePointer.create(slot[0]));
+/** Turns wasmtime's error into one of that class, with the first line of its message. */
+function failingAs<T>(Failure: new (message: string) => Error, action: () => T): T {
+  try {
+    return action();
+  } catch (thrown) {
+    throw new Failure((thrown as Error).message.split("\n")[0]);
   }
 }

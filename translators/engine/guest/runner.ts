@@ -1,10 +1,11 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { RunClock, WasiExit, WasiProcess } from "../../wasi/mod.ts";
+import { RunClock, WasiExit, WasiMisuse, type WasiOptions } from "../../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../../wasi/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
 import {
-  enter,
-  Host,
+  type Guest,
+  type GuestEnd,
+  INSTANCES_MAX,
   type Left,
   type Library,
   type Native,
@@ -19,8 +20,6 @@ import { GUEST_CALL, type NodeCard, RemoteFiles } from "../protocol/remote_files
 import { RunStop } from "./stop.ts";
 import { CANCELLED } from "../failure.ts";
 
-const START = new TextEncoder().encode("_start");
-const MEMORY = new TextEncoder().encode("memory");
 /** Longest single wait, ms: the deadline and the order to stop are looked at in between in any case. */
 const WAIT_MS_MAX = 1000;
 const EPOCH_CALLBACK = {
@@ -40,16 +39,8 @@ export class Runner {
   readonly #line: Line;
   readonly #spools: Spools | undefined;
   readonly #post: Post;
-  readonly #host: Host;
   readonly #modules: LoadedModules;
   readonly #epoch: Deno.UnsafeCallback<typeof EPOCH_CALLBACK>;
-  /** sizeof(wasmtime_instance_t) */
-  readonly #instance = new Uint8Array(16);
-  /** sizeof(wasmtime_extern_t), a wasmtime_func_t in it begins at 8. */
-  readonly #extern = new Uint8Array(32);
-  readonly #func = this.#extern.subarray(8, 24);
-  /** sizeof(wasmtime_val_raw_t): `_start` takes and gives nothing. */
-  readonly #values = new Uint8Array(16);
   readonly #fuel = new BigUint64Array(1);
   #run = 0;
   #deadline = 0;
@@ -73,11 +64,7 @@ export class Runner {
     this.#line = line;
     this.#spools = spools;
     this.#post = post;
-    this.#host = new Host(native);
-    this.#modules = new LoadedModules(native, engines, [
-      this.#host.newLinker(engines[0]),
-      this.#host.newLinker(engines[1]),
-    ]);
+    this.#modules = new LoadedModules(native, engines);
     this.#epoch = new Deno.UnsafeCallback(EPOCH_CALLBACK, (_context, _data, delta) => this.#tick(delta));
   }
 
@@ -89,7 +76,6 @@ export class Runner {
   /** Call between runs. The callbacks are freed last. */
   close(): void {
     this.#modules.close();
-    this.#host.close();
     this.#epoch.close();
   }
 
@@ -121,8 +107,7 @@ export class Runner {
       this.checkpoint();
       const { linked, loaded } = this.#modules.link(order.module);
       if (loaded !== undefined) outcome.loaded = loaded;
-      using process = this.#newProcess(order, output, stderr);
-      this.#enterStore(order, linked.ptr(), process, outcome);
+      this.#enterStore(order, linked, this.#wasiOptions(order, output, stderr), outcome);
     } catch (thrown) {
       outcome.failure = failureOf(thrown);
     } finally {
@@ -156,14 +141,14 @@ export class Runner {
     return new RunStop("deadline", `The run timed out: its time limit is ${limitMs} ms`);
   }
 
-  #newProcess(
+  #wasiOptions(
     { args, env, seed, stdin, seekableBytes, preopens, limits }: RunOrder,
     output: Output,
     stderr: Tail,
-  ): WasiProcess {
+  ): WasiOptions {
     const clock = new RunClock();
     let random: ChaCha20 | undefined;
-    return new WasiProcess({
+    return {
       args,
       env,
       stdin: guestInput(
@@ -202,7 +187,7 @@ export class Runner {
         clock.advance(ns);
       },
       checkpoint: () => this.checkpoint(),
-    });
+    };
   }
 
   #preopensOf(preopens: RunOrder["preopens"]): Preopen[] {
@@ -217,7 +202,7 @@ export class Runner {
     });
   }
 
-  #enterStore(order: RunOrder, linked: Pointer, process: WasiProcess, outcome: Outcome): void {
+  #enterStore(order: RunOrder, guest: Guest, options: WasiOptions, outcome: Outcome): void {
     const native = this.#native;
     const { limits, module } = order;
     const store = native.wasmtime_store_new(this.#engines[Number(module.metered)], null, null);
@@ -228,7 +213,7 @@ export class Runner {
         store,
         BigInt(limits.memoryBytes),
         BigInt(limits.tableElements),
-        1n,
+        BigInt(INSTANCES_MAX),
         BigInt(TABLES_MAX),
         1n,
       );
@@ -236,49 +221,19 @@ export class Runner {
       // A store begins with its deadline passed.
       native.wasmtime_store_epoch_deadline_callback(store, this.#epoch.pointer, null, null);
       native.wasmtime_context_set_epoch_deadline(context, TICKS_BETWEEN_LOOKS);
-      this.#host.begin(process, context);
-      const isThere = this.#enterGuest(native, linked, context, outcome);
-      // Without an instance there is nothing to ask: an instance of no store ends the process.
-      if (
-        isThere && native.wasmtime_instance_export_get(context, this.#instance, MEMORY, 6n, this.#extern) &&
-        this.#extern[0] === 3
-      ) {
-        outcome.memoryBytes = this.#host.memory.sizeOf(this.#extern);
-      }
+      this.#recordEnd(guest.run(context, options, order.isLoadOnly ?? false), outcome);
       if (module.metered) {
         native.wasmtime_context_get_fuel(context, new Uint8Array(this.#fuel.buffer));
         outcome.fuel = limits.fuel! - this.#fuel[0];
       }
     } finally {
-      this.#host.end();
       native.wasmtime_store_delete(store);
     }
   }
 
-  /** Whether there is an instance afterwards. */
-  #enterGuest(native: Native, linked: Pointer, context: Pointer, outcome: Outcome): boolean {
-    this.#instance.fill(0);
-    let left = enter(
-      native,
-      (trap) => native.wasmtime_instance_pre_instantiate(linked, context, this.#instance, trap),
-    );
-    const isThere = left === undefined;
-    if (isThere) {
-      const has = native.wasmtime_instance_export_get(context, this.#instance, START, 6n, this.#extern);
-      // The compiler has seen that it is there, and its type.
-      if (!has || this.#extern[0] !== 0) throw new LinkError("The module exports no function _start");
-      left = enter(
-        native,
-        (trap) => native.wasmtime_func_call_unchecked(context, this.#func, this.#values, 0n, trap),
-      );
-    }
-    if (left !== undefined) this.#whyLeft(left, outcome);
-    return isThere;
-  }
-
   /** A stop by the host or the clock takes precedence over the trap that it caused. */
-  #whyLeft(left: Left, outcome: Outcome): void {
-    const stopped = this.#host.stopped ?? this.#stop;
+  #recordEnd({ left, stopped = this.#stop, memoryBytes = 0 }: GuestEnd, outcome: Outcome): void {
+    outcome.memoryBytes = memoryBytes;
     if (stopped instanceof WasiExit) {
       outcome.exitCode = stopped.code;
       if (stopped.code !== 0) {
@@ -290,6 +245,7 @@ export class Runner {
       outcome.failure = failureOf(stopped);
       return;
     }
+    if (left === undefined) return;
     outcome.failure = trapFailure(left);
     if (left.code !== undefined) outcome.trap = { code: left.code, message: left.message };
   }
@@ -351,6 +307,7 @@ const NOTHING = new Uint8Array(0);
 
 function failureOf(thrown: unknown): NonNullable<Outcome["failure"]> {
   if (thrown instanceof RunStop) return { reason: thrown.reason, detail: thrown.message };
+  if (thrown instanceof WasiMisuse) return { reason: "trap", detail: thrown.message };
   if (thrown instanceof LinkError) return { reason: "link", detail: thrown.message };
   if (thrown instanceof StaleModule) return { reason: "stale module", detail: thrown.message };
   const cause = (thrown as { cause?: unknown } | null)?.cause;
@@ -370,6 +327,12 @@ function trapFailure({ code, message }: Left): NonNullable<Outcome["failure"]> {
         return {
           reason: "engine",
           detail: `The node has too little address space for this run (ulimit -v): ${message}`,
+        };
+      }
+      if (/memory count too high/.test(message)) {
+        return {
+          reason: "link",
+          detail: "It has several memories, as composed components do. A translator has one",
         };
       }
       if (/memory/.test(message)) return { reason: "memory", detail: message };

@@ -5,15 +5,26 @@
  * `deno run compile_process.ts ORDER`: a CompileOrder as JSON. It writes the file and prints a CompileAnswer.
  */
 import { createHash } from "node:crypto";
+import { gunzipSync } from "node:zlib";
 import { c } from "../../../os/libc/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { compiledHead } from "../protocol/compiled_file.ts";
-import { compileModule, findProblem, newEngine, openLibrary, serializeModule } from "../../wasmtime/mod.ts";
+import { type Compiled, compiledHead } from "../protocol/compiled_file.ts";
+import {
+  compileModule,
+  Component,
+  findProblem,
+  type Native,
+  newEngine,
+  openLibrary,
+  type Owned,
+  serializeModule,
+} from "../../wasmtime/mod.ts";
+import { isComponent, isCoreModule, isPythonModule, pythonPartsOf } from "../../script/mod.ts";
 
 export interface CompileOrder {
   library: string;
   metered: boolean;
-  /** Of the .wasm, sha256 in hex. */
+  /** Of the .wasm, or of the interpreter in a Python module: sha256 in hex. */
   hash: string;
   /** With a length, it comes by standard input. */
   module: { path: string } | { length: number };
@@ -38,6 +49,7 @@ const RLIMIT_CPU = 0;
 const RLIMIT_DATA = 2;
 const RLIMIT_CORE = 4;
 const NICE = 10;
+const INTERPRETER_BYTES_MAX = 128 * 1024 * 1024;
 
 if (import.meta.main && Deno.args.length > 0) {
   console.log(JSON.stringify(await compile(JSON.parse(Deno.args[0]))));
@@ -47,7 +59,8 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   limitMyself(order);
   const wasm = await readModule(order);
   if (!(wasm instanceof Uint8Array)) return wasm;
-  const digest = createHash("sha256").update(wasm).digest("hex");
+  const interpreter = isPythonModule(wasm) ? pythonPartsOf(wasm).interpreter : undefined;
+  const digest = createHash("sha256").update(interpreter ?? wasm).digest("hex");
   if (digest !== order.hash) {
     return {
       kind: "changed",
@@ -55,7 +68,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
     };
   }
   // Wasmtime would also accept the text format, and an empty file as an empty module.
-  if (!isBinary(wasm)) {
+  if (!isCoreModule(wasm) && !isComponent(wasm)) {
     const first = [...wasm.subarray(0, 8)].map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
     return {
       kind: "invalid",
@@ -64,20 +77,20 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   }
   const native = openLibrary(order.library).symbols;
   using engine = newEngine(native, order, 1);
-  let module;
+  let compiled;
   // Any crash from here on is the module's fault.
   console.log(COMPILING);
   try {
-    module = compileModule(native, engine, wasm);
+    const binary = interpreter ? gunzipSync(interpreter, { maxOutputLength: INTERPRETER_BYTES_MAX }) : wasm;
+    compiled = compileCommand(native, engine, binary);
   } catch (error) {
     return { kind: "invalid", message: (error as Error).message.slice(0, 2000) };
   }
-  const problem = findProblem(native, module);
-  if (problem !== undefined) return { kind: "no entry", message: problem };
-  const code = serializeModule(native, module);
+  if (typeof compiled === "string") return { kind: "no entry", message: compiled };
+  const { code } = compiled;
   try {
     using file = Deno.openSync(order.into, { write: true });
-    for (const part of [compiledHead(code), code]) {
+    for (const part of [compiledHead(compiled), code]) {
       for (let at = 0; at < part.length;) at += file.writeSync(part.subarray(at));
     }
     file.syncDataSync();
@@ -90,22 +103,28 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   return { kind: "compiled", bytes: code.length };
 }
 
-/** `\0asm` and version 1: anything else is a component, or something else. */
-function isBinary(wasm: Uint8Array): boolean {
-  return [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0].every((byte, i) => wasm[i] === byte);
+/** The compiled code, or why it is no WASI command. */
+function compileCommand(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuffer>): Compiled | string {
+  if (isComponent(wasm)) {
+    using component = Component.compile(native, engine.ptr(), wasm);
+    return component.findProblem() ?? { kind: "component", code: component.serialize() };
+  }
+  using module = compileModule(native, engine, wasm);
+  return findProblem(native, module) ?? { kind: "module", code: serializeModule(native, module) };
 }
 
 function limitMyself({ cpuSeconds, dataBytes }: CompileOrder): void {
-  const limit = (resource: number, value: number) => {
+  const limit = (resource: number, soft: number, hard = soft) => {
     const both = new BigUint64Array(2);
     c.getrlimit(resource, both);
     // The node may run under a lower limit already, which only root could raise.
-    both.fill(both[1] < value ? both[1] : BigInt(value));
+    both.set([soft, hard].map((value) => both[1] < value ? both[1] : BigInt(value)));
     if (c.setrlimit(resource, both) !== 0) {
       throw new Error(`setrlimit of resource ${resource} failed`);
     }
   };
-  limit(RLIMIT_CPU, cpuSeconds);
+  // The soft limit ends the process with SIGXCPU, which tells the node the cause.
+  limit(RLIMIT_CPU, cpuSeconds, cpuSeconds + 1);
   limit(RLIMIT_DATA, dataBytes);
   limit(RLIMIT_CORE, 0);
   c.setpriority(0, 0, NICE);

@@ -10,10 +10,19 @@ const PROGRAM = new URL("./compile_process.ts", import.meta.url);
 const PRINTED_BYTES_MAX = 32 * 1024;
 /** Reading a module and starting take some of both; a hostile module gets no more than this for itself. */
 const DATA_BYTES_MAX = 3 * 1024 ** 3;
+/**
+ * The budget ends a compilation that would never finish. It counts processor time, so a busy machine uses up no more of it than
+ * an idle one. A slow core needs about 3 seconds for each MiB.
+ */
+const BUDGET_SECONDS = 600;
+const BUDGET_SECONDS_PER_MIB = 120;
 
 export interface CompilerOptions {
   readonly moduleBytesMax: number;
-  compileMsMax(source: ModuleSource): number;
+  /** Replaces the budget of processor time. For tests. */
+  readonly compileSecondsMax?: number | undefined;
+  /** Called when the compiling of a file of that size starts. Its result is disposed of at the end. */
+  readonly onCompile?: ((bytes: number) => Disposable) | undefined;
   /** Processes at one time. */
   readonly processesMax: number;
   readonly landlockAbiMax?: number | undefined;
@@ -39,8 +48,7 @@ export class Compiler {
     folder: string,
     caller: string,
   ): Promise<string> {
-    const { moduleBytesMax } = this.#options;
-    const compileMsMax = this.#options.compileMsMax(source);
+    const { moduleBytesMax, compileSecondsMax, onCompile } = this.#options;
     if ("bytes" in source && source.bytes.length > moduleBytesMax) {
       throw new EngineError(
         "oversized module",
@@ -50,21 +58,22 @@ export class Compiler {
     await this.#turn(caller);
     try {
       const into = resolve(folder, `tmp.${crypto.randomUUID()}`);
+      const length = "path" in source ? await sizeOfFile(source.path) : source.bytes.length;
+      using _shown = onCompile?.(length);
       const order: CompileOrder = {
         library,
         metered,
         hash: source.hash,
-        module: "path" in source
-          ? { path: await readablePath(source.path) }
-          : { length: source.bytes.length },
+        module: "path" in source ? { path: resolve(source.path) } : { length },
         bytesMax: moduleBytesMax,
         into,
         // Of all its threads together.
-        cpuSeconds: Math.ceil(compileMsMax / 1000) * navigator.hardwareConcurrency + 1,
+        cpuSeconds: compileSecondsMax ??
+          BUDGET_SECONDS + Math.ceil(length / 1024 ** 2 * BUDGET_SECONDS_PER_MIB),
         dataBytes: DATA_BYTES_MAX,
       };
       try {
-        await this.#run(order, "bytes" in source ? source.bytes : undefined, compileMsMax);
+        await this.#run(order, "bytes" in source ? source.bytes : undefined);
       } catch (error) {
         await Deno.remove(into).catch(() => {});
         throw error;
@@ -101,7 +110,7 @@ export class Compiler {
     start();
   }
 
-  async #run(order: CompileOrder, bytes: Uint8Array | undefined, compileMsMax: number): Promise<void> {
+  async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
     if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
     const { landlockAbiMax } = this.#options;
     await Deno.writeFile(order.into, new Uint8Array(0), { createNew: true, mode: 0o600 });
@@ -115,19 +124,17 @@ export class Compiler {
     });
     this.#running.add(process);
     if (this.#isClosed) process.kill();
-    let isLate = false;
-    using _timer = setTimeout(() => {
-      isLate = true;
-      process.kill();
-    }, compileMsMax);
     try {
       // The process may have exited already; then its answer explains the failure.
       if (bytes) process.stream.write(bytes).catch(() => {});
       const printed = await printedBy(process);
       const end = await process.exited;
       if (this.#isClosed) throw new EngineError("aborted", "The engine was closed");
-      if (isLate) {
-        throw new EngineError("slow compile", `Compiling the module timed out after ${compileMsMax} ms`);
+      if (end.startsWith("killed by SIGXCPU")) {
+        throw new EngineError(
+          "slow compile",
+          `Compiling the module took more than ${order.cpuSeconds} s of processor time`,
+        );
       }
       accept(printed, end);
     } finally {
@@ -165,12 +172,12 @@ function accept(printed: string, end: string): void {
 }
 
 /** The process is granted this path, so it must be a file. */
-async function readablePath(path: string): Promise<string> {
-  const { isFile } = await Deno.stat(path).catch((thrown) => {
+async function sizeOfFile(path: string): Promise<number> {
+  const { isFile, size } = await Deno.stat(path).catch((thrown) => {
     throw new EngineError("input", reasonOf(thrown));
   });
   if (!isFile) throw new EngineError("input", `${path} is not a regular file`);
-  return resolve(path);
+  return size;
 }
 
 /** All that it prints. It is killed if that is more than an answer. */

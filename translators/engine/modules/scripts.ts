@@ -1,9 +1,14 @@
-import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { galleryFolder } from "../../gallery/mod.ts";
-import { isScriptModule, SCRIPT_HEAD_BYTES, scriptOf } from "../../script/mod.ts";
+import {
+  isPythonModule,
+  isScriptModule,
+  pythonPartsOf,
+  SCRIPT_HEAD_BYTES,
+  scriptOf,
+} from "../../script/mod.ts";
 import { EngineError } from "../failure.ts";
 import type { ModuleSource, RunRequest } from "../run.ts";
 
@@ -11,11 +16,17 @@ import type { ModuleSource, RunRequest } from "../run.ts";
 const KEPT_CHARS_MAX = 16 * 1024 * 1024;
 const NATIVE_MAX = 1000;
 
-/** Puts the module js in the place of a module that only carries a script. */
+interface Script {
+  readonly text: string;
+  /** Of the interpreter inside the module. Without one, the module js runs the script. */
+  readonly interpreterHash?: string;
+}
+
+/** Puts an interpreter in the place of a module that only carries a script. */
 export class Scripts {
   readonly #moduleBytesMax: number;
   /** By their modules' hashes, the oldest first. */
-  readonly #texts = new Map<string, string>();
+  readonly #scripts = new Map<string, Script>();
   /** The hashes of modules that have run by themselves, so that their files are not opened for each run. */
   readonly #native = new Map<string, true>();
   #keptChars = 0;
@@ -26,29 +37,35 @@ export class Scripts {
   }
 
   /** The module to run, and its variables. */
-  async resolve<R extends Pick<RunRequest, "module" | "env">>(request: R): Promise<R> {
+  async resolve<R extends Pick<RunRequest, "module" | "env" | "isLoadOnly">>(request: R): Promise<R> {
     if (this.#native.has(request.module.hash)) return request;
-    const text = this.#texts.get(request.module.hash) ?? await this.#read(request.module);
-    if (text === undefined) return request;
-    const module = this.#interpreter ??= await interpreter();
-    return { ...request, module, env: [...request.env ?? [], ["LUX9_SCRIPT", text]] };
+    const script = this.#scripts.get(request.module.hash) ?? await this.#read(request.module);
+    if (script === undefined) return request;
+    const module = script.interpreterHash === undefined
+      ? this.#interpreter ??= await interpreter()
+      : { ...request.module, hash: script.interpreterHash };
+    const env = [...request.env ?? [], ["LUX9_SCRIPT", script.text]];
+    // To load the script, its interpreter has to run.
+    if (request.isLoadOnly) env.push(["LUX9_LOAD_ONLY", "1"]);
+    return { ...request, module, env, isLoadOnly: false };
   }
 
   ranByItself({ hash }: ModuleSource): void {
     evictOldest(this.#native.set(hash, true), NATIVE_MAX);
   }
 
-  async #read(source: ModuleSource): Promise<string | undefined> {
-    if (!("bytes" in source ? isScriptModule(source.bytes) : this.#isScriptFile(source.path))) {
+  async #read(source: ModuleSource): Promise<Script | undefined> {
+    if (!("bytes" in source ? carriesScript(source.bytes) : this.#isScriptFile(source.path))) {
       return undefined;
     }
     const bytes = "bytes" in source ? source.bytes : await Deno.readFile(source.path);
-    const hash = hashOf(bytes);
+    const hash = await hashOf(bytes);
     if (hash !== source.hash) {
       throw new EngineError("input", `The module has the sha256 ${hash} instead of ${source.hash}`);
     }
     try {
-      return this.#texts.get(hash) ?? this.#keep(hash, scriptOf(bytes));
+      const script = await scriptIn(bytes);
+      return this.#scripts.get(hash) ?? this.#keep(hash, script);
     } catch (thrown) {
       throw new EngineError("invalid module", reasonOf(thrown));
     }
@@ -62,29 +79,39 @@ export class Scripts {
       using file = Deno.openSync(path);
       const head = new Uint8Array(SCRIPT_HEAD_BYTES);
       file.readSync(head);
-      return isScriptModule(head);
+      return carriesScript(head);
     } catch {
       return false;
     }
   }
 
-  #keep(hash: string, text: string): string {
-    this.#keptChars += text.length;
-    for (const [oldest, { length }] of this.#texts) {
+  #keep(hash: string, script: Script): Script {
+    this.#keptChars += script.text.length;
+    for (const [oldest, { text }] of this.#scripts) {
       if (this.#keptChars <= KEPT_CHARS_MAX) break;
-      this.#texts.delete(oldest);
-      this.#keptChars -= length;
+      this.#scripts.delete(oldest);
+      this.#keptChars -= text.length;
     }
-    this.#texts.set(hash, text);
-    return text;
+    this.#scripts.set(hash, script);
+    return script;
   }
 }
 
 async function interpreter(): Promise<ModuleSource> {
   const path = join(galleryFolder("js"), "module.wasm");
-  return { path, hash: hashOf(await Deno.readFile(path)) };
+  return { path, hash: await hashOf(await Deno.readFile(path)) };
 }
 
-function hashOf(bytes: Uint8Array): string {
-  return createHash("sha256").update(bytes).digest("hex");
+function carriesScript(head: Uint8Array): boolean {
+  return isScriptModule(head) || isPythonModule(head);
+}
+
+async function scriptIn(wasm: Uint8Array): Promise<Script> {
+  if (isScriptModule(wasm)) return { text: scriptOf(wasm) };
+  const { text, interpreter } = pythonPartsOf(wasm);
+  return { text, interpreterHash: await hashOf(interpreter) };
+}
+
+async function hashOf(bytes: Uint8Array): Promise<string> {
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)).toHex();
 }

@@ -250,6 +250,7 @@ export class Pool {
         seed: request.seed,
         ...(isInline(request) && { stdin: request.stdin.bytes }),
         ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
+        ...(request.isLoadOnly && { isLoadOnly: true }),
         preopens: files.admit(request.preopens ?? []),
         output: {
           inlineBytesMax: request.output.inlineBytesMax,

@@ -29,6 +29,7 @@ export interface RunOrder {
   stdin?: Uint8Array;
   /** The input's size, if the guest gets it as a regular file. */
   seekableBytes?: number;
+  isLoadOnly?: boolean;
   preopens: readonly { card: NodeCard; guestPath: string; writable: boolean; server: number }[];
   output: { inlineBytesMax: number; spool: string; survivesExitCode: boolean };
 }

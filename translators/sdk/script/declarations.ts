@@ -6,9 +6,7 @@ export const DECLARATIONS = "lux9.d.ts";
 
 /** Brings a folder's lux9.d.ts up to date with its manifest, and returns the manifest's parameters. */
 export async function writeDeclarations(folder: string): Promise<readonly Parameter[]> {
-  const manifest = join(folder, "manifest.yaml");
-  const source = await unless(["ENOENT"], Deno.readFile(manifest));
-  const parameters = source === undefined ? [] : parseManifest(source, manifest).parameters;
+  const parameters = await readParameters(folder);
   const fields = parameters.length === 0 ? "" : `\n${parameters.map(fieldOf).join("")}  `;
   const text = await declarationsWith(fields);
   const path = join(folder, DECLARATIONS);
@@ -16,11 +14,22 @@ export async function writeDeclarations(folder: string): Promise<readonly Parame
   return parameters;
 }
 
+/** The parameters in a folder's manifest. */
+export async function readParameters(folder: string): Promise<readonly Parameter[]> {
+  const manifest = join(folder, "manifest.yaml");
+  const source = await unless(["ENOENT"], Deno.readFile(manifest));
+  return source === undefined ? [] : parseManifest(source, manifest).parameters;
+}
+
 /** Writes the types and the deno.json for a script that has no project, and returns the path of the latter. */
-export async function writeLoneConfig(folder: string): Promise<string> {
+export async function writeLoneConfig(
+  folder: string,
+  imports: Record<string, string>,
+  { noImplicitAny = false } = {},
+): Promise<string> {
   await Deno.writeTextFile(join(folder, DECLARATIONS), await declarationsWith("[name: string]: string"));
-  const compilerOptions = { lib: ["esnext"], types: [`./${DECLARATIONS}`], noImplicitAny: false };
-  await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify({ compilerOptions }));
+  const compilerOptions = { lib: ["esnext"], types: [`./${DECLARATIONS}`], noImplicitAny };
+  await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify({ compilerOptions, imports }));
   return join(folder, "deno.json");
 }
 

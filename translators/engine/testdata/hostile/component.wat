@@ -1,2 +1,2 @@
-;; reason: invalid module
+;; reason: link
 (component)

@@ -1,0 +1,115 @@
+"""The argument of translate(). It behaves like the Input of a TypeScript translator."""
+
+import codecs
+import functools
+import io
+import json
+import os
+import sys
+
+UTF16_MARKS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+
+
+class Input:
+    def __init__(self, source, names=None, ranges=(), further=None):
+        """`source` is bytes or a stream. `ranges` has the start and end of each file, if there are several."""
+        self._source = source
+        self._names = names
+        self._ranges = ranges
+        self._further = further or {}
+
+    @property
+    def name(self):
+        if not self._names:
+            raise ValueError(
+                "The input has no name. Ask for names with `names: true` in manifest.yaml, or `names = True` "
+                "in a script without a manifest. Only the files of a recipe or of a path below /x have names"
+            )
+        if len(self._names) > 1:
+            raise ValueError(f"The input consists of {len(self._names)} files: take the name of each of input.files()")
+        return self._names[0]
+
+    def using(self, key):
+        if key not in self._further:
+            raise ValueError(f"There is no further input {key}: add `using: {{{key}: PATH}}` to the recipe")
+        return self._further[key]
+
+    def bytes(self):
+        if not isinstance(self._source, bytes):
+            self._source = self._stream().read()
+        return self._source
+
+    def files(self):
+        data = self.bytes()
+        ranges = self._ranges or [(0, len(data))]
+        return [Input(data[start:end], self._names and [self._names[i]]) for i, (start, end) in enumerate(ranges)]
+
+    def text(self):
+        texts = [text for file in self.files() if (text := decode_file(file.bytes()))]
+        # A file's last line must not run into the next file's first.
+        return "".join([text.removesuffix("\n") + "\n" for text in texts[:-1]] + texts[-1:])
+
+    def json(self):
+        return json.loads(self.text())
+
+    def lines(self):
+        for line in self._lines_with_ends():
+            yield line.removesuffix("\n").removesuffix("\r")
+
+    def _lines_with_ends(self):
+        if len(self._ranges) > 1:
+            yield from io.StringIO(self.text())
+            return
+        stream = self._stream()
+        start = stream.readline()
+        if start.startswith(UTF16_MARKS):
+            start += stream.read()
+        yield from io.StringIO(decode_file(start))
+        yield from map(decode_line, stream)
+
+    def _stream(self):
+        source = self._source
+        if isinstance(source, bytes):
+            return io.BytesIO(source)
+        if source is None:
+            raise ValueError("The input is a stream, and was read already: call bytes() or text() first to keep it")
+        self._source = None
+        return source
+
+
+def standard_input():
+    """The input of this run. A recipe's further inputs come first in the stream, and are set aside here."""
+    stream = sys.stdin.buffer
+    ranges = [tuple(map(int, text.split("-"))) for text in os.environ.get("LUX9_INPUTS", "").split(",") if text]
+    keys = json.loads(os.environ.get("LUX9_USING", "[]"))
+    offset = ranges[len(keys)][0] if keys else 0
+    leading = stream.read(offset)
+    return Input(
+        stream,
+        names=json.loads(os.environ.get("LUX9_NAMES", "null")),
+        ranges=[(start - offset, end - offset) for start, end in ranges[len(keys):]],
+        further={key: Input(leading[start:end]) for key, (start, end) in zip(keys, ranges)},
+    )
+
+
+def decode_file(data):
+    if data.startswith(UTF16_MARKS):
+        return data.decode("utf-16")
+    data = data.removeprefix(codecs.BOM_UTF8)
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return "".join(map(decode_line, io.BytesIO(data)))
+
+
+def decode_line(line):
+    try:
+        return line.decode()
+    except UnicodeDecodeError:
+        note_encoding_once()
+        return line.decode("cp1252", "replace")
+
+
+@functools.cache
+def note_encoding_once():
+    print("The input is not UTF-8 and was read as windows-1252", file=sys.stderr)

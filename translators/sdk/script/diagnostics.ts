@@ -1,0 +1,23 @@
+/** Reads the errors that `deno bundle --check` prints. */
+import { stripVTControlCharacters } from "node:util";
+
+/** Deno's hints name its own flags and commands, which lux9 does not have. */
+const FOREIGN_HINT = /--no-check|--(unstable-)?sloppy-imports|`deno |may still work|still might work/;
+
+/** Without `noImplicitAny`, TypeScript gives `const rows = []` the type `never[]`, and refuses code that it otherwise accepts. */
+export function mayNeedInference(printed: string): boolean {
+  return /type '(never(\[\])?|null|undefined)'/i.test(printed);
+}
+
+/** The codes from 7000 to 7099 are the complaints of `noImplicitAny`. */
+export function onlyLacksAnnotations(printed: string): boolean {
+  return stripVTControlCharacters(printed).match(/\bTS\d+(?= \[ERROR\])/g)?.every((code) =>
+    /^TS70\d\d$/.test(code)
+  ) ?? false;
+}
+
+export function withOwnAdvice(printed: string): string {
+  const kept = printed.split("\n").filter((line) => !FOREIGN_HINT.test(line)).join("\n");
+  const [, bare] = /"([\w@][\w@./-]*)" not (?:a dependency|prefixed)/.exec(printed) ?? [];
+  return bare ? `${kept.trimEnd()}\nWrite "npm:${bare}" for a package, or "./${bare}" for a file\n` : kept;
+}

@@ -1,0 +1,16 @@
+import { dirname, join } from "node:path";
+import { unless } from "../../os/mod.ts";
+import { pythonSources, REQUIREMENTS } from "./python/sources.ts";
+
+const RELATIVE_IMPORT = /\b(?:from|import|require)[\s(]*["'](\.\.?\/[^"'\n\0]+)["']/g;
+
+/** The files that a script without a project is built from. Some may not exist. Its folder may be huge, so it is not listed. */
+export async function scriptSources(script: string): Promise<string[]> {
+  if (script.endsWith(".py")) return [...await pythonSources(script), join(dirname(script), REQUIREMENTS)];
+  const paths = new Set([script, join(dirname(script), "package.json")]);
+  for (const path of paths) {
+    const text = await unless(["ENOENT", "EISDIR"], Deno.readTextFile(path)) ?? "";
+    for (const [, imported] of text.matchAll(RELATIVE_IMPORT)) paths.add(join(dirname(path), imported));
+  }
+  return [...paths];
+}

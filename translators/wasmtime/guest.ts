@@ -1,0 +1,19 @@
+import type { WasiOptions } from "../wasi/mod.ts";
+import type { Left } from "./enter.ts";
+import type { Pointer } from "./owned.ts";
+
+/** A core module or a component, linked to the host's functions. */
+export interface Guest {
+  /** Instantiates it in the store of `context`. Then calls its entry point, unless `isLoadOnly`. */
+  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean): GuestEnd;
+  close(): void;
+}
+
+export interface GuestEnd {
+  /** Absent if the guest returned. */
+  readonly left?: Left;
+  /** The exception with which the host ended the run, such as a WasiExit. */
+  readonly stopped?: unknown;
+  /** The size of its memory. A component does not show its memory to the host. */
+  readonly memoryBytes?: number;
+}
