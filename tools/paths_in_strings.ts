@@ -13,6 +13,8 @@ const FROM_ROOT = new RegExp(`(?<=")(?<top>${ORDER.join("|")})/[\\w./-]+\\.ts(?=
 export function brokenPaths(file: string, source: string): Violation[] {
   // In a browser, these are addresses of the page.
   if (/^faces\/page\/(app|worker)\//.test(file)) return [];
+  // The bundler's tests hold the source of other programs.
+  if (/\/(bundler\/relocate|bundled_modules)_test\.ts$/.test(file)) return [];
   const isShipped = !UNCHECKED.test(file);
   // Tests also name files that they make.
   const forms = isShipped ? [BY_META, RELATIVE, FROM_ROOT] : [BY_META];

@@ -12,6 +12,7 @@ import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { sourceFiles } from "./source_files.ts";
 import { readArguments } from "./test/arguments.ts";
+import { bundledCheckout } from "./test/bundled_checkout.ts";
 import { readHistory } from "./test/history.ts";
 import { idleCores, runInLanes } from "./test/lanes.ts";
 import { partOf, plan } from "./test/plan.ts";
@@ -42,13 +43,13 @@ const tier = values.all || values.summary
   ? ALL
   : values.checks
   ? SHORT
-  : positionals.length > 0
+  : positionals.length > 0 || values.bundled
   ? NAMED
   : QUICK;
 const sources = await sourceFiles(root);
 const history = tier.checks ? await readHistory(root) : { commit: "", changed: [], version: "" };
 const paths = positionals.map((path) => relative(root, resolve(path)));
-const planned = plan(sources, { tier, paths, filter: values.filter, history });
+const planned = plan(sources, { tier, paths, filter: values.filter, history, bundled: values.bundled });
 const jobs = partOf(planned.jobs, part, parts);
 if (values.list) {
   printJobs(jobs);
@@ -70,6 +71,8 @@ if (values.summary) {
 const earlier = keepsResults && !values.again ? standing(jobs).results.filter(hasPassed) : [];
 if (earlier.length > 0) console.log(`${earlier.length} jobs have passed at ${version}; --again repeats them`);
 
+/** Made for the first job that needs it, when .ci/run has installed the programs that the copy links to. */
+let bundledRoot: Promise<string> | undefined;
 const surroundings = await Surroundings.before();
 const outcomes = await runInLanes(jobs.filter((job) => !earlier.some(({ name }) => name === job.name)), {
   tier,
@@ -80,7 +83,13 @@ const outcomes = await runInLanes(jobs.filter((job) => !earlier.some(({ name }) 
   print: console.log,
   async run(job, signal) {
     console.log(`start ${job.name}${job.seed ? `, seed of this commit ${job.seed}` : ""}`);
-    const outcome = await runJob(job, { root, many: tier === ALL, signal, ...surroundings.forJob() });
+    const jobRoot = job.isBundled ? await (bundledRoot ??= bundledCheckout(root)) : root;
+    const outcome = await runJob(job, {
+      root: jobRoot,
+      many: tier === ALL,
+      signal,
+      ...surroundings.forJob(),
+    });
     printOutcome(outcome, values.verbose);
     if (keepsResults) saveResult(resultsFile, { ...outcome, version });
     const isWhole = job.files.length === 1 && hasPassed(outcome) && values.filter === undefined;

@@ -1,10 +1,11 @@
-/** Puts Lux9 into a folder as a bundle has it, with Deno, wasmtime and the npm packages. */
+/** Puts Lux9 into a folder as a bundle has it, with its bundled modules, Deno, wasmtime and the npm packages. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { elfArchitecture } from "../../lib/elf.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { launchCommand } from "../../node/releases/versions/launch_command.ts";
-import { ownInstallation, packedFiles } from "../../node/releases/program/mod.ts";
+import { ownInstallation, packedFiles, runsBundled } from "../../node/releases/program/mod.ts";
+import { bundleModules } from "../bundler/mod.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
@@ -12,7 +13,7 @@ import { esbuildFor, runtimeFor } from "./runtime.ts";
 import { filesBelow } from "./tools.ts";
 
 /** The sources that a node loads. The others are for commands, browsers and authors of translators. */
-const LOADED = /^(?!\.|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
+const LOADED = /^(?!\.|dist\/|faces\/page\/app\/|translators\/(sdk|gallery)\/).*\.ts$/;
 
 /** Copies the running program. For another architecture, Deno, wasmtime and esbuild are downloaded to `downloads`. */
 export async function copyOwnLux9(folder: string, arch: Architecture, downloads: string): Promise<void> {
@@ -30,6 +31,8 @@ export async function copyOwnLux9(folder: string, arch: Architecture, downloads:
     Deno.mkdirSync(dirname(join(folder, path)), { recursive: true });
     Deno.copyFileSync(source, join(folder, path));
   }
+  // Otherwise the copy has this program's modules, which the launcher has found fresh.
+  if (!runsBundled()) await bundleModules(folder);
 }
 
 /** Unpacks a bundle, and returns its architecture. */

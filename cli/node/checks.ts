@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { kernelHas9p } from "../mount/kernel_has_9p.ts";
 import { formatAddress } from "../../9p/client_only.ts";
+import { runsBundled } from "../../node/releases/program/mod.ts";
 import { exists, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../../translators/engine/mod.ts";
@@ -71,7 +72,8 @@ export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
 
 function program(): Check {
   const caches = Deno.env.get("DENO_DIR");
-  return ok("program", `${VERSION} in ${PROGRAM_ROOT}/${caches ? `, caches in ${caches}` : ""}`);
+  const form = runsBundled() ? "bundled" : "run from source";
+  return ok("program", `${VERSION} in ${PROGRAM_ROOT}/, ${form}${caches ? `, caches in ${caches}` : ""}`);
 }
 
 function deno(): Check {

@@ -3,6 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { publishRelease, releasesIn, withdrawRelease } from "../../node/releases/client/mod.ts";
 import { compareVersions, describeRelease, type ReleaseManifest } from "../../node/releases/manifest/mod.ts";
+import { editedSources } from "../../node/releases/program/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
@@ -50,6 +51,15 @@ function publish(bundles: string[], options: PublishOptions): Promise<void> {
     const published = [];
     for (const bundle of bundles) {
       const { release, newBytes, files } = await withRelease(bundle, async (folder, manifest, signal) => {
+        const [edited] = await editedSources(folder, manifest.files);
+        if (edited !== undefined) {
+          warn(
+            `${
+              visible(edited)
+            } was changed after the bundle was built, so nodes will run this release from source, ` +
+              "which starts more slowly. To avoid that, edit a checkout and run ./lux9 task bundle",
+          );
+        }
         progress.tell(`storing ${visible(bundle)}`);
         return { ...await publishRelease(publisher, folder, manifest, signal), files: manifest.files.length };
       });

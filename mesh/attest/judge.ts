@@ -63,7 +63,7 @@ export function judge(evidence: Evidence, expected: Expected): Attestation {
   const comparison = compareRelease(release, signed);
   const boot = judgeBoot(evidence, member, expected.signedInLog ?? new Map());
   const differing = comparison === "differs" && signed.state === "signed" && files && signed.files &&
-    differingPaths(files, signed.files);
+    fewestDiffering(files, signed.files, signed.sourceOnly?.files);
   const named = `${release.version} for ${release.arch}`;
   const problems = [
     comparison === "differs" && `its files differ from the signed release ${named}`,
@@ -129,8 +129,17 @@ function judgeTpm(
   return { state: "verified", ...known, changedPcrs };
 }
 
-function differingPaths(...lists: (readonly { path: string; sha256: string }[])[]): string[] {
+type Files = readonly { path: string; sha256: string }[];
+
+/** Compares with the nearer form of the release, so that a checkout is not said to lack every bundled module. */
+function fewestDiffering(files: Files, whole: Files, sourceOnly: Files = whole): string[] {
+  const fromWhole = differingPaths(files, whole);
+  const fromSource = differingPaths(files, sourceOnly);
+  return (fromSource.length < fromWhole.length ? fromSource : fromWhole).slice(0, PATHS_SHOWN_MAX);
+}
+
+function differingPaths(...lists: Files[]): string[] {
   const [ours, theirs] = lists.map((files) => new Map(files.map(({ path, sha256 }) => [path, sha256])));
   return [...new Set([...ours.keys(), ...theirs.keys()])]
-    .filter((path) => ours.get(path) !== theirs.get(path)).sort().slice(0, PATHS_SHOWN_MAX);
+    .filter((path) => ours.get(path) !== theirs.get(path)).sort();
 }

@@ -46,6 +46,21 @@ Deno.test("judge: names the files that are altered, missing or added", async () 
   ]);
 });
 
+Deno.test("judge: a node may lack the bundled modules, but not have other ones", async () => {
+  const source = { path: "cli/main.ts", sha256: hash("1") };
+  const bundled = ["dist/a.js", "dist/b.js"].map((path) => ({ path, sha256: hash("2") }));
+  const sourceOnly = { digest: hash("5"), files: [source] };
+  const signed = { ...EXPECTED.signed, files: [source, ...bundled], sourceOnly };
+  const judged = async (digest: string, files: typeof bundled) =>
+    judge(await evidenceOf({ digest, files }), { ...EXPECTED, signed }).release;
+  const altered = (file: typeof source) => ({ ...file, sha256: hash("3") });
+  assert.equal((await judged(sourceOnly.digest, [source])).comparison, "equal");
+  assert.deepEqual((await judged(hash("e"), [altered(source)])).differing, ["cli/main.ts"]);
+  assert.deepEqual((await judged(hash("e"), [source, bundled[0], altered(bundled[1])])).differing, [
+    "dist/b.js",
+  ]);
+});
+
 Deno.test("judge: refuses a report that is old, malformed, or passed on from another node or mesh", async () => {
   const evidence = await evidenceOf();
   assert.throws(() => judge(evidence, { ...EXPECTED, nonce: hash("0") }), /replayed/);

@@ -1,11 +1,16 @@
+interface Hashes {
+  readonly digest: string;
+  readonly portableDigest?: string;
+  readonly files?: readonly { readonly path: string; readonly sha256: string }[];
+}
+
 /** The signed release of the version and architecture that a report names. */
 export type SignedRelease =
-  | {
+  | Hashes & {
     readonly state: "signed";
-    readonly digest: string;
-    readonly portableDigest?: string;
     readonly isWithdrawn: boolean;
-    readonly files?: readonly { readonly path: string; readonly sha256: string }[];
+    /** The release without its bundled modules, as a checkout or an installation from git has it. */
+    readonly sourceOnly?: Hashes;
   }
   /** The mesh has signed releases, but not this one. */
   | { readonly state: "unsigned" }
@@ -15,11 +20,11 @@ export type SignedRelease =
 export type ReleaseComparison = "equal" | "differs" | Exclude<SignedRelease["state"], "signed">;
 
 export function compareRelease(
-  { digest, portableDigest }: { readonly digest: string; readonly portableDigest?: string },
+  { digest, portableDigest }: Hashes,
   signed: SignedRelease,
 ): ReleaseComparison {
   if (signed.state !== "signed") return signed.state;
-  return digest === signed.digest || portableDigest && portableDigest === signed.portableDigest
-    ? "equal"
-    : "differs";
+  const isEqual = (form: Hashes) =>
+    digest === form.digest || (portableDigest !== undefined && portableDigest === form.portableDigest);
+  return isEqual(signed) || (signed.sourceOnly && isEqual(signed.sourceOnly)) ? "equal" : "differs";
 }

@@ -38,7 +38,7 @@ Deno.test("lux9 as npm installs it", async (t) => {
     const installed = { HOME: await newFolder(path("installer")), npm_config_update_notifier: "false" };
     const npm = (...args: string[]) => run(["npm", ...args], { cwd: folder, env: installed });
 
-    await npm("pack", "--pack-destination", folder, checkout);
+    await run([join(ROOT, "lux9"), "task", "package", folder], { env: installed });
     await npm("install", "-g", "--prefix", path("packed"), path(`lux9-${VERSION}.tgz`));
     // The README's own line, which has to stay within the user's folder.
     const [line] = /^npm install .*/m.exec(await Deno.readTextFile(join(ROOT, "README.md")))!;
@@ -56,6 +56,19 @@ Deno.test("lux9 as npm installs it", async (t) => {
     await t.step(
       "from a package, the README's sessions",
       (t) => checkReadme(t, { cwd: home, env: { ...env("packed"), XDG_DATA_HOME: "" }, uid: user.uid }),
+    );
+
+    await t.step(
+      "from a package, the program is bundled, and all modules of its main isolate load",
+      async () => {
+        const options = { cwd: home, env: env("packed"), ...user };
+        assert.match(await run(["sh", "-c", "lux9 doctor || true"], options), /, bundled/);
+        const cwd = path("packed/lib/node_modules/lux9/dist/cli");
+        const chunks = [...Deno.readDirSync(cwd)].filter(({ name }) => /^\w{8}\.js$/.test(name));
+        assert.ok(chunks.length > 0);
+        const imports = chunks.map(({ name }) => `import "./${name}";`);
+        await run([Deno.execPath(), "eval", imports.join("")], { cwd });
+      },
     );
 
     await t.step("from a package, a server runs and is swapped", async () => {
@@ -150,13 +163,11 @@ Deno.test("lux9 as npm installs it", async (t) => {
   }
 });
 
-/** A repository with the files as they are here, and with what the first start brought. */
+/** A repository with the files as they are here. */
 async function copyOfCheckout(copy: string): Promise<string> {
-  await Deno.mkdir(join(copy, ".lux9/deno-dir"), { recursive: true });
+  await Deno.mkdir(copy);
   const script = `
     git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "$1"
-    cp -r .lux9/deno-dir/npm "$1/.lux9/deno-dir/"
-    cp -r .lux9/wasmtime-* "$1/.lux9/"
     cd "$1" && git init --quiet && git add . &&
       git -c user.name=lux9 -c user.email=lux9@localhost commit --quiet --message=copy`;
   await run(["sh", "-ec", script, "sh", copy], { cwd: ROOT });

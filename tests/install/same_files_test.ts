@@ -1,18 +1,19 @@
 import assert from "node:assert/strict";
 import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { describeRelease } from "../../node/releases/manifest/mod.ts";
-import { ownInstallation, ProgramFiles, programOf } from "../../node/releases/program/mod.ts";
+import { isInDist, ownInstallation, ProgramFiles, programOf } from "../../node/releases/program/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../scenarios/lux9_command.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
 
 interopTest(
-  "this checkout attests as the copy that bundles, deploy, Debian packages and images take",
+  "this checkout attests as the source of the copy that bundles, deploy, Debian packages and images take",
   WASMTIME.isThere() ? undefined : WASMTIME.reason,
   () =>
     inFolder(async (folder) => {
       await copyOwnLux9(folder, Deno.build.arch, folder);
-      const signed = programOf((await describeRelease(folder)).files);
+      const { files } = await describeRelease(folder);
+      const signed = programOf(files.filter(({ path }) => !isInDist(path)));
       assert.equal((await new ProgramFiles(ownInstallation()).measure()).digest, signed.digest);
     }),
 );

@@ -1,5 +1,6 @@
 /** Two nodes that were installed from a bundle take whole bundles, each with its own Deno and an empty cache. */
 import assert from "node:assert/strict";
+import { bundleModules } from "../../cli/bundler/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
@@ -48,6 +49,7 @@ await testShort([{
       const first = await publish(archive, VERSION);
       await Deno.remove(`${folder}/next/cli/version.ts`);
       await Deno.writeTextFile(`${folder}/next/cli/version.ts`, 'export const VERSION = "90.0.0";\n');
+      await bundleModules(`${folder}/next`);
       const delta = await publish(`${folder}/next`, "90.0.0") - first;
       const { size } = await Deno.stat(archive);
       tell(`the archive has ${size} bytes; beta received ${first} of it, and ${delta} of the next release`);

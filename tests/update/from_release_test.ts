@@ -1,6 +1,7 @@
 /** Each release with updates publishes today's bundle, updates itself to it, and finds it again at its next start. Under the keeper of 16372cea, a later crash loop goes back. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { bundleModules } from "../../cli/bundler/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun, run, which } from "../interop/command.ts";
@@ -44,6 +45,7 @@ async function checkUpdate(t: Deno.TestContext, release: string, oldVersion: str
       published = `${folder}/lux9`;
       newVersion = "90.0.0";
       Deno.writeTextFileSync(`${published}/cli/version.ts`, `export const VERSION = "${newVersion}";\n`);
+      await bundleModules(published);
     }
 
     for (const hasShell of [true, false]) {
@@ -78,6 +80,9 @@ async function checkUpdate(t: Deno.TestContext, release: string, oldVersion: str
         await using nodes = new AsyncDisposableStack();
         let keeper = nodes.use(start());
         await runs(newVersion);
+        const { pid } = JSON.parse(await lux9("cat", "/status.json"));
+        // Only the launcher starts the bundled modules.
+        assert.equal(Deno.readTextFileSync(`/proc/${pid}/cmdline`).includes("/dist/cli/main.ts"), hasShell);
         assert.equal(await lux9("cat", "/data/file"), Deno.readTextFileSync(old));
         const [sum] = (await mustRun("sha256sum", [old])).split(" ");
         assert.ok((await lux9("cat", "/x/sha256/data/file")).startsWith(sum));

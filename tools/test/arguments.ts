@@ -5,6 +5,7 @@ const USAGE = `Usage: ./lux9 test [PATH…] [options]
 Runs the tests in the given files and folders, or else the light tests.
 
   --filter TEXT  only tests with this text in their names
+  --bundled      test the bundled program: with PATH, or else one test of each feature
   --checks       the short tier of CI
   --all          every test
   --part K/N     with --all: one of N parts
@@ -20,6 +21,7 @@ const CONFIG = {
   allowPositionals: true,
   options: {
     help: { type: "boolean", short: "h" },
+    bundled: { type: "boolean", default: false },
     checks: { type: "boolean", default: false },
     all: { type: "boolean", default: false },
     part: { type: "string", default: "1/1" },

@@ -1,7 +1,7 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
 import { chooseHeavy, lot } from "./rotation.ts";
-import { ALWAYS, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
+import { ALWAYS, BUNDLED, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
 import { ALL, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 import { cpuSecOf } from "./times.ts";
 
@@ -24,6 +24,8 @@ export interface Job {
   readonly isRequired: boolean;
   /** It may call programs that `.ci/run` installs. */
   readonly needsPrograms: boolean;
+  /** It runs in a copy of the checkout that has bundled modules. */
+  readonly isBundled?: boolean;
 }
 
 export interface PlanOptions {
@@ -32,6 +34,8 @@ export interface PlanOptions {
   readonly paths: readonly string[];
   readonly filter?: string;
   readonly history: History;
+  /** Tests only the bundled program. */
+  readonly bundled?: boolean;
 }
 
 export interface Plan {
@@ -71,13 +75,17 @@ export function partOf(jobs: readonly Job[], part: number, parts: number): reado
   return jobs.filter((job) => own.has(job));
 }
 
-function choose(sources: readonly string[], { tier, paths, filter, history }: PlanOptions): Plan {
+function choose(sources: readonly string[], { tier, paths, filter, history, bundled }: PlanOptions): Plan {
   const tests = sources.filter((file) => file.endsWith("_test.ts"));
   const checks = tier.checks ? checksOf(sources, tier, history) : [];
   const isNamed = (file: string) => isWanted(file, paths);
+  const features = tests.filter((file) => BUNDLED.some((place) => file.startsWith(place)));
+  if (bundled) {
+    return { jobs: bundledJobsOf(paths.length > 0 ? tests.filter(isNamed) : features, filter), leftOut: [] };
+  }
   if (tier === ALL) {
     // Paths choose among the jobs of the whole run, so that their results add up.
-    const all = [...checks, ...longestFirst(jobsOf(tests, filter))];
+    const all = [...checks, ...longestFirst(jobsOf(tests, filter)), ...bundledJobsOf(features, filter)];
     return { jobs: paths.length === 0 ? all : all.filter(({ files }) => files.some(isNamed)), leftOut: [] };
   }
   if (paths.length > 0) {
@@ -151,6 +159,14 @@ function jobsOf(files: readonly string[], filter: string | undefined): Job[] {
     }
   }
   return groups.map((group) => jobOf(group, true, filter));
+}
+
+function bundledJobsOf(files: readonly string[], filter: string | undefined): Job[] {
+  return longestFirst(jobsOf(files, filter)).map((job) => ({
+    ...job,
+    name: `${job.name} (bundled)`,
+    isBundled: true,
+  }));
 }
 
 function jobOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job {

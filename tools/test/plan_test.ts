@@ -41,6 +41,11 @@ Deno.test("plan: the short tier keeps its size however many suites there are, an
   );
 });
 
+Deno.test("plan: --all runs a feature's test from source and bundled", () => {
+  const jobs = planOf(ALL).jobs.filter(({ files }) => files.includes("tests/docs/http_test.ts"));
+  assert.deepEqual(jobs.map(({ isBundled }) => isBundled), [undefined, true]);
+});
+
 Deno.test("plan: the quick tier skips nothing for lack of time", () => {
   assert.deepEqual(planOf(QUICK).jobs.filter(({ isRequired }) => !isRequired), []);
 });

@@ -22,6 +22,19 @@ const FEATURES: readonly string[] = [
   "tests/webdav/webdav_test.ts",
 ];
 
+/** `--bundled` runs these against the bundled program, and so does `--all`. */
+export const BUNDLED: readonly string[] = [
+  ...FEATURES,
+  "tests/docs/mesh_test.ts",
+  "tests/docs/moving_vaults_test.ts",
+  "tests/folders/folder_test.ts",
+  "tests/http/tls_test.ts",
+  "tests/interop/fuse/in_process_test.ts",
+  "tests/mesh/nat/pairs_test.ts",
+  "tests/mesh/stock_peer_test.ts",
+  "tests/mesh/upnp_test.ts",
+];
+
 /** These take their seed from the commit. The other random tests have fixed seeds. */
 export const SEEDED: readonly string[] = [
   "tests/crash/crash_test.ts",
@@ -93,6 +106,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
     "lux9",
     "package.json",
     "deno.lock",
+    "cli/bundler/",
     "cli/downloads/",
     "lib/registries/",
     "cli/installation/",
@@ -144,4 +158,5 @@ export const PLACES: readonly string[] = [
   ...Object.entries(WATCHED).flat(2),
   ...SELF_CONTAINED,
   ...SEEDED,
+  ...BUNDLED,
 ];

@@ -3,5 +3,6 @@
  *
  * @module
  */
+export { DIST, editedSources, isInDist, runsBundled, SOURCE_HASHES } from "./bundled_modules.ts";
 export { ownInstallation, packedBy, packedFiles } from "./packed_files.ts";
 export { isProgramFile, ProgramFiles, programOf } from "./program_files.ts";

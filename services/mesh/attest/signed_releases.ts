@@ -1,7 +1,7 @@
 import { Tree } from "../../../9p/mod.ts";
 import type { SignedRelease } from "../../../mesh/attest/mod.ts";
 import { exists, reasonOf } from "../../../os/mod.ts";
-import { programOf } from "../../../node/releases/program/mod.ts";
+import { isInDist, programOf } from "../../../node/releases/program/mod.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
 import { ownClient } from "../../../node/service/own_client.ts";
 
@@ -37,7 +37,12 @@ export class SignedReleases {
       const release = releases.all.find((one) => one.version === version && one.arch === arch);
       if (release === undefined) return { state: "unsigned" };
       const { files } = await releases.manifest(release);
-      return { state: "signed", isWithdrawn: release.withdrawn !== undefined, ...programOf(files) };
+      return {
+        state: "signed",
+        isWithdrawn: release.withdrawn !== undefined,
+        ...programOf(files),
+        sourceOnly: programOf(files.filter(({ path }) => !isInDist(path))),
+      };
     } catch (thrown) {
       // Once a root is pinned, nobody may turn the comparison off by damaging the repository.
       const isPinned = exists(`${trustFolder(home)}/trusted.json`);

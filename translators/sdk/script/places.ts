@@ -1,6 +1,6 @@
 import type { Places } from "../../script/mod.ts";
 
-const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+export const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /** The lines of a source map (ECMA-426), without the columns of the sources and without the segments that stay in a line. */
 export function placesOf(files: readonly string[], mappings: string): Places {
