@@ -9,7 +9,7 @@ export const RECIPE_HEAD_BYTES = 32 * 1024;
 const READ_MS_MAX = 500;
 const KNOWN_MAX = 20_000;
 
-const PREAMBLE = /^(?:\s|#[^\n]*|%YAML[^\n]*|---)*/;
+const PREAMBLE = /^(?:\s|#[^\r\n]*|```\w*|%YAML[^\n]*|---)*/;
 const FIRST_KEY = /^\{?\s*["']?([\w-]+)["']?[ \t]*:/;
 const PIPE_KEY = /(?:^|[{,])[ \t]*["']?pipe["']?[ \t]*:/m;
 

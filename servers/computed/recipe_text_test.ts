@@ -27,3 +27,8 @@ Deno.test("looksLikeRecipe leaves the files of other programs alone", () => {
   ];
   assert.deepEqual(others.filter(looks), []);
 });
+
+Deno.test("looksLikeRecipe accepts a badly pasted recipe, so that its output can name the mistake", () => {
+  assert.ok(looks("```yaml\nfrom: a\npipe: wc\n```\n"));
+  assert.ok(looks("# A comment\rfrom: a\rpipe: wc\r"));
+});

@@ -10,3 +10,5 @@ export const MAKE_XATTR = "user.lux9.make";
 export const STAT_XATTR = "user.lux9.stat";
 /** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. */
 export const HIDING_XATTR = "user.lux9.hiding";
+/** Like `MAKE_XATTR`. The owner also gets the contents of a short file, which saves a second evaluation to read it. */
+export const RESULT_XATTR = "user.lux9.result";

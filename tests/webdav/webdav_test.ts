@@ -284,6 +284,11 @@ Deno.test("WebDAV", async (t) => {
   await t.step("a computed file that fails is an error, and not an empty file", async () => {
     const response = await rig.fetch("/dav/x/gunzip/data/lines.txt");
     assert.ok(!response.ok, await response.text());
+    await tree.writeFile("/data/unpacked.fn", "each: lines.*\npipe: gunzip\n");
+    assert.doesNotMatch(
+      (await me.expect(207, "PROPFIND /data/unpacked/lines.txt")).text,
+      /getcontentlength>0/,
+    );
   });
 
   await t.step("a document that is open while the node restarts stays locked, and can be saved", async () => {

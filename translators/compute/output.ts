@@ -8,6 +8,7 @@ import type { Outputs } from "./outputs.ts";
 import { ModuleFailure } from "./runs/module_failure.ts";
 import type { Sources } from "./sources.ts";
 import { Blocked } from "../library/mod.ts";
+import { readsEverything } from "./cached_look.ts";
 
 /** A computed file's attributes. */
 export interface Look {
@@ -58,6 +59,8 @@ export interface Made
   extends Pick<Explanation, "size" | "hash" | "node" | "notes" | "failure" | "code" | "isBlocked"> {
   readonly isCached?: boolean;
   readonly isOverQuota?: boolean;
+  /** In base64, if they were asked for and are short. */
+  readonly contents?: string;
   /** Of a directory, which is not computed: the names and sizes of files that are cached. */
   readonly cached?: readonly (readonly [string, number])[];
   /** The SHA-256 of each of those. */
@@ -68,7 +71,15 @@ export interface Made
   readonly inputs?: readonly string[];
 }
 
+export interface MakeOptions {
+  /** For a directory: the first entry to tell about. */
+  readonly from?: number;
+  readonly withContents?: boolean;
+}
+
 const NAMED_INPUTS_MAX = 8;
+/** In base64, this much still fits an extended attribute. */
+const CONTENTS_BYTES_MAX = 64 * 1024;
 
 /** A request for one output. */
 export interface Request {
@@ -264,19 +275,21 @@ export abstract class Output {
   }
 
   /** Computes it on the least busy node that can. */
-  async make(call: Call): Promise<Made> {
+  async make(call: Call, { withContents }: MakeOptions = {}): Promise<Made> {
     const explained: Partial<Explanation> = await this.explain(call, true).catch((thrown) =>
       failureOf(thrown, call)
     );
     const { inputs = [], stages = [], size, hash, node, notes, failure, code, isBlocked } = explained;
     if (failure === undefined) {
-      return {
-        size,
-        hash,
-        node,
-        notes,
-        isCached: stages.every(({ from }) => from === "cache"),
-      };
+      // Others have to open the file, which is where their rights and quotas are checked.
+      const isInline = withContents && readsEverything(call) && !call.user.exports &&
+        size! <= CONTENTS_BYTES_MAX;
+      const result = isInline
+        ? await this.outputs.options.compute.cache.get(stages.at(-1)?.key ?? "")
+        : undefined;
+      const contents = result?.about.hash === hash ? result?.bytes?.toBase64() : undefined;
+      result?.release();
+      return { size, hash, node, notes, contents, isCached: stages.every(({ from }) => from === "cache") };
     }
     const isOverQuota = code === "EDQUOT" && this.outputs.options.isOverQuota?.(call.user.name);
     return {

@@ -7,6 +7,7 @@ import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { findPlaces, pathOf, type Place, type Search } from "./places.ts";
+import { readsEverything } from "./cached_look.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;
@@ -47,6 +48,16 @@ export class RecipeFile {
 
   stages(call: Call): Later<readonly Stage[]> {
     return then(this.peek(call), (recipe) => recipe?.stages ?? []);
+  }
+
+  /** Like `read`, from a stat alone. Undefined if it is new, or if only an open shows whether the user may read it. */
+  known(call: Call): Later<ReadRecipe | undefined> {
+    if (!readsEverything(call)) return undefined;
+    const { files } = this.outputs.options;
+    return then(files.getattr(this.node, undefined, call), (attr) => {
+      const recipe = this.outputs.parsedAs(identityOf(attr));
+      return recipe && { ...recipe, mtimeSec: attr.mtimeSec, path: pathOf(files, this.node) };
+    });
   }
 
   /** Opens it as the user who asks. */

@@ -32,6 +32,10 @@ export function fits(pattern: string, name: string): boolean {
 
 /** A test for names, which accepts each of the pattern's `readings`. Its wildcards also match a leading dot. */
 export function matcherOf(pattern: string): (name: string) => boolean {
+  // Most patterns are a name, or a star and an ending.
+  if (!/[*?[\\]/.test(pattern)) return (name) => name === pattern;
+  const [, ending] = /^\*+([^*?[\\]*)$/.exec(pattern) ?? [];
+  if (ending !== undefined) return (name) => name.endsWith(ending);
   const parsed = readings(pattern).map((reading) => parseGlob(reading, SYNTAX));
   return (name) => parsed.some((tokens) => matchesGlob(tokens, [...name]));
 }

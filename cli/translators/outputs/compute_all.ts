@@ -1,4 +1,4 @@
-import type { Tree } from "../../../9p/client_only.ts";
+import { pieces, type Tree } from "../../../9p/client_only.ts";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
 import { reasonOf } from "../../../os/mod.ts";
@@ -62,12 +62,16 @@ export async function computeAll(tree: Tree, top: string, options: PassOptions):
   }
 
   async function finish(path: string, made: Made): Promise<void> {
-    const { failure, isOverQuota, inputs, isCached, node, notes, hash, size = 0 } = made;
+    const { failure, isOverQuota, inputs, isCached, node, notes, hash, contents, size = 0 } = made;
     if (isOverQuota) return void (report.stopped = failure);
     if (failure !== undefined) return fail(path, failure, inputs);
     if (!addNotes(path, notes)) return;
     try {
-      await mirror?.update(tree, path, hash);
+      await mirror?.update(
+        path,
+        hash,
+        contents === undefined ? piecesOf(tree, path) : [Uint8Array.fromBase64(contents)],
+      );
     } catch (thrown) {
       return fail(path, reasonOf(thrown));
     }
@@ -98,7 +102,9 @@ export async function computeAll(tree: Tree, top: string, options: PassOptions):
       if (report.stopped !== undefined) return;
       await finish(
         path,
-        cached.has(path) ? { isCached: true, ...cached.get(path) } : await makeOutput(tree, path),
+        cached.has(path)
+          ? { isCached: true, ...cached.get(path) }
+          : await makeOutput(tree, path, mirror !== undefined),
       );
       progress.tell(summaryOf(report));
     });
@@ -108,6 +114,11 @@ export async function computeAll(tree: Tree, top: string, options: PassOptions):
     onMessage(`${visible(path)} is no output any more, but it was edited, so it was not removed`);
   }
   return report;
+}
+
+async function* piecesOf(tree: Tree, path: string): AsyncGenerator<Uint8Array> {
+  await using file = await tree.open(path);
+  yield* pieces(file);
 }
 
 export function summaryOf({ outputs, computed, cached, nodes, failed, mirror }: Report): string {

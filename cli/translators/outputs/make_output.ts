@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { errnoName, errnoOf, reasonOf, unless } from "../../../os/mod.ts";
-import { MAKE_XATTR } from "../../../servers/computed/mod.ts";
+import { MAKE_XATTR, RESULT_XATTR } from "../../../servers/computed/mod.ts";
 import { explanationOf } from "../../text/explanation.ts";
 
 /** The queue may be full, and an input may change while it is read. */
@@ -13,6 +13,7 @@ const MADE = z.object({
   size: z.number().optional(),
   hash: z.string().optional(),
   notes: z.array(z.string()).optional(),
+  contents: z.string().optional(),
   isBlocked: z.boolean().optional(),
   isCached: z.boolean().optional(),
   node: z.string().optional(),
@@ -24,19 +25,20 @@ const MADE = z.object({
 export type Made = z.infer<typeof MADE>;
 
 /** Has the node compute one output. It tries again after a failure that may pass. */
-export async function makeOutput(tree: Tree, path: string): Promise<Made> {
+export async function makeOutput(tree: Tree, path: string, withContents: boolean): Promise<Made> {
   for (const waitMs of RETRY_MS) {
-    const made = await make(tree, path);
+    const made = await make(tree, path, withContents);
     if (made.isBlocked || !RETRIED.includes(made.code ?? "")) return made;
     await pause(waitMs);
   }
-  return await make(tree, path);
+  return await make(tree, path, withContents);
 }
 
-async function make(tree: Tree, path: string): Promise<Made> {
+async function make(tree: Tree, path: string, withContents: boolean): Promise<Made> {
   try {
     await using file = await tree.walk(path, { follow: true });
-    const bytes = await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(MAKE_XATTR));
+    const ask = (name: string) => unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(name));
+    const bytes = withContents && await ask(RESULT_XATTR) || await ask(MAKE_XATTR);
     if (bytes) return MADE.parse(JSON.parse(new TextDecoder().decode(bytes)));
     // An older node computes a file in order to explain it.
     const found = await explanationOf(tree, path);

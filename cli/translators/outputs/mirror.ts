@@ -1,11 +1,12 @@
 import { createHash } from "node:crypto";
 import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { pieces, type Tree } from "../../../9p/client_only.ts";
 import { Errno, errnoOf, isWithin, NineError, removeQuietly } from "../../../os/mod.ts";
 import { type Copy, isInside, readRecord, writeRecord } from "./mirror_record.ts";
 
 const PIECE_BYTES = 64 * 1024;
+
+type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 export interface MirrorReport {
   written: number;
@@ -55,7 +56,7 @@ export class Mirror {
   }
 
   /** Copies an output, unless its copy is up to date. Without `hash`, the output has to be read to find that out. */
-  async update(tree: Tree, path: string, hash: string | undefined): Promise<void> {
+  async update(path: string, hash: string | undefined, contents: Pieces): Promise<void> {
     const name = this.#nameOf(path);
     if (!isInside(name)) throw new NineError("EINVAL", `${name} cannot be the name of a copy`);
     const target = join(this.folder, name);
@@ -68,7 +69,7 @@ export class Mirror {
     Deno.mkdirSync(dirname(target), { recursive: true });
     const temporary = join(dirname(target), `.lux9-${Deno.pid}-${this.#temporaries++}`);
     try {
-      const fetched = await download(tree, path, temporary);
+      const fetched = await writePieces(temporary, contents);
       if (fetched === present) {
         removeQuietly(temporary);
         return this.#confirm(name, fetched);
@@ -172,12 +173,11 @@ function hashFile(path: string): string {
 }
 
 /** Returns the hash of what it wrote, as the output may have changed since it was computed. */
-async function download(tree: Tree, path: string, target: string): Promise<string> {
-  await using file = await tree.open(path);
+async function writePieces(target: string, contents: Pieces): Promise<string> {
   const hash = createHash("sha256");
   const fd = openSync(target, "w");
   try {
-    for await (const piece of pieces(file)) {
+    for await (const piece of contents) {
       hash.update(piece);
       writeFileSync(fd, piece);
     }

@@ -1,6 +1,6 @@
 import { type Call, NineError } from "../../../9p/mod.ts";
 import { Asking } from "../asking.ts";
-import { type Look, type Made, type Members, Output } from "../output.ts";
+import { type Look, type Made, type MakeOptions, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
 import { knownInput } from "../cached_look.ts";
@@ -78,7 +78,7 @@ export class EachDirectory extends Output {
    * One answer for many files, from the entry `from` on, so that a client asks only for the missing outputs. Outputs
    * with notes are left out, as the client has to ask for those notes.
    */
-  override make(call: Call, from = 0): Promise<Made> {
+  override make(call: Call, { from = 0 }: MakeOptions = {}): Promise<Made> {
     const { outputs } = this;
     const { compute } = outputs.options;
     return this.#use(call, async (inputs) => {
@@ -143,7 +143,8 @@ export class EachDirectory extends Output {
     const within = async (asking: Asking) => {
       const request = this.requestFor(asking, call, outer?.start ?? true);
       try {
-        return await act(await EachInputs.of(this.file, request));
+        const recipe = outer ? undefined : await this.file.known(call);
+        return await act(await EachInputs.of(this.file, request, recipe));
       } finally {
         request.inputs.release();
       }

@@ -39,8 +39,8 @@ export class EachInputs {
     this.#naming = new Naming(recipe.as);
   }
 
-  static async of(file: RecipeFile, request: Request): Promise<EachInputs> {
-    const recipe = await file.read(request.call, request);
+  static async of(file: RecipeFile, request: Request, known?: ReadRecipe): Promise<EachInputs> {
+    const recipe = known ?? await file.read(request.call, request);
     if (recipe.each === undefined) throw new NineError("ENOENT", `${recipe.path} no longer has the key each`);
     const { search, depends } = file.searchFor(recipe, request);
     const bases: InputFolder[] = [];

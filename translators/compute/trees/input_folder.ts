@@ -45,8 +45,7 @@ export class InputFolder {
   async *entries(isWanted: (name: string) => boolean = () => true): AsyncGenerator<string | InputFolder> {
     const { search } = this;
     search.onLook(folderOf(search.server, this.node));
-    const mayMatch = (name: string) =>
-      isWanted(name) && (this.#matches(name, false) || this.#matches(name, true));
+    const mayMatch = (name: string) => isWanted(name) && (this.pattern.isDeep || this.#matches(name, false));
     for await (const { name, qid: { type } } of entriesIn(search, this.node, mayMatch)) {
       if (type & Qt.DIR) {
         const folder = await this.descend([name]);

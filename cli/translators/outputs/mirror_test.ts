@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { readdirSync } from "node:fs";
+import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { Mirror, type MirrorReport } from "./mirror.ts";
+
+/** An output whose text is null fails. */
+async function pass(
+  folder: string,
+  outputs: Record<string, string | null>,
+  top = "/site",
+): Promise<MirrorReport> {
+  const mirror = new Mirror(folder, top);
+  const report = mirror.begin(Object.keys(outputs).map((name) => `${top}/${name}`), []);
+  for (const [name, text] of Object.entries(outputs)) {
+    if (text !== null) await mirror.update(`${top}/${name}`, undefined, [Buffer.from(text)]);
+  }
+  mirror.end();
+  return report;
+}
+
+const namesIn = (folder: string) => readdirSync(folder, { recursive: true }).sort().slice(1);
+
+Deno.test("Mirror writes what has changed, and keeps the copies of failed outputs", () =>
+  inFolder(async (folder) => {
+    await pass(folder, { a: "1", b: "1", "c/d": "1", "e/f": "1" });
+    assert.deepEqual(await pass(folder, { a: "1", b: "2", c: null }), { written: 1, removed: 1, kept: [] });
+    assert.deepEqual(namesIn(folder), ["a", "b", "c", "c/d"]);
+    Deno.writeTextFileSync(`${folder}/a`, "damaged");
+    assert.equal((await pass(folder, { a: "1", "b/now": "2", c: "a file" })).written, 3);
+    assert.deepEqual(namesIn(folder), ["a", "b", "b/now", "c"]);
+  }));
+
+Deno.test("Mirror leaves other people's files alone", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/mine`, "1");
+    await pass(folder, { other: "1" }, "/docs");
+    await pass(folder, { mine: "1", edited: "1" });
+    await assert.rejects(pass(folder, { mine: "2", edited: "1" }), { code: "EEXIST" });
+    Deno.writeTextFileSync(`${folder}/edited`, "by hand");
+    assert.deepEqual((await pass(folder, {})).kept, [`${folder}/edited`]);
+    await assert.rejects(pass(folder, { "../outside": "1" }), { code: "EINVAL" });
+    assert.deepEqual(namesIn(folder), ["edited", "mine", "other"]);
+  }));

@@ -1,0 +1,8 @@
+/** Puts a piece of HTML into the layout. Its first heading becomes the title. */
+export default function (input: Lux9.Input): string {
+  const content = input.text();
+  const title = /<h1[^>]*>(.*?)<\/h1>/.exec(content)?.[1].replace(/<[^>]*>/g, "");
+  if (title === undefined) console.error("The page has no title: begin it with a line such as # Title");
+  const [head, foot] = input.using("layout").text().split("{{ content }}");
+  return head.replace("{{ title }}", () => title ?? "Untitled") + content + foot;
+}

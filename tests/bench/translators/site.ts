@@ -1,0 +1,159 @@
+/** The blog of docs/examples, with many posts and no photos, next to the same site in Eleventy. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { cp } from "node:fs/promises";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
+import { Tree } from "../../../9p/mod.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { mustRun } from "../../interop/command.ts";
+import { inFolder, LAUNCHER, ok } from "../../scenarios/lux9_command.ts";
+import { TestNode } from "../../scenarios/node.ts";
+import { cpuName, median, table } from "../report.ts";
+
+const VERSION = "3.1.8";
+const PACKAGES = fileURLToPath(new URL(`../../../.lux9/eleventy-${VERSION}`, import.meta.url));
+const ELEVENTY = `${PACKAGES}/node_modules/.bin/eleventy`;
+const BLOG = fileURLToPath(new URL("../../../docs/examples/blog", import.meta.url));
+const PARAGRAPH = "We walked along the *old* road, past [the mill](https://example.org/mill), until `noon`. "
+  .repeat(4);
+/** Lets a program finish its work in the background before the next measurement. */
+const REST_MS = 1500;
+
+const { values } = parseArgs({
+  options: { posts: { type: "string", default: "1000" }, rounds: { type: "string", default: "3" } },
+});
+
+interface Builder {
+  readonly command: readonly string[];
+  readonly watchFlags: readonly string[];
+  /** What it prints after each build in watch mode. */
+  readonly finished: string;
+  write(name: string, text: string): Promise<unknown>;
+}
+
+const postName = (index: number) => `posts/${2017 + index % 10}/01-01-walk-${index}`;
+
+/** Eleventy takes the title from the front matter. */
+function postText(title: string, mark: string): string {
+  return `---\ntitle: ${title}\n---\n# ${title}\n\n${mark}\n\n${
+    `## A stop\n\n${PARAGRAPH}\n\n- bread\n- water\n\n`.repeat(5)
+  }`;
+}
+
+async function writeFile(path: string, text: string): Promise<void> {
+  await Deno.mkdir(dirname(path), { recursive: true });
+  await Deno.writeTextFile(path, text);
+}
+
+/** Milliseconds for each kind of work. The builder writes into `public` in the folder. */
+async function measure(folder: string, builder: Builder): Promise<Map<string, number>> {
+  const [program, ...args] = builder.command;
+  const times = new Map<string, number[]>();
+  const build = () => mustRun(program, args, { cwd: folder, timeoutMs: 120_000 });
+
+  async function time(work: string, title: string, finish: () => Promise<unknown>): Promise<void> {
+    await pause(REST_MS);
+    const mark = crypto.randomUUID();
+    const beganMs = performance.now();
+    await builder.write(`${postName(0)}.md`, postText(title, mark));
+    await finish();
+    times.getOrInsert(work, []).push(performance.now() - beganMs);
+    assert.ok((await Deno.readTextFile(`${folder}/public/${postName(0)}.html`)).includes(mark), work);
+    const index = await Deno.readTextFile(`${folder}/public/index.html`);
+    assert.ok(index.includes(title) && index.split("<li>").length === Number(values.posts) + 1, work);
+  }
+
+  for (let round = 0; round < Number(values.rounds); round++) {
+    // New texts, so that no result is cached.
+    for (let i = 0; i < Number(values.posts); i++) {
+      await builder.write(`${postName(i)}.md`, postText(`Walk ${round}.${i}`, ""));
+    }
+    if (round > 0) await Deno.remove(`${folder}/public`, { recursive: true });
+    await time("first build", "Walk", build);
+    await time("the command again, after one edit", "Walk", build);
+  }
+  await using watcher = new Deno.Command(program, {
+    args: [...args, ...builder.watchFlags],
+    cwd: folder,
+    stdout: "piped",
+  }).spawn();
+  const output = watcher.stdout.pipeThrough(new TextDecoderStream());
+  const nextBuild = async () => {
+    for await (const text of output.values({ preventCancel: true })) {
+      if (text.includes(builder.finished)) return;
+    }
+    throw new Error(`${program} has stopped watching`);
+  };
+  await nextBuild();
+  for (let round = 0; round < Number(values.rounds); round++) {
+    await time("watching, one title edited", `Hike ${round}`, nextBuild);
+    await time("watching, one text edited", `Hike ${round}`, nextBuild);
+  }
+  return new Map([...times].map(([work, all]) => [work, median(all)]));
+}
+
+async function withLux9(folder: string): Promise<Map<string, number>> {
+  await using node = await TestNode.start({ data: "volume" });
+  const home = ["--home", node.home];
+  await cp(BLOG, `${folder}/blog`, {
+    recursive: true,
+    filter: (path) => !/photos|thumbs|\.md$/.test(path.slice(BLOG.length)),
+  });
+  for (let i = 0; i < 10; i++) await writeFile(`${folder}/blog/${postName(i)}.md`, "# Walk\n");
+  for (const name of ["page", "titles"]) await ok(...home, "translator", "install", `${BLOG}/${name}.ts`);
+  await ok(...home, "put", "-r", `${folder}/blog`, "/data/");
+  // This compiles the modules, which a node does once, as Eleventy is installed once.
+  await ok(...home, "compute", "/data/blog/site");
+  await using tree = await Tree.dial(node.socket);
+  return await measure(folder, {
+    command: [LAUNCHER, ...home, "compute", "/data/blog/site", "--to", "public"],
+    watchFlags: ["--watch"],
+    finished: "written",
+    write: (name, text) => tree.writeFile(`/data/blog/${name}`, text),
+  });
+}
+
+async function withEleventy(folder: string): Promise<Map<string, number>> {
+  if (!existsSync(ELEVENTY)) {
+    await mustRun("npm", ["install", "--prefix", PACKAGES, `@11ty/eleventy@${VERSION}`], {
+      timeoutMs: 120_000,
+    });
+  }
+  const write = (name: string, text: string) => writeFile(`${folder}/source/${name}`, text);
+  const read = (name: string) => Deno.readTextFile(`${BLOG}/${name}`);
+  const listing = async (name: string, front: string) =>
+    `---\n${front}\neleventyImport: {collections: [post]}\n---\n{% set posts = collections.post %}` +
+    (await read(name)).replace("post.title", "post.data.title");
+  await write("_includes/layout.njk", (await read("layout.html")).replace("content }}", "content | safe }}"));
+  await write("index.njk", await listing("index.jinja", "layout: layout.njk"));
+  await write("feed.njk", await listing("feed.jinja", "permalink: feed.xml"));
+  await write(
+    "posts/posts.11tydata.cjs",
+    'module.exports = { layout: "layout.njk", tags: "post", permalink: (data) => data.page.filePathStem + ".html" }',
+  );
+  // Lux9 does not treat posts as templates either.
+  await writeFile(
+    `${folder}/eleventy.config.cjs`,
+    "module.exports = () => ({ markdownTemplateEngine: false })",
+  );
+  return await measure(folder, {
+    command: [ELEVENTY, "--input=source", "--output=public", "--quiet"],
+    watchFlags: ["--watch", "--incremental"],
+    finished: "Wrote",
+    write,
+  });
+}
+
+await inFolder(async (folder) => {
+  const ours = await withLux9(`${folder}/lux9`);
+  const theirs = await withEleventy(`${folder}/eleventy`);
+  const rows = [...ours].map((
+    [work, ms],
+  ) => [work, ms.toFixed(0), theirs.get(work)!.toFixed(0), (theirs.get(work)! / ms).toFixed(2)]);
+  console.log(
+    `${values.posts} posts, median of ${values.rounds} rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
+  );
+  console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
+});
