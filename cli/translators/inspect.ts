@@ -162,8 +162,10 @@ function parameterText({ name, type, default: value, description }: Status["para
 
 function statsText(stats: Readonly<Record<string, number>>): string {
   const { runs = 0, failures = 0, refused = 0, cached = 0, wallUs = 0, memoryBytesMax = 0 } = stats;
+  // The engine cannot see the memory of a component.
+  const memory = runs > 0 && memoryBytesMax === 0 ? "unknown" : `at most ${bytesText(memoryBytesMax)}`;
   return `${runs} runs, ${failures} failed, ${refused} refused, ${cached} from the cache; ` +
-    `${durationText(wallUs)} in all, memory at most ${bytesText(memoryBytesMax)}`;
+    `${durationText(wallUs)} in all, memory ${memory}`;
 }
 
 /** As manifests have it. */

@@ -25,6 +25,7 @@ export function defineNew(command: Command): void {
 The new folder has a small working translator: its source, manifest.yaml, cases.yaml with test inputs and expected
 outputs, and build.json with the build command. For a language without a template, write its compiler's command into
 build.json.
+Python needs no folder: write a file with a function translate(input), and run lux9 translator install FILE.py.
 
 Examples:
   lux9 translator new shout --lang ts

@@ -27,7 +27,7 @@ test("a module has no files until the owner allows it, and none again when it ch
   await tree.writeFile("/data/d/secret", "of the owner");
   await tree.writeFile("/data/t", "x");
   await rejects(text(tree, "/x/peek/data/t"), { code: "EIO" });
-  match((await node.node.errors()).at(-1)!.reason, /code 7/);
+  match((await node.node.errors()).at(-1)!.reason, /translator allow peek.*code 7/);
 
   const status = JSON.parse(await text(tree, "/translators/peek/status.json"));
   deepStrictEqual([status.requests, status.grants], [[{ read: "/data/d" }], []]);

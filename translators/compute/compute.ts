@@ -16,7 +16,7 @@ import type { Library, Module } from "../library/mod.ts";
 import { runLimits } from "../manifest/mod.ts";
 import { Job } from "./remote/job.ts";
 import type { RemoteRuns } from "./remote/remote_runs.ts";
-import { culpritOf, ModuleFailure } from "./runs/module_failure.ts";
+import { culpritOf, missingGrantHint, ModuleFailure } from "./runs/module_failure.ts";
 import { type RunStage, type Step, stepsOf } from "./runs/steps.ts";
 import type { Askers } from "./runs/askers.ts";
 import { Evaluation, reportOf } from "./evaluation.ts";
@@ -358,7 +358,7 @@ export class Compute {
       throw new NineError("EIO", reason);
     }
     if (failure) {
-      const reason = `The translator ${module.name}: ${failure.error.message}`;
+      const reason = `The translator ${module.name}${missingGrantHint(module)}: ${failure.error.message}`;
       if (!NOT_RUN.has(failure.reason)) {
         const fault = FAULTS.get(failure.reason);
         health.ended({ ...costs, reason, ...(fault && { fault }) }, module.hash, askers.answerable, key);

@@ -4,5 +4,12 @@
  * @module
  */
 export { isComponent, isCoreModule, leb128, readLeb128, section, sectionsOf, vector } from "./binary.ts";
-export { isScriptModule, type Places, SCRIPT_HEAD_BYTES, scriptModule, scriptOf } from "./script_module.ts";
+export {
+  isScriptModule,
+  type Places,
+  SCRIPT_BYTES_MAX,
+  SCRIPT_HEAD_BYTES,
+  scriptModule,
+  scriptOf,
+} from "./script_module.ts";
 export { isPythonModule, type PythonFiles, pythonModule, pythonPartsOf } from "./python_module.ts";

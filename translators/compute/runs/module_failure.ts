@@ -1,4 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
+import type { Module } from "../../library/mod.ts";
 
 /** The input that made a module fail. */
 interface Culprit {
@@ -35,4 +36,10 @@ export function culpritOf(stderr: Uint8Array, count: number, furtherCount = 0): 
   const isOneOfSeveral = count - furtherCount > 1 && total === count && number > furtherCount &&
     number <= count;
   return { trail: isOneOfSeveral ? [number - furtherCount - 1] : [] };
+}
+
+/** A folder that was not granted does not exist for the module, so the module's own error would mislead. */
+export function missingGrantHint({ name, grants, manifest }: Module): string {
+  if (grants.length === manifest.capabilities.length) return "";
+  return ` (which cannot see the files that it requests until you run "lux9 translator allow ${name}")`;
 }

@@ -81,7 +81,9 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   // Any crash from here on is the module's fault.
   console.log(COMPILING);
   try {
-    const binary = interpreter ? gunzipSync(interpreter, { maxOutputLength: INTERPRETER_BYTES_MAX }) : wasm;
+    const binary = interpreter
+      ? new Uint8Array(gunzipSync(interpreter, { maxOutputLength: INTERPRETER_BYTES_MAX }))
+      : wasm;
     compiled = compileCommand(native, engine, binary);
   } catch (error) {
     return { kind: "invalid", message: (error as Error).message.slice(0, 2000) };

@@ -3,10 +3,10 @@ import { createHash } from "node:crypto";
 import { readdir } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { deflateSync } from "node:zlib";
-import { unless } from "../../../os/mod.ts";
+import { NineError, unless } from "../../../os/mod.ts";
 import type { WasmEngine } from "../../engine/mod.ts";
 import { LIMITS_DEFAULT, type Parameter, runLimits } from "../../manifest/mod.ts";
-import { type PythonFiles, pythonModule } from "../../script/mod.ts";
+import { type PythonFiles, pythonModule, SCRIPT_BYTES_MAX } from "../../script/mod.ts";
 import type { RunTool } from "../script/bundle.ts";
 import { bundlerCache } from "../script/bundler_cache.ts";
 import { trialRun } from "../trial_run.ts";
@@ -68,14 +68,27 @@ async function packagesOf(
     const paths = (await readdir(work, { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => join(parentPath, name));
-    const files = await withBytecode(
-      await pack(work, paths.filter((path) => !LEFT_OUT.test(relative(work, path))), "/packages"),
-      interpreter,
-      engine,
+    const sources = await pack(
+      work,
+      paths.filter((path) => !LEFT_OUT.test(relative(work, path))),
+      "/packages",
     );
+    checkSize(sources, list);
+    const files = await withBytecode(sources, interpreter, engine);
+    checkSize(files, list);
     return new TextEncoder().encode(JSON.stringify(files));
   });
   return JSON.parse(new TextDecoder().decode(json));
+}
+
+function checkSize(packages: PythonFiles, list: string): void {
+  const bytes = JSON.stringify(packages).length;
+  if (bytes <= SCRIPT_BYTES_MAX) return;
+  throw new NineError(
+    "EFBIG",
+    `The packages of ${list} have ${bytes} bytes; the limit is ${SCRIPT_BYTES_MAX}. ` +
+      "List only the packages that this script imports. Those that need native code, such as NumPy and pandas, cannot run",
+  );
 }
 
 async function pack(folder: string, paths: readonly string[], below: string): Promise<PythonFiles> {
