@@ -14,6 +14,7 @@ import { cleanPath } from "../tree_paths.ts";
 import { computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
 import { Mirror } from "./outputs/mirror.ts";
 import { watchChanges } from "./outputs/watch_changes.ts";
+import type { FoundOutputs } from "./outputs/find_outputs.ts";
 
 /** The size of a node's cache of results. */
 const CACHE_BYTES = 1024 ** 3;
@@ -70,7 +71,7 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     await onPath(path, () => tree.stat(top));
     return await keepComputing(tree, where, top, pass, json);
   }
-  const report = await computeAll(tree, top, pass);
+  const { report } = await computeAll(tree, top, pass);
   if (json) printJson(report);
   else print(summaryOf(report));
   if (report.bytes > CACHE_BYTES && to === undefined) {
@@ -93,15 +94,20 @@ async function keepComputing(
   json = false,
 ): Promise<never> {
   let printed: Set<string> | undefined;
+  let lastGood: FoundOutputs | undefined;
 
-  async function pass(tree: Tree): Promise<void> {
+  async function pass(tree: Tree, stale?: Set<string>): Promise<void> {
+    const known = stale && lastGood;
+    for (const path of stale ?? []) known?.cached.delete(path);
+    lastGood = undefined;
     const messages = new Set<string>();
     const onMessage = (line: string, show = options.onMessage) => {
       messages.add(line);
       if (!printed?.has(line)) show(line);
     };
     try {
-      const report = await computeAll(tree, top, { ...options, onMessage });
+      const { report, found } = await computeAll(tree, top, { ...options, known, onMessage });
+      if (report.failed.length === 0) lastGood = found;
       const { computed, mirror, stopped } = report;
       if (stopped !== undefined) onMessage(escapeLines(stopped));
       const changes = mirror ? mirror.written + mirror.removed : computed;

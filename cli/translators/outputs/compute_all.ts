@@ -5,7 +5,7 @@ import { reasonOf } from "../../../os/mod.ts";
 import { loggedReason, onPath } from "../../on_path.ts";
 import { plural, visible } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
-import { findOutputs } from "./find_outputs.ts";
+import { findOutputs, type FoundOutputs } from "./find_outputs.ts";
 import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
 
@@ -29,12 +29,18 @@ export interface PassOptions {
   /** Whether an output with notes counts as failed. */
   readonly isStrict: boolean;
   readonly mirror: Mirror | undefined;
+  /** The outputs that an earlier pass has returned, if their names are still the same. */
+  readonly known?: FoundOutputs;
   /** Gets each failure and note as it comes, ready to print. */
   onMessage(line: string): void;
 }
 
 /** Computes the outputs at and below a path, and brings the mirror up to date. A failed output keeps its old copy. */
-export async function computeAll(tree: Tree, top: string, options: PassOptions): Promise<Report> {
+export async function computeAll(
+  tree: Tree,
+  top: string,
+  options: PassOptions,
+): Promise<{ report: Report; found: FoundOutputs }> {
   const { jobs, isStrict, mirror, onMessage } = options;
   const report: Report = {
     outputs: 0,
@@ -78,14 +84,13 @@ export async function computeAll(tree: Tree, top: string, options: PassOptions):
     report[isCached ? "cached" : "computed"]++;
     if (node !== undefined && !isCached) report.nodes[node] = (report.nodes[node] ?? 0) + 1;
     report.bytes += size;
+    if (!notes) cached.set(path, { size, hash });
   }
 
   const onUnlisted = async (dir: string, thrown: unknown) =>
     fail(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
-  const { members, singles, cached, hidden, notes, absent } = await onPath(
-    top,
-    () => findOutputs(tree, top, onUnlisted),
-  );
+  const found = options.known ?? await onPath(top, () => findOutputs(tree, top, onUnlisted));
+  const { members, singles, cached, hidden, notes, absent } = found;
   for (const [path, warning] of hidden) {
     report.failed.push({ path, inputs: [], reason: warning });
     onMessage(warning);
@@ -113,7 +118,7 @@ export async function computeAll(tree: Tree, top: string, options: PassOptions):
   for (const path of report.mirror?.kept ?? []) {
     onMessage(`${visible(path)} is no output any more, but it was edited, so it was not removed`);
   }
-  return report;
+  return { report, found };
 }
 
 async function* piecesOf(tree: Tree, path: string): AsyncGenerator<Uint8Array> {

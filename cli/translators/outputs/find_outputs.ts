@@ -24,7 +24,7 @@ export interface FoundOutputs {
   /** In computed directories. */
   readonly members: string[];
   readonly singles: string[];
-  /** The members that are known to be cached. */
+  /** The outputs that are known to be cached. */
   readonly cached: Map<string, { readonly size: number; readonly hash?: string }>;
   /** The warning for each stored file that hides an output. */
   readonly hidden: Map<string, string>;
