@@ -28,6 +28,7 @@ import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 import { slowdown } from "../../lib/time/slowdown.ts";
 import { findShare } from "../../lib/text/mesh_names.ts";
+import { checkMaySubscribe, shareStatus } from "./share_terms.ts";
 
 const GATHER_MS_PER_MEMBER = 40;
 const GATHER_MS_MIN = 1000;
@@ -166,28 +167,7 @@ export class MeshVolumes implements MeshPart {
     if (own !== undefined) {
       throw new NineError("EEXIST", `This node has ${shared.name} already, as its volume ${own.name}`);
     }
-    if (this.#accessTo(shared.id) === undefined) {
-      if ((this.#mesh.kept.self!.only?.share ?? shared.id) !== shared.id) {
-        throw new NineError(
-          "EACCES",
-          `${shared.name} is not shared with this node, which is a guest of another volume: see lux9 mesh status`,
-        );
-      }
-      const { name, removed } = this.#mesh.kept.membership.members.get(shared.sharer)!;
-      const sharer = removed ? "an admin that has a copy" : name;
-      throw new NineError(
-        "EACCES",
-        `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
-      );
-    }
-    const { self } = this.#mesh.kept;
-    if (shared.require === "tpm" && !self!.tpm && self!.key !== shared.sharer) {
-      throw new NineError(
-        "EACCES",
-        `${shared.name} requires the level tpm, and this node has no pinned TPM: name one as mesh.tpm in lux9.yaml, ` +
-          `then run lux9 attest ${self!.name} --pin on an admin`,
-      );
-    }
+    checkMaySubscribe(this.#mesh.kept.membership, this.#mesh.kept.self!, shared);
     const { as: name = shared.name, contents = "whole" } = subscription;
     this.#host.checkName(name);
     const isHere = await isCopyHere(this.#host, name, shared.volume);
@@ -324,23 +304,11 @@ export class MeshVolumes implements MeshPart {
   }
 
   status(isPassive = false): Promise<VolumeStatus[]> {
-    const { members, volumes } = this.#mesh.kept.membership;
-    const nameOf = (key: Key) => members.get(key)?.name ?? key;
-    const getsFiles = (key: Key) =>
-      !members.get(key)?.removed && (members.get(key)?.role !== "relay" || members.get(key)?.only);
-    return Promise.all(
-      [...volumes.values()].map(async (
-        { id, volume, name, sharer, with: others, isReadOnly, require, holders },
-      ) => ({
-        ...{ name, volume, sharer: nameOf(sharer), isReadOnly },
-        // A node that lost the share keeps its files, but is no replica any more.
-        holders: [...holders].filter((key) => accessTo(volumes.get(id)!, members.get(key)!)).map(nameOf),
-        ...others !== undefined && { with: [...others].filter(getsFiles).map(nameOf) },
-        ...require && { require },
-        ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
-        ...await this.#here(id, isPassive),
-      })),
-    );
+    const { membership, self } = this.#mesh.kept;
+    return Promise.all([...membership.volumes.values()].map(async (shared) => ({
+      ...shareStatus(membership, self, shared),
+      ...await this.#here(shared.id, isPassive),
+    })));
   }
 
   /** The open replica with that local name. */
