@@ -141,6 +141,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     cache: store.cache,
     lacks,
     isAbsent: (node) => store.hasAbsent && store.index.meta("contents") === "on-demand" && lacks(node),
+    isArriving: () => store.isArriving,
     awaited(node) {
       const content = store.isArriving && settled(node);
       if (!content) return undefined;

@@ -111,7 +111,11 @@ function nodeLine(
     return [{ copy, here, ...judged, text: `${volume} ${judged.text}` }];
   });
   const level = worst(copies.map(({ level }) => level));
-  const texts = copies.length > 0 ? copies.map(({ text }) => text) : ["no volume in common"];
+  const isSource = mesh.volumes.some(({ here, holders }) =>
+    here?.state === "arriving" && holders.includes(name)
+  );
+  const withoutCopies = isSource ? "has a volume that is arriving here" : "no volume in common";
+  const texts = copies.length > 0 ? copies.map(({ text }) => text) : [withoutCopies];
   const bytes = copies.flatMap(({ here }) => here.transfers ?? []).filter(({ node }) => node === name)
     .reduce((sum, { sent, received }) => sum + (sent.bytesSoFar ?? 0) + (received.bytesSoFar ?? 0), 0);
   // `equalAt` covers only the records.

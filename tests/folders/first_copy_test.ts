@@ -38,6 +38,8 @@ function fillFolders(source: string, target: string): void {
 /** These are added after the photos, so their contents come last. */
 function addLateFiles(source: string): void {
   Deno.mkdirSync(`${source}/late`);
+  Deno.mkdirSync(`${source}/unseen`);
+  Deno.writeFileSync(`${source}/unseen/photo`, randomBytes(100_000));
   Deno.writeTextFileSync(`${source}/late/.lux9ignore`, "secret\n");
   Deno.writeTextFileSync(`${source}/late/same`, "same");
   Deno.writeTextFileSync(`${source}/late/differs`, "of alpha");
@@ -90,6 +92,12 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
     assert.equal((await command.status).success, false);
     await morePhotosAppear();
     await checkIncomplete();
+  });
+
+  await t.step("moving an incomplete directory moves only the files that it shows", async () => {
+    Deno.renameSync(`${target}/unseen`, `${target}/trash`);
+    await until("the move is noticed", async () => /trash/.test(await beta.run("ls", "/vol/v")), WAIT_MS);
+    assert.match(await beta.run("ls", "/vol/v/unseen"), /photo/);
   });
 
   await t.step("a killed node goes on", async () => {

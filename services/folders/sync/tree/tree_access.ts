@@ -35,6 +35,8 @@ export interface VolumeAccess {
   lacks(node: object): boolean;
   /** Whether reading the file would fetch contents on demand. */
   isAbsent(node: object): boolean;
+  /** Whether the contents of a first copy are still on their way. */
+  isArriving(): boolean;
   /** Defined for a file of a first copy whose contents are on their way. */
   awaited(node: object): AwaitedContents | undefined;
   /** The whole chunks that reach into a block, if some are absent. Only their lists are fetched. */

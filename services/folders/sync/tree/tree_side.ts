@@ -157,6 +157,10 @@ export class TreeSide {
     return { entry: entryOf(attr), xattrs, bytes };
   }
 
+  isArriving(): Promise<boolean> {
+    return Promise.resolve(this.#files.volume.isArriving());
+  }
+
   /** Whether the path has a file of a first copy whose contents are on their way. */
   async isAwaited(path: string): Promise<boolean> {
     using dir = await this.#files.directory(split(path)[0]);
