@@ -31,7 +31,7 @@ export interface Invalidation {
   readonly isNew?: boolean;
   /** The file that had the name was moved away, not removed. */
   readonly isMoved?: boolean;
-  /** `file` is not known to have changed, but its attributes must be asked for again. Its cached contents may stay. */
+  /** `file` is not known to have changed, but its name and attributes must be asked for again. Its cached contents may stay. */
   readonly isUnconfirmed?: boolean;
   /** Nothing is stale, but files are borrowed: the node has questions for mounts in `BORROWS_MOUNT_PATH`. */
   readonly isBorrowed?: boolean;

@@ -171,7 +171,10 @@ export class FileSystem {
     try {
       return await action(inode.node, undefined);
     } catch (thrown) {
-      if (!isGone(thrown)) throw thrown;
+      // Only open files wait for an absent node, and the fstat(2) of `tail -f` must not fail before its reads would.
+      const canWait = errnoOf(thrown) === Errno.ENOTCONN && inode.opens.length > 0 &&
+        this.isDistant(inode.dentries.at(-1)?.dir);
+      if (!isGone(thrown) && !canWait) throw thrown;
       if (inode.isDirectory && await this.moves.find(inode, UNINTERRUPTED)) {
         return await action(inode.node, undefined);
       }

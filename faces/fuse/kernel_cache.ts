@@ -144,13 +144,17 @@ export class KernelCache {
   reset(isFollowing: boolean): void {
     this.epoch++;
     this.#watched = isFollowing ? new WeakMap() : undefined;
-    const now = performance.now();
     for (const inode of this.inodes.all()) {
       if (inode.isDirectory) inode.pagesOf = inode.isDurable = undefined;
-      if (inode.cachedUntilMs < now) continue;
-      this.device.invalidateAttributes(inode.id);
-      for (const dentry of inode.dentries) this.#dropName(inode, dentry, true);
+      this.#expire(inode);
     }
+  }
+
+  /** Makes the kernel ask for the inode's names and attributes again. */
+  #expire(inode: Inode): void {
+    if (inode.cachedUntilMs < performance.now()) return;
+    this.device.invalidateAttributes(inode.id);
+    for (const dentry of inode.dentries) this.#dropName(inode, dentry, true);
   }
 
   invalidate({ file, dir, name, isUnconfirmed }: Invalidation): void {
@@ -158,7 +162,7 @@ export class KernelCache {
     if (path === undefined) return this.reset(true);
     this.epoch++;
     for (const inode of this.inodes.withQid(path)) {
-      if (isUnconfirmed) this.device.invalidateAttributes(inode.id);
+      if (isUnconfirmed) this.#expire(inode);
       else this.#dropContents(inode);
       const child = file !== undefined || name === undefined ? undefined : inode.children?.get(name);
       if (!child) continue;

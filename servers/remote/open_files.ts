@@ -32,6 +32,7 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
+import type { LockedFiles } from "./locked_files.ts";
 
 /** How long to wait for a lock that the previous connection may still hold. */
 const LOCK_WAIT_MS = 1000;
@@ -44,6 +45,8 @@ export class OpenFiles {
   readonly #saving = new Set<Handle>();
   readonly #pacer = new BulkPacer();
   readonly #drafts: Drafts;
+  /** Set for the tree of another node, whose own programs can use a file long before this node has reconnected. */
+  locked: LockedFiles | undefined;
 
   constructor(readonly reach: Reach) {
     this.link = reach.link;
@@ -138,10 +141,14 @@ export class OpenFiles {
       const { life } = handle;
       handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
-      const count = await (!appends && this.#isBulk(handle, bytes.length)
-        ? this.#pacer.run(at, bytes.length, (from, count) =>
-          file.write(at + from, bytes.subarray(from, from + count), signal))
-        : file.write(at, bytes, signal));
+      const writing = !appends && this.#isBulk(handle, bytes.length)
+        ? this.#pacer.run(
+          at,
+          bytes.length,
+          (from, count) => file.write(at + from, bytes.subarray(from, from + count), signal),
+        )
+        : file.write(at, bytes, signal);
+      const count = await (this.locked?.changing(handle.place, file, writing) ?? writing);
       handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };
       this.#drafts.changed(handle);
       return count;
@@ -207,6 +214,7 @@ export class OpenFiles {
         try {
           const isTaken = await this.use(handle, signal, (file) => file.lock(lock, signal));
           if (isTaken) handle.locks = withLock(handle.locks, lock);
+          if (isTaken && lock.type !== "unlock") this.locked?.note(handle.place, handle.file);
           return isTaken;
         } finally {
           // The caller never learned that it got the lock.
@@ -217,6 +225,12 @@ export class OpenFiles {
       },
       getlock: (lock, { signal }) => this.use(handle, signal, (file) => file.getlock(lock, signal)),
     };
+  }
+
+  /** Takes the locks of a lost connection again, without waiting for the next use of their files. That use reports a failure. */
+  retakeLocks(): void {
+    const lost = this.handles.values().filter(({ locks, life }) => locks.length > 0 && life.client.end);
+    Promise.allSettled(lost.map((handle) => this.#reopened(handle, undefined)));
   }
 
   /** Does something with the open file, again if its answer is lost, unless `request` says otherwise. */
@@ -279,6 +293,7 @@ export class OpenFiles {
           await file.open(flags);
           for (const lock of locks) await this.#relock(file, lock);
           await this.#checkContents(handle, file);
+          await this.locked?.check(handle, file);
         } catch (thrown) {
           file.letGo();
           throw thrown;

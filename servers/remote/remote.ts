@@ -197,7 +197,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     setattr: (place, change, handle, call) =>
       through(place, handle, call, (file) => {
         if (handle && change.size !== undefined) files.resized(handle);
-        return file.setattr(change, call.signal);
+        const setting = file.setattr(change, call.signal);
+        return files.locked?.changing(place, file, setting) ?? setting;
       }),
 
     async open(place, flags, call) {

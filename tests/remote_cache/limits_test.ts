@@ -45,7 +45,7 @@ Deno.test("the limits of the cache", async (t) => {
     const { qid } = await stat("/host/note");
     world.doubted.length = 0;
     await world.pass(1000);
-    assert.deepEqual(world.doubted, [qid.path]);
+    assert(world.doubted.includes(qid.path));
     assert(await tripsOfStat("/host/note") > 0);
   });
 

@@ -1,7 +1,7 @@
 /** Two clients work below /n while the files change on the other node. A model knows what each answer may be. */
 import assert from "node:assert/strict";
 import { O, type Tree } from "../../9p/mod.ts";
-import { errnoName, errnoOf, unless } from "../../os/mod.ts";
+import { errnoName, errnoOf } from "../../os/mod.ts";
 import { seeded } from "../../state/disk/random.ts";
 import { seeds } from "../seeds.ts";
 import { ROUND_TRIP_MS, World } from "./world.ts";
@@ -43,11 +43,6 @@ async function ifThere<T>(work: Promise<T>): Promise<T | undefined> {
   } catch (thrown) {
     if (!["ENOENT", "ESTALE"].includes(errnoName(errnoOf(thrown)))) throw thrown;
   }
-}
-
-/** The pause between attempts to connect runs on real time, and requests fail meanwhile. */
-async function reconnected(world: World, tree: Tree) {
-  while (!await unless(["ENOTCONN"], world.run(tree.statfs("/n/far")))) await world.pass(25);
 }
 
 async function play(seed: number, log: string[]) {
@@ -186,7 +181,7 @@ async function play(seed: number, log: string[]) {
     const tree = pick(clients);
     log.push(`${world.nowMs()} ${what} ${folder}/${name} ${tree.client.dialect}`);
     await action(tree, `${folder}/${name}`, folder);
-    if (what === "cut" || what === "restart") await reconnected(world, clients[0]);
+    if (what === "cut" || what === "restart") await world.reconnected(clients[0]);
   }
 }
 

@@ -17,7 +17,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/later.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { orReplacement } from "./replaced_files.ts";
+import { checkNotReplaced, orReplacement } from "./replaced_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -44,7 +44,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     };
     const opened = mode === Open.READ || mode === Open.EXEC
       ? orReplacement(fid, request, open, openOther)
-      : then(allowed, open);
+      : then(allowed, () => then(checkNotReplaced(fid, request), open));
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
 

@@ -3,12 +3,13 @@
  * editor renames a new file over an old one, readers would get ENOENT for a name that always existed. So the server looks again.
  */
 import { recover } from "../../../lib/async/later.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import type { Later } from "../file_server.ts";
+import { type Later, then } from "../file_server.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { is9pfuse } from "./split_writes.ts";
+import { looksStored } from "../../looks_computed.ts";
 
 /** The new file may be replaced too. */
 const ATTEMPTS_MAX = 5;
@@ -33,6 +34,16 @@ export function orReplacement<T>(
       }
     }
     throw thrown;
+  });
+}
+
+/** Throws if 9pfuse is about to write to a stored file that has lost its name, since nobody would ever see those bytes. */
+export function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
+  const { server } = request.session;
+  if (!is9pfuse(request.session) || node === root || !looksStored(server.qid(node))) return;
+  return then(server.walk(server.parent(node), server.name(node), request), (found) => {
+    if (server.qid(found).path === server.qid(node).path) return;
+    throw new NineError("ESTALE", "Another client has just replaced the file: try again in a second");
   });
 }
 

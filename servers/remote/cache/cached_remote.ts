@@ -21,12 +21,13 @@ import { type Clock, WALL_CLOCK } from "./leases.ts";
 import { ListingPage } from "./listing_page.ts";
 import { Lookups } from "./lookups.ts";
 import { type Allowance, ReadAhead } from "./read_ahead.ts";
+import { LockedFiles } from "../locked_files.ts";
 
 type Server = Remote["server"];
 
 export interface CachedRemoteOptions extends RemoteOptions {
   readonly clock?: Clock | undefined;
-  /** Tells this node's mounts to drop the attributes of a file. */
+  /** Tells this node's mounts to check the name and attributes of a file again. */
   onDoubt(file: U64): void;
 }
 
@@ -38,9 +39,14 @@ const NO_SUCH_XATTR = new NineError("ENODATA", "Another node shows only the attr
 
 /** Like `remote`, for the tree of another node. With a node that grants no leases, every request is passed on as it is. */
 export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Remote {
-  const tree = remote(connect, { ...options, asksForLeases: true });
+  const tree: Remote = remote(connect, {
+    ...options,
+    asksForLeases: true,
+    onConnected: () => files.retakeLocks(),
+  });
   const plain = tree.server;
   const files = openFilesOf.get(plain)!;
+  files.locked = new LockedFiles(files.handles, tree.address);
   const lookups = new Lookups(plain, files.reach, options.clock ?? WALL_CLOCK, options.onDoubt);
   const server: Server = { ...plain, ...metadata(lookups), ...contents(lookups, files), ...changes(lookups) };
   return Object.assign(tree, { server });

@@ -1,4 +1,4 @@
-import type { U64 } from "../../../9p/mod.ts";
+import { Qt, type U64 } from "../../../9p/mod.ts";
 import {
   type Description,
   type Grant,
@@ -24,10 +24,19 @@ export class LeasedFiles {
     return this.#pathByLease.has(lease);
   }
 
-  apply({ revokesAll, revoked, granted }: News): void {
+  /** Returns the directories and symbolic links that have lost their lease. Other paths lead through these. */
+  apply({ revokesAll, revoked, granted }: News): U64[] {
+    const waypoints = revoked.flatMap((lease) => {
+      const path = this.#pathByLease.get(lease) ?? "";
+      const qid = this.#byPath.get(path)?.file.qid;
+      return qid && qid.type & (Qt.DIR | Qt.SYMLINK) ? [{ path, qid }] : [];
+    });
     if (revokesAll) this.clear();
     for (const lease of revoked) this.#forget(lease);
     for (const grant of granted) this.add(grant);
+    return waypoints.filter(({ path, qid }) => this.#byPath.get(path)?.file.qid.path !== qid.path).map((
+      { qid },
+    ) => qid.path);
   }
 
   /** The bounds are the server's own, and are checked here in case it breaks them. */

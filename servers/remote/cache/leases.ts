@@ -18,7 +18,7 @@ export interface Clock {
 }
 
 interface LeaseEvents {
-  /** The cached attributes of this file were given out, and could then not be confirmed in time. */
+  /** The file's cached attributes could not be confirmed in time, or it is a directory or link that may have been replaced. */
   onDoubt(file: U64): void;
   /** The cache now reflects all that happened on the other node before this time. */
   onNews(sentMs: number): void;
@@ -172,7 +172,7 @@ export class Leases {
       return;
     }
     if (reply.news.revokesAll || reply.news.revoked.length > 0) this.revision++;
-    this.files.apply(reply.news);
+    for (const file of this.files.apply(reply.news)) this.events.onDoubt(file);
     if (reply.kind === "Rlook" && reply.file.length > 0) {
       this.files.add({ path: reply.path, dir: reply.file[0].qid.path, files: reply.entries });
     }

@@ -1,0 +1,42 @@
+import { type Attr, NineError, type RemoteFile } from "../../9p/mod.ts";
+import type { Handle } from "./handle.ts";
+import type { Place } from "./place.ts";
+
+/**
+ * Remembers the length and modification time of locked files. Locks end with their connection, so another program can take one,
+ * change the file and release it before this node is back. The first holder must not go on as if it had kept its lock.
+ */
+export class LockedFiles {
+  /** Undefined where this node's own last change has an unknown outcome. */
+  readonly #stamps = new WeakMap<Place, Promise<string | undefined>>();
+
+  constructor(readonly handles: ReadonlySet<Handle>, readonly name: string) {}
+
+  /** Call it after a lock was taken. Nothing waits for the answer. */
+  note(place: Place, file: RemoteFile): void {
+    this.#stamps.set(place, file.getattr().then(stampOf, () => undefined));
+  }
+
+  /** Call it with each change of a file that has just been sent. */
+  changing<T>(place: Place, file: RemoteFile, change: Promise<T>): Promise<T> {
+    if (!this.#stamps.delete(place)) return change;
+    if (!this.handles.values().some((one) => one.place === place && one.locks.length > 0)) return change;
+    this.#stamps.set(place, Promise.resolve(undefined));
+    return change.finally(() => this.note(place, file));
+  }
+
+  /** Throws if the file, which was opened and locked again, is not as its holder left it. */
+  async check({ place, locks }: Handle, file: RemoteFile): Promise<void> {
+    const noted = this.#stamps.get(place);
+    const stamp = locks.length > 0 ? await noted : undefined;
+    if (stamp === undefined || stamp === stampOf(await file.getattr())) return;
+    throw new NineError(
+      "EIO",
+      `The connection to ${this.name} was lost, and somebody else has changed the locked file meanwhile: open it again`,
+    );
+  }
+}
+
+function stampOf({ size, mtimeSec, mtimeNsec }: Attr): string {
+  return `${size} ${mtimeSec}.${mtimeNsec}`;
+}

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { O } from "../../9p/mod.ts";
+import { World } from "./world.ts";
+
+const LOCK = { type: "write", start: 0, length: 0, procId: 1, clientId: "c" } as const;
+const BYTE = Uint8Array.of(120);
+
+Deno.test("a lock returns with its connection, unless the file was changed in between", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near);
+  await far.writeFile("/host/db", "100");
+  const there = await far.open("/host/db", O.RDWR);
+  const here = await world.run(tree.open("/n/far/host/db", O.RDWR));
+  assert(await world.run(here.lock(LOCK)));
+  await world.run(here.write(3, BYTE));
+  await world.pass(100);
+
+  world.cut();
+  await world.reconnected(tree);
+  await world.pass(500);
+  assert.equal(await there.lock(LOCK), false);
+  await world.run(here.write(4, BYTE));
+  await world.pass(100);
+
+  world.cut();
+  await there.write(5, BYTE);
+  await world.reconnected(tree);
+  await assert.rejects(world.run(here.write(0, BYTE)), { code: "EIO" });
+  assert.equal(await far.readText("/host/db"), "100xxx");
+});
+
+Deno.test("9pfuse cannot write into a replaced file, and mounts hear of a replaced directory", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near, "9P2000");
+  await far.mkdir("/mem/d");
+  await far.writeFile("/mem/d/f", "old");
+  const known = await world.run(tree.walk("/n/far/mem/d/f"));
+  await far.rename("/mem/d/f", "/mem/d/f~");
+  await far.writeFile("/mem/d/f", "new");
+  await world.pass(100);
+  await assert.rejects(world.run(known.open(O.WRONLY)));
+
+  const { qid } = await world.run(tree.stat("/n/far/mem/d"));
+  world.doubted.length = 0;
+  await far.rename("/mem/d", "/mem/backup");
+  await world.pass(50);
+  assert(world.doubted.includes(qid.path));
+});
