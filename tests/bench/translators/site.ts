@@ -20,6 +20,7 @@ const PARAGRAPH = "We walked along the *old* road, past [the mill](https://examp
   .repeat(4);
 /** Lets a program finish its work in the background before the next measurement. */
 const REST_MS = 1500;
+const BUILDS_MAX = 4;
 
 const { values } = parseArgs({
   options: { posts: { type: "string", default: "1000" }, rounds: { type: "string", default: "3" } },
@@ -58,11 +59,16 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
     const mark = crypto.randomUUID();
     const beganMs = performance.now();
     await builder.write(`${postName(0)}.md`, postText(title, mark));
-    await finish();
-    times.getOrInsert(work, []).push(performance.now() - beganMs);
-    assert.ok((await Deno.readTextFile(`${folder}/public/${postName(0)}.html`)).includes(mark), work);
-    const index = await Deno.readTextFile(`${folder}/public/index.html`);
-    assert.ok(index.includes(title) && index.split("<li>").length === Number(values.posts) + 1, work);
+    // A build that was under way during the edit may have only a part of it.
+    for (let builds = 0; builds < BUILDS_MAX; builds++) {
+      await finish();
+      const tookMs = performance.now() - beganMs;
+      const page = await Deno.readTextFile(`${folder}/public/${postName(0)}.html`);
+      const index = await Deno.readTextFile(`${folder}/public/index.html`);
+      assert.equal(index.split("<li>").length, Number(values.posts) + 1, work);
+      if (page.includes(mark) && index.includes(title)) return void times.getOrInsert(work, []).push(tookMs);
+    }
+    assert.fail(`${work}: the edit has not reached the site`);
   }
 
   for (let round = 0; round < Number(values.rounds); round++) {
