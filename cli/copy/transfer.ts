@@ -153,7 +153,12 @@ export async function transferWithReason(
 export async function moveByCopy(source: Place, target: Place): Promise<void> {
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
-    throw new Exit("failed", `${visible(source.path)} is kept, as it was not moved completely`);
+    throw new Exit(
+      "failed",
+      `${visible(source.path)} is kept, as it was not moved completely. Files that it no longer has are in ${
+        visible(target.path)
+      }`,
+    );
   }, { stopped: "Stopped: the source is removed only after the whole copy has arrived" });
 }
 

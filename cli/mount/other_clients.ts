@@ -107,4 +107,5 @@ export const HAZARDS_OF_9PFUSE: readonly string[] = [
   "Through 9pfuse, two programs that append to one file overwrite each other's lines: let only one append, or mount without --with",
   "Through 9pfuse, tail -n can print wrong lines: use cat FILE | tail -n instead",
   "Through 9pfuse, writing to another machine takes a round trip for each 4 KiB: copy large files with lux9 put",
+  "Through 9pfuse, programs built with musl, as in Alpine containers, miss names in large folders: mount without --with for them",
 ];

@@ -65,11 +65,23 @@ async function moveAcross(
       const old = await checkTransfer(tree, source, to, { overwrite });
       await replacing(tree, source, old, () => part.commit(to));
     },
-  }).catch((thrown) => {
+  }).catch(async (thrown) => {
     if (!part.isCommitted) throw thrown;
+    if (source.type === "directory") throw await setRestAside(tree, from, to, thrown);
     throw new NineError(errnoOf(thrown), `${from} was copied to ${to}, but not removed: ${reasonOf(thrown)}`);
   });
   if (!isMoved) throw new NineError("EBUSY", `Nothing was moved, since ${lost}. Copy it instead`);
+}
+
+/** Renames the remains of a directory that was moved in part. A client that tries again would replace the whole copy with them. */
+async function setRestAside(tree: Tree, from: string, to: string, cause: unknown): Promise<NineError> {
+  const aside = `${from}.not-moved-${crypto.randomUUID().slice(0, 8)}`;
+  const rest = await tree.rename(from, aside).then(() => aside, () => from);
+  return new NineError(
+    errnoOf(cause),
+    `${from} was copied to ${to}, but not removed completely (${reasonOf(cause)}). ` +
+      `Do not repeat the move: compare the files that remain in ${rest} with their copies`,
+  );
 }
 
 /** Copies under a hidden name, so that the target appears whole or not at all. */

@@ -70,12 +70,13 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
     }
   };
   const slots = new Slots(CONCURRENCY);
-  await Promise.all(
+  const removals = await Promise.allSettled(
     copied.filter((one) => !isFolder(one)).map(async (one) => {
       const free = await slots.take();
       await remove(one).finally(free);
     }),
   );
+  for (const removal of removals) if (removal.status === "rejected") throw removal.reason;
   // A directory's contents come before it in this list.
   for (const one of copied.filter(isFolder)) await remove(one);
   return stayed === 0;
