@@ -16,11 +16,19 @@ export interface MeasuredInfo extends FileInfo {
  * Computes an output whose length is not known yet. Such a file has the size 0, and clients would copy it as an empty one.
  * At `deadline` (as `performance.now()`) the length stays unknown. Throws why the run failed.
  */
-export async function withLength(files: Files, info: FileInfo, deadline: number): Promise<MeasuredInfo> {
+export async function withLength(
+  files: Files,
+  info: FileInfo,
+  deadline: number,
+  purpose: "listing" | "download",
+): Promise<MeasuredInfo> {
   const { type, etag, path } = info;
+  if (type !== "file" || etag) return info;
+  const mode = await statModeOf(files, path);
   // Control files are left alone: reading one may do something.
-  if (type !== "file" || etag || !await isComputed(files, path)) return info;
-  if (performance.now() > deadline) return { ...info, isLengthUnknown: true };
+  if (mode === undefined) return info;
+  const isQuick = purpose === "listing" && mode === "quick";
+  if (isQuick || performance.now() > deadline) return { ...info, isLengthUnknown: true };
   const signal = AbortSignal.timeout(Math.max(1, Math.ceil(deadline - performance.now())));
   try {
     await using file = await files.tree.open(path, undefined, signal);
@@ -33,7 +41,9 @@ export async function withLength(files: Files, info: FileInfo, deadline: number)
   }
 }
 
-async function isComputed({ tree }: Files, path: string): Promise<boolean> {
+/** The node's setting `computed.stat`. Undefined for a file that is not computed. */
+async function statModeOf({ tree }: Files, path: string): Promise<string | undefined> {
   await using file = await tree.walk(path, { follow: true });
-  return await unless(["ENODATA", "EOPNOTSUPP", "EACCES"], file.getxattr(STAT_XATTR)) !== undefined;
+  const mode = await unless(["ENODATA", "EOPNOTSUPP", "EACCES"], file.getxattr(STAT_XATTR));
+  return mode && new TextDecoder().decode(mode);
 }

@@ -73,6 +73,6 @@ async function get({ raw, files, resource: { path, info } }: DavRequest): Promis
     return new Response("This is a WebDAV folder: open it in a file manager.\n");
   }
   // Finder needs a Content-Length.
-  if (info) await withLength(files, info, performance.now() + COMPUTE_MS_MAX);
+  if (info) await withLength(files, info, performance.now() + COMPUTE_MS_MAX, "download");
   return await sendFile(raw, files, path);
 }

@@ -29,6 +29,8 @@ const NAMES_MAX = 256;
 /** Bounds of `Depth: infinity`: a tree can hold all snapshots and other nodes. */
 const DEEP_ENTRIES_MAX = 10_000;
 const DEEP_MS_MAX = 10_000;
+/** The properties that are known only once a computed file has been made. A query for others waits for no translator. */
+const OF_CONTENTS = new Set(["getcontentlength", "getetag", "getlastmodified", "checksums"]);
 
 interface Query {
   readonly kind: "prop" | "allprop" | "propname";
@@ -117,13 +119,11 @@ async function* multistatus(
 ): AsyncGenerator<string, string> {
   const locks = request.locks.all();
   const deadline = performance.now() + COMPUTE_MS_MAX;
+  const needsContents = query.kind === "allprop" || query.names.some(({ local }) => OF_CONTENTS.has(local));
+  const measured = (info: FileInfo) =>
+    withLength(request.files, info, deadline, "listing").catch(() => ({ ...info, isLengthUnknown: true }));
   const entry = async (info: FileInfo) =>
-    describe(
-      request,
-      query,
-      await withLength(request.files, info, deadline).catch(() => ({ ...info, isLengthUnknown: true })),
-      locks,
-    );
+    describe(request, query, needsContents ? await measured(info) : info, locks);
   const batch = [top];
   let start = documentStart("multistatus");
   const flush = async () => (await Promise.all(batch.splice(0).map(entry))).join("");
