@@ -61,6 +61,15 @@ engineTest({
       assert.match(failure!.error.message, /does not export wasi:cli\/run/);
     });
 
+    await t.step("a component that makes resources of its own is refused, also a nested one", async () => {
+      const maker = `(type $r (resource (rep i32)))
+        (core func (canon resource.drop $r)) (core func (canon resource.new $r))`;
+      for (const text of [`(component ${maker})`, `(component (component ${maker}))`]) {
+        const { failure } = await run("", { module: wat(text) });
+        assert.match(failure!.error.message, /resources of its own/);
+      }
+    });
+
     await t.step("a core module catches an exception, and an uncaught one is a trap", async () => {
       const body =
         "(block $caught (try_table (catch_all $caught) (throw $oops)) unreachable) (call $proc_exit (i32.const 7))";

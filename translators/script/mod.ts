@@ -13,3 +13,4 @@ export {
   scriptOf,
 } from "./script_module.ts";
 export { isPythonModule, type PythonFiles, pythonModule, pythonPartsOf } from "./python_module.ts";
+export { findUnboundedBuiltin } from "./component_builtins.ts";

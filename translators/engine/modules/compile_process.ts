@@ -19,7 +19,13 @@ import {
   type Owned,
   serializeModule,
 } from "../../wasmtime/mod.ts";
-import { isComponent, isCoreModule, isPythonModule, pythonPartsOf } from "../../script/mod.ts";
+import {
+  findUnboundedBuiltin,
+  isComponent,
+  isCoreModule,
+  isPythonModule,
+  pythonPartsOf,
+} from "../../script/mod.ts";
 
 export interface CompileOrder {
   library: string;
@@ -109,7 +115,8 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
 function compileCommand(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuffer>): Compiled | string {
   if (isComponent(wasm)) {
     using component = Component.compile(native, engine.ptr(), wasm);
-    return component.findProblem() ?? { kind: "component", code: component.serialize() };
+    const problem = findUnboundedBuiltin(wasm) ?? component.findProblem();
+    return problem ?? { kind: "component", code: component.serialize() };
   }
   using module = compileModule(native, engine, wasm);
   return findProblem(native, module) ?? { kind: "module", code: serializeModule(native, module) };
