@@ -7,6 +7,8 @@ import { unless } from "../../os/mod.ts";
 /** As many as the cache has results. */
 const OUTPUTS_MAX = 100_000;
 const SAVE_DELAY_MS = 100;
+/** How far the time of an output that keeps changing several times a second may run ahead of the clock. */
+const LEAD_MS_MAX = 10_000;
 const LINE = /^([0-9a-f]{16}) (\d+) (\d+);$/gm;
 
 interface Seen {
@@ -49,11 +51,7 @@ export class ChangeTimes {
     const seen = this.#seen.get(key);
     let timeMs = Math.max(mtimeSec * 1000, seen?.timeMs ?? 0);
     if (version === 0) return seen && timeMs;
-    if (seen && seen.version !== version) {
-      const nowMs = this.now();
-      // After a date in the future, only a whole second more shows in programs that compare seconds.
-      timeMs = Math.max(timeMs, nowMs, seen.timeMs + (seen.timeMs > nowMs + 1000 ? 1000 : 1));
-    }
+    if (seen && seen.version !== version) timeMs = Math.max(timeMs, timeAfter(seen.timeMs, this.now()));
     if (timeMs === seen?.timeMs) return timeMs;
     this.#set(key, { version, timeMs });
     if (this.file !== undefined) {
@@ -99,4 +97,12 @@ export class ChangeTimes {
     this.#seen.set(key, seen);
     evictOldest(this.#seen, OUTPUTS_MAX);
   }
+}
+
+/** The time of the next version. rsync and 9P2000 see only whole seconds, so it lies in a later second than the last. */
+function timeAfter(lastMs: number, nowMs: number): number {
+  const leadMs = lastMs - nowMs;
+  // A greater lead comes from an input's date or a wrong clock, and not from frequent changes.
+  const isAtLimit = leadMs > LEAD_MS_MAX - 1000 && leadMs < LEAD_MS_MAX + 1000;
+  return isAtLimit ? lastMs + 1 : Math.max(nowMs, (Math.floor(lastMs / 1000) + 1) * 1000);
 }

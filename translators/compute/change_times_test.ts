@@ -6,16 +6,27 @@ Deno.test("ChangeTimes moves forward with each version, also across a restart an
   try {
     const times = new ChangeTimes(file, () => 50_000);
     const seen = [1, 1, 2, 0, 1].map((version) => times.changedMs("/a", { version, mtimeSec: 10 }));
-    assert.deepEqual(seen, [10_000, 10_000, 50_000, 50_000, 50_001]);
+    assert.deepEqual(seen, [10_000, 10_000, 50_000, 50_000, 51_000]);
     await times.save();
     const restarted = new ChangeTimes(file, () => 0);
     await restarted.load();
     assert.deepEqual([1, 3].map((version) => restarted.changedMs("/a", { version, mtimeSec: 5 })), [
-      50_001,
-      51_001,
+      51_000,
+      52_000,
     ]);
     await restarted.save();
   } finally {
     await Deno.remove(file);
   }
+});
+
+Deno.test("ChangeTimes gives quick changes a second each, but stays near the clock", () => {
+  let nowMs = 50_000;
+  const times = new ChangeTimes(undefined, () => nowMs += 100);
+  const seen = Array.from(
+    { length: 1000 },
+    (_, i) => times.changedMs("/a", { version: i + 1, mtimeSec: 50 })!,
+  );
+  assert.deepEqual(seen.slice(0, 3), [50_000, 51_000, 52_000]);
+  assert.ok(seen.at(-1)! <= nowMs + 10_000);
 });
