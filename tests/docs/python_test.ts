@@ -64,6 +64,12 @@ interopTest(
       );
     });
 
+    await t.step("the csv module keeps a quoted line break from lines()", async () => {
+      const lines = String.raw`type(input)(b'a\n"x\ny"\n').lines()`;
+      assert.equal(await resultOf("csv", `next(csv.DictReader(${lines}))['a']`), "x\ny");
+      assert.equal(await resultOf("csv", `'|'.join(${lines})`), 'a|"x|y"');
+    });
+
     await t.step("there are no files, no sockets, and no memory beyond the limit", async () => {
       assert.match(
         await resultOf("os", `os.open("${folder}/one.py", os.O_RDONLY)`),

@@ -1,6 +1,7 @@
 """The argument of translate(). It behaves like the Input of a TypeScript translator."""
 
 import codecs
+import csv
 import functools
 import io
 import json
@@ -53,8 +54,7 @@ class Input:
         return json.loads(self.text())
 
     def lines(self):
-        for line in self._lines_with_ends():
-            yield line.removesuffix("\n").removesuffix("\r")
+        return Lines(self._lines_with_ends())
 
     def _lines_with_ends(self):
         if len(self._ranges) > 1:
@@ -75,6 +75,29 @@ class Input:
             raise ValueError("The input is a stream, and was read already: call bytes() or text() first to keep it")
         self._source = None
         return source
+
+
+class Lines:
+    """An iterator over lines without their ends. `with_ends` continues from the same line."""
+
+    def __init__(self, with_ends):
+        self.with_ends = with_ends
+        self._without_ends = (line.removesuffix("\n").removesuffix("\r") for line in with_ends)
+
+    def __iter__(self):
+        return self._without_ends
+
+    def __next__(self):
+        return next(self._without_ends)
+
+
+def read_csv(lines, /, *args, **options):
+    """csv.reader needs line ends, or it silently joins the lines of a quoted field. csv.DictReader calls this too."""
+    return standard_csv_reader(lines.with_ends if isinstance(lines, Lines) else lines, *args, **options)
+
+
+standard_csv_reader = csv.reader
+csv.reader = read_csv
 
 
 def standard_input():
