@@ -58,6 +58,26 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
     assert.deepEqual(["a", "latin"].map((name) => existsSync(`${copies}/out/${name}.txt`)), [true, false]);
   });
 
+  await t.step("a mistyped exclude is reported, and --strict publishes nothing of its recipe", async () => {
+    await tree.mkdir("/data/typo");
+    for (const key of ["each", "from"]) {
+      await tree.writeFile(`/data/typo/${key}.fn`, `${key}: ../in/*\nexclude: [latin, bb]\npipe: grep:.\n`);
+    }
+    const { code, err } = await lux9(...home, "compute", "/data/typo", "--strict", "--to", copies);
+    assert.equal(code, 1);
+    assert.deepEqual(err.match(/\w+\.fn: \w+(?= under exclude)/g), ["each.fn: bb", "from.fn: bb"]);
+    assert.deepEqual(["each", "from"].filter((name) => existsSync(`${copies}/${name}`)), []);
+  });
+
+  await t.step("an emptied recipe fails, and keeps its copies", async () => {
+    await ok(...home, "compute", "/data/typo", "--to", copies);
+    await tree.writeFile("/data/typo/each.fn", "");
+    const { code, err } = await lux9(...home, "compute", "/data/typo", "--to", copies);
+    assert.equal(code, 1);
+    assert.match(err, /typo\/each: Its .fn file is empty/);
+    assert.ok(existsSync(`${copies}/each/a`));
+  });
+
   await t.step("--watch follows changes through the node and on the disk", async () => {
     await using _watcher = await startLux9(
       [...home, "compute", "/data/site", "--to", copies, "--watch"],

@@ -2,6 +2,7 @@ import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "..
 import { errnoOf, unless } from "../../os/mod.ts";
 import {
   ANY_DEPTH,
+  type Exclusion,
   FILES_MAX,
   fits,
   isGlob,
@@ -42,8 +43,8 @@ export interface Search {
   readonly isComputed: (node: object) => boolean;
   /** The file or folder that a node below `/x` stands for. Any other node stands for itself. */
   readonly sourceOf: (node: object) => object;
-  /** Whether the recipe leaves out a spelled path. */
-  readonly isExcluded?: (name: string) => boolean;
+  /** The paths that the recipe leaves out. */
+  readonly exclusion?: Exclusion;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -99,7 +100,7 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
       } else {
         const found = await step(search, node, literal(name), nodes.length > 1);
         const spelled = nameIn(folder.name, literal(name));
-        if (found && !search.isExcluded?.(spelled)) next.push({ node: found, name: spelled });
+        if (found && !search.exclusion?.covers(spelled)) next.push({ node: found, name: spelled });
       }
       // Most folders that `**` finds are expected to have no match.
       if (next.length === before && names[i - 1] !== ANY_DEPTH && search.isComputed(node)) {
@@ -210,7 +211,7 @@ async function matching(
   for (const name of names) {
     await breathe();
     const spelled = nameIn(folder, name);
-    if (search.isExcluded?.(spelled)) continue;
+    if (search.exclusion?.covers(spelled)) continue;
     const node = await step(search, dir, name, true);
     if (node && (server.qid(node).type & Qt.DIR) !== 0 === wantsDirectories) {
       found.push({ node, name: spelled });
@@ -304,7 +305,7 @@ async function addFolders(search: Search, folder: Named, found: Named[]): Promis
   for (const name of await namesIn(search, listed, "*", true)) {
     if (found.length > FILES_MAX) return;
     const spelled = nameIn(folder.name, name);
-    if (search.isExcluded?.(spelled)) continue;
+    if (search.exclusion?.covers(spelled)) continue;
     const below = await unless(["ENOENT"], subfolder(search, dir, name));
     if (below) await addFolders(search, { node: below, name: spelled }, found);
   }

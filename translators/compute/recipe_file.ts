@@ -2,7 +2,7 @@ import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p
 import { always, recover } from "../../lib/async/later.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { exclusionOf, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { Exclusion, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
@@ -91,7 +91,7 @@ export class RecipeFile {
       isBeyond,
       isComputed: (node) => outputOf(node) !== undefined,
       sourceOf: (node) => targetOf?.(node) ?? node,
-      isExcluded: exclude && exclusionOf(exclude.map((glob) => this.inputPath(path, glob))),
+      exclusion: exclude && new Exclusion(exclude.map((glob) => this.inputPath(path, glob))),
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
@@ -106,7 +106,7 @@ export class RecipeFile {
     for (const [key, written] of Object.entries(using)) {
       // A layout often lies among the inputs, and is excluded from those.
       const found = await findPlaces(
-        { ...search, isExcluded: undefined },
+        { ...search, exclusion: undefined },
         this.folder,
         this.inputPath(path, written),
       );

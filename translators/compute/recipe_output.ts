@@ -167,6 +167,7 @@ export class RecipeOutput extends PipelineOutput {
           request.inputs.notes.push(`${recipePath}: ${one} matches only the recipe's own output`);
         }
       }
+      request.inputs.notes.push(...search.exclusion?.notes(recipePath) ?? []);
       const further = await this.file.findFurther(recipe, search).catch((thrown) => {
         if (!missing || call.signal.aborted) throw thrown;
         missing.push(...Object.values(recipe.using!));

@@ -1,4 +1,4 @@
-import { matchesGlob, parseGlob, STAR } from "../../lib/text/glob.ts";
+import { matchesGlob, parseGlob } from "../../lib/text/glob.ts";
 
 const SYNTAX = { escape: { atEnd: "\\" }, sets: true };
 
@@ -43,23 +43,6 @@ export function matcherOf(pattern: string): (name: string) => boolean {
 /** The names of a path or glob. */
 export function partsOf(path: string): string[] {
   return path.split("/").filter((name) => name !== "" && name !== ".");
-}
-
-/**
- * A test for whether a recipe's `exclude` covers a path, as the recipe spells it. As in .gitignore, a single name
- * matches at any depth, and a folder stands for everything in it.
- */
-export function exclusionOf(globs: readonly string[] = []): (path: string) => boolean {
-  const patterns = globs.map((glob) => {
-    const isAnchored = glob.slice(0, -1).includes("/");
-    const parts = [...isAnchored ? [] : [ANY_DEPTH], ...partsOf(glob), ANY_DEPTH];
-    return parts.map((part) => {
-      if (part === ANY_DEPTH) return STAR;
-      const matches = matcherOf(part);
-      return (name: string) => name === ".." ? part === ".." : matches(name);
-    });
-  });
-  return (path) => patterns.some((tokens) => matchesGlob(tokens, partsOf(path)));
 }
 
 /** The message for a glob without a match. */

@@ -5,7 +5,6 @@
  */
 export {
   ANY_DEPTH,
-  exclusionOf,
   FILES_MAX,
   fits,
   isGlob,
@@ -16,4 +15,5 @@ export {
   readings,
 } from "./glob.ts";
 export { parseRecipe, type Recipe, RECIPE_BYTES_MAX } from "./recipe.ts";
+export { Exclusion } from "./exclusion.ts";
 export { Naming } from "./naming.ts";

@@ -1,7 +1,7 @@
 import { pieces, type Tree } from "../../../9p/client_only.ts";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
-import { reasonOf } from "../../../os/mod.ts";
+import { isWithin, reasonOf } from "../../../os/mod.ts";
 import { loggedReason, onPath } from "../../on_path.ts";
 import { plural, visible } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
@@ -90,12 +90,16 @@ export async function computeAll(
   const onUnlisted = async (dir: string, thrown: unknown) =>
     fail(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
   const found = options.known ?? await onPath(top, () => findOutputs(tree, top, onUnlisted));
-  const { members, singles, cached, hidden, notes, absent } = found;
+  const { singles, cached, hidden, notes, absent } = found;
   for (const [path, warning] of hidden) {
     report.failed.push({ path, inputs: [], reason: warning });
     onMessage(warning);
   }
-  for (const [dir, lines] of notes) addNotes(dir, lines);
+  let { members } = found;
+  for (const [dir, lines] of notes) {
+    // A directory with notes may have outputs that its recipe was meant to exclude.
+    if (!addNotes(dir, lines)) members = members.filter((path) => !isWithin(path, dir));
+  }
   report.outputs = members.length + singles.length + report.failed.length;
   report.mirror = mirror?.begin([...members, ...singles], [
     ...absent,
@@ -115,8 +119,19 @@ export async function computeAll(
     });
   }
   mirror?.end();
+  for (const path of absent) {
+    const reason =
+      "Its .fn file is empty, is no recipe, or is still being copied: complete or remove that file";
+    if (mirror?.hasCopies(path)) fail(path, reason);
+    else addNotes(path, [reason]);
+  }
   for (const path of report.mirror?.kept ?? []) {
-    onMessage(`${visible(path)} is no output any more, but it was edited, so it was not removed`);
+    addNotes(path, ["It is no output any more, but it was edited, so it was not removed"]);
+  }
+  for (const path of mirror?.leftovers() ?? []) {
+    addNotes(path, [
+      `It was copied from another path than ${top}. If that project was renamed, remove this file`,
+    ]);
   }
   return { report, found };
 }

@@ -70,7 +70,7 @@ export async function findOutputs(
     const names = new Set(entries.map(({ name }) => name));
     for (const { name, qid } of entries) {
       const path = joinPath(dir, name);
-      const output = outputName(name);
+      const output = isInOutput || qid.type & Qt.DIR ? undefined : outputName(name);
       if (output !== undefined && !names.has(output)) found.absent.push(joinPath(dir, output));
       if (qid.type & Qt.SYMLINK || skipped.includes(path) || seen.has(qid.path)) continue;
       try {

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { Errno, errnoOf, isWithin, NineError, removeQuietly } from "../../../os/mod.ts";
-import { type Copy, isInside, readRecord, writeRecord } from "./mirror_record.ts";
+import { Errno, errnoOf, exists, isWithin, NineError, removeQuietly } from "../../../os/mod.ts";
+import { addToJournal, type Copy, isInside, readJournal, readRecord, writeRecord } from "./mirror_record.ts";
 
 const PIECE_BYTES = 64 * 1024;
 
@@ -36,6 +36,7 @@ export class Mirror {
   begin(outputs: readonly string[], uncertain: readonly string[]): MirrorReport {
     Deno.mkdirSync(this.folder, { recursive: true });
     this.#copies = readRecord(this.folder);
+    this.#recover();
     this.#report = { written: 0, removed: 0, kept: [] };
     const names = outputs.map((path) => this.#nameOf(path));
     // A directory whose recipe has a mistake shows as one file, so the copies below an output stay too.
@@ -43,13 +44,7 @@ export class Mirror {
     const isWanted = (name: string): boolean => name !== "." && (wanted.has(name) || isWanted(dirname(name)));
     if (!outputs.includes(this.top) && !uncertain.includes(this.top)) {
       this.#removeAll((name) => !isWanted(name));
-    }
-    // New names are recorded first, so that the files of an interrupted pass do not look like somebody else's.
-    for (const name of names) {
-      if (this.#copies.has(name) || !isInside(name) || stampOf(join(this.folder, name)) !== undefined) {
-        continue;
-      }
-      this.#set(name, {});
+      this.#markLeftovers(isWanted, names.length);
     }
     this.#save();
     return this.#report;
@@ -67,19 +62,23 @@ export class Mirror {
     }
     if (hash !== undefined && hash === present) return this.#confirm(name, hash);
     Deno.mkdirSync(dirname(target), { recursive: true });
-    const temporary = join(dirname(target), `.lux9-${Deno.pid}-${this.#temporaries++}`);
+    const temporaryName = join(dirname(name), `.lux9-${Deno.pid}-${this.#temporaries++}`);
+    const temporary = join(this.folder, temporaryName);
+    addToJournal(this.folder, { temporary: temporaryName, pid: Deno.pid });
+    this.#isUnsaved = true;
     try {
       const fetched = await writePieces(temporary, contents);
       if (fetched === present) {
         removeQuietly(temporary);
         return this.#confirm(name, fetched);
       }
-      if (present !== undefined && !this.#copies.has(name)) {
+      if (!this.#copies.has(name) && stampOf(target) !== undefined) {
         throw new NineError(
           "EEXIST",
           `${target} exists, and lux9 compute did not write it: move it away or remove it`,
         );
       }
+      addToJournal(this.folder, { name, copy: { source: this.#source, hash: fetched } });
       Deno.renameSync(temporary, target);
       this.#set(name, { hash: fetched, stamp: stampOf(target) });
       this.#report.written++;
@@ -90,11 +89,47 @@ export class Mirror {
   }
 
   end(): void {
-    // An output that failed has no claim to its name.
-    for (const [name, { hash }] of this.#copies) {
-      if (hash === undefined && stampOf(join(this.folder, name)) === undefined) this.#forget(name);
-    }
     this.#save();
+  }
+
+  /** Whether the folder has copies of this output, or of outputs below it. */
+  hasCopies(path: string): boolean {
+    return this.#copies.keys().some((name) => isWithin(name, this.#nameOf(path)));
+  }
+
+  /** The copies that were made for this project under another path, and that it no longer has. */
+  leftovers(): string[] {
+    return [...this.#copies]
+      .filter(([, { successor }]) => successor === this.#source)
+      .map(([name]) => join(this.folder, name))
+      .filter((path) => stampOf(path) !== undefined);
+  }
+
+  /** After an interrupted pass: records the copies that it has finished, and removes its temporary files. */
+  #recover(): void {
+    for (const intent of readJournal(this.folder)) {
+      this.#isUnsaved = true;
+      if ("temporary" in intent) {
+        if (!exists(`/proc/${intent.pid}`)) removeQuietly(join(this.folder, intent.temporary));
+      } else if (this.#hashOf(intent.name) === intent.copy.hash) {
+        this.#copies.set(intent.name, { ...intent.copy, stamp: stampOf(join(this.folder, intent.name)) });
+      }
+    }
+  }
+
+  /**
+   * Another source that has written largely the same names is probably this project before a rename. Its other copies
+   * are only reported, since it could also be a second project that shares the folder.
+   */
+  #markLeftovers(isWanted: (name: string) => boolean, outputCount: number): void {
+    const foreign = this.#copies.entries().filter(([, { source }]) => source !== this.#source);
+    for (const copies of Map.groupBy(foreign, ([, copy]) => copy.successor ?? copy.source).values()) {
+      const others = copies.filter(([name]) => !isWanted(name));
+      const shared = copies.length - others.length;
+      if (shared === 0 || 2 * shared < Math.min(copies.length, outputCount)) continue;
+      for (const [, copy] of others) copy.successor = this.#source;
+      this.#isUnsaved = true;
+    }
   }
 
   #nameOf(path: string): string {
@@ -113,7 +148,7 @@ export class Mirror {
   /** The file has the right contents already. Somebody else's file stays theirs. */
   #confirm(name: string, hash: string): void {
     const copy = this.#copies.get(name);
-    if (!copy || copy.hash === hash && copy.source === this.#source) return;
+    if (!copy || copy.hash === hash && copy.source === this.#source && !copy.successor) return;
     this.#set(name, { hash, stamp: stampOf(join(this.folder, name)) });
   }
 

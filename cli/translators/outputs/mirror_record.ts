@@ -1,20 +1,31 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { exists, NineError, replaceFileSync } from "../../../os/mod.ts";
+import { exists, NineError, removeQuietly, replaceFileSync } from "../../../os/mod.ts";
 
 export const RECORD_NAME = ".lux9-outputs.json";
+/** What a pass has begun since the record was written. It is left behind only if the pass is interrupted. */
+const JOURNAL_NAME = ".lux9-outputs.journal";
 
 const COPY = z.object({
   /** Stands for the path that the command was given, so that several commands can share a folder. */
   source: z.string(),
-  /** SHA-256 of the contents. Absent while the file is being written for the first time. */
+  /** SHA-256 of the contents. */
   hash: z.string().optional(),
   /** The file's size and times when it had that hash. */
   stamp: z.string().optional(),
+  /** The source that has taken over the other copies of `source`, as after a project was renamed. */
+  successor: z.string().optional(),
 });
 export type Copy = z.infer<typeof COPY>;
 
 const RECORD = z.array(z.tuple([z.string().refine(isInside), COPY]));
+
+const INTENT = z.union([
+  z.object({ temporary: z.string().regex(/(^|\/)\.lux9-\d+-\d+$/).refine(isInside), pid: z.number() }),
+  z.object({ name: z.string().refine(isInside), copy: COPY }),
+]);
+/** A temporary file that is about to be created, or a copy that is about to get its name. */
+type Intent = z.infer<typeof INTENT>;
 
 /** The files that `compute --to` has written into a folder, by their relative paths. */
 export function readRecord(folder: string): Map<string, Copy> {
@@ -30,9 +41,27 @@ export function readRecord(folder: string): Map<string, Copy> {
 
 export function writeRecord(folder: string, copies: ReadonlyMap<string, Copy>): void {
   replaceFileSync(join(folder, RECORD_NAME), JSON.stringify([...copies]));
+  removeQuietly(join(folder, JOURNAL_NAME));
 }
 
-/** Whether a relative path stays inside the folder, and is not the record itself. */
+export function addToJournal(folder: string, intent: Intent): void {
+  Deno.writeTextFileSync(join(folder, JOURNAL_NAME), `\n${JSON.stringify(intent)}`, { append: true });
+}
+
+export function readJournal(folder: string): Intent[] {
+  const path = join(folder, JOURNAL_NAME);
+  if (!exists(path)) return [];
+  return Deno.readTextFileSync(path).split("\n").flatMap((line) => {
+    try {
+      return [INTENT.parse(JSON.parse(line))];
+    } catch {
+      // The step of a line that was cut short has not begun.
+      return [];
+    }
+  });
+}
+
+/** Whether a relative path stays inside the folder, and is not the record or its journal. */
 export function isInside(name: string): boolean {
-  return name !== RECORD_NAME && !/(^|\/)\.{0,2}(\/|$)/.test(name);
+  return name !== RECORD_NAME && name !== JOURNAL_NAME && !/(^|\/)\.{0,2}(\/|$)/.test(name);
 }

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { readdirSync } from "node:fs";
 import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
 import { Mirror, type MirrorReport } from "./mirror.ts";
+import { addToJournal } from "./mirror_record.ts";
 
 /** An output whose text is null fails. */
 async function pass(
@@ -41,4 +42,31 @@ Deno.test("Mirror leaves other people's files alone", () =>
     assert.deepEqual((await pass(folder, {})).kept, [`${folder}/edited`]);
     await assert.rejects(pass(folder, { "../outside": "1" }), { code: "EINVAL" });
     assert.deepEqual(namesIn(folder), ["edited", "mine", "other"]);
+  }));
+
+Deno.test("Mirror owns exactly the files that an interrupted pass has written", () =>
+  inFolder(async (folder) => {
+    await pass(folder, { changed: "1" });
+    const interrupted = new Mirror(folder, "/site");
+    interrupted.begin(["/site/changed", "/site/new", "/site/mine"], []);
+    for (const name of ["changed", "new"]) {
+      await interrupted.update(`/site/${name}`, undefined, [Buffer.from("2")]);
+    }
+    addToJournal(folder, { temporary: ".lux9-0-1", pid: 0 });
+    for (const name of ["mine", ".lux9-0-1"]) Deno.writeTextFileSync(`${folder}/${name}`, "other");
+    await assert.rejects(pass(folder, { mine: "2" }), { code: "EEXIST" });
+    await pass(folder, {});
+    assert.deepEqual(namesIn(folder), ["mine"]);
+  }));
+
+Deno.test("Mirror reports what a renamed project has left, until it is removed", () =>
+  inFolder(async (folder) => {
+    await pass(folder, { unrelated: "1" }, "/docs");
+    await pass(folder, { index: "1", deleted: "1" });
+    await pass(folder, { index: "2" }, "/renamed");
+    const mirror = new Mirror(folder, "/renamed");
+    mirror.begin(["/renamed/index"], []);
+    assert.deepEqual(mirror.leftovers(), [`${folder}/deleted`]);
+    Deno.removeSync(`${folder}/deleted`);
+    assert.deepEqual(mirror.leftovers(), []);
   }));

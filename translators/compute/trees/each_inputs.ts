@@ -106,8 +106,9 @@ export class EachInputs {
     const notes: string[] = [];
     for (const base of this.bases) {
       if (!await base.mayHaveInputs()) notes.push(`${this.recipe.path}: ${noMatchText(base.pattern.glob)}`);
+      await base.tryExclusion();
     }
-    return notes;
+    return [...notes, ...this.search.exclusion?.notes(this.recipe.path) ?? []];
   }
 
   /** The folders of inputs whose outputs are in the directory at a path. None unless `as` keeps folders. */

@@ -68,6 +68,14 @@ export class InputFolder {
     return await unless(["EACCES"], this.#hasInputs()) ?? true;
   }
 
+  /** Searches it until every glob of `exclude` has matched, so that the globs that stay unused match nothing here. */
+  async tryExclusion(): Promise<void> {
+    if (!this.search.exclusion?.unused.size) return;
+    for (const entry of await unless(["EACCES"], Array.fromAsync(this.entries())) ?? []) {
+      if (entry instanceof InputFolder) await entry.tryExclusion();
+    }
+  }
+
   async #hasInputs(): Promise<boolean> {
     for await (const entry of this.entries()) {
       if (typeof entry === "string" || await entry.mayHaveInputs()) return true;
@@ -77,6 +85,6 @@ export class InputFolder {
 
   #matches(name: string, isDirectory: boolean): boolean {
     return this.pattern.matches([...this.names, name], isDirectory) &&
-      !this.search.isExcluded?.(nameIn(this.spelled, name));
+      !this.search.exclusion?.covers(nameIn(this.spelled, name));
   }
 }
