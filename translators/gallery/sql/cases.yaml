@@ -164,7 +164,7 @@
   with: { query: "select sum(v) s from input" }
   input: "k\tv\na\t1.250\nb\t12\n"
   output: "s\n13.25\n"
-  message: "1.250 as 1.250"
+  message: "1.250 as 1.250 (with decimals, not thousands)"
 - name: the note shows the cell that has two readings
   with: { query: "select sum(v) s from input" }
   input: "k,v\na,1.234\nb,\"2,5\"\n"
@@ -267,3 +267,43 @@
   input: "PAR1\u0015\u0000\u0015\n"
   fails: true
   message: "a Parquet file"
+- name: an empty text from an earlier stage becomes NULL with a note
+  with: { query: "select count(b) n from input" }
+  input: "a,b\n1,x\n2,\"\"\n"
+  output: "n\n1\n"
+  message: "at line 3 is NULL"
+- name: an empty text in JSON is kept
+  quiet: true
+  with: { query: "select count(b) n from input" }
+  input: '[{"b":"x"},{"b":""},{"b":null}]'
+  output: "n\n2\n"
+- name: a file that quotes every field has no empty texts
+  quiet: true
+  with: { query: "select count(b) n from input" }
+  input: "\"a\",\"b\"\n\"1\",\"x\"\n\"2\",\"\"\n"
+  output: "n\n1\n"
+- name: dates that an expression turns into text get a note
+  with: { query: "select max(trim(d)) m from input" }
+  input: "d\n31.12.2024\n15.01.2025\n"
+  output: "m\n31.12.2024\n"
+  message: "write date(\"d\") there"
+- name: a word among written dates gets a note
+  with: { query: "select count(*) n from input where d > '2026-01-01'" }
+  input: "d\n31.12.2024\n15.01.2025\nn/a\n"
+  output: "n\n1\n"
+  message: "is not a date"
+- name: a word among ISO dates gets a note
+  with: { query: "select max(d) m from input" }
+  input: "d\n2024-12-31\n2025-01-15\nsoon\n"
+  output: "m\nsoon\n"
+  message: "is not a date"
+- name: the advice for expressions and words works
+  quiet: true
+  with: { query: "select max(trim(date(d))) a, max(date(nullif(d, 'n/a'))) b from input" }
+  input: "d\n31.12.2024\n15.01.2025\nn/a\n"
+  output: "a,b\n2025-01-15,2025-01-15\n"
+- name: a German weekday is read
+  quiet: true
+  with: { query: "select k from input where d between '2025-01-01' and '2025-01-31'" }
+  input: "k;d\na;31.12.2024\nb;Mo., 6. Jan. 2025\n"
+  output: "k\nb\n"

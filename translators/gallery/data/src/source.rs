@@ -77,8 +77,13 @@ impl<R: Read> Source<R> {
             let file = CsvFile::open(&mut self.text, &self.options)?;
             delimiter = file.delimiter();
             let mut width = 0;
+            let mut quotes_everything = false;
             let tidied = file.read(&mut self.header, |_, row, _| {
                 width = row.width().max(width);
+                quotes_everything |= row.has_needless_quotes;
+                if row.has_empty_quotes {
+                    table.empty_text_line.get_or_insert(row.line);
+                }
                 row.texts().for_each(|text| {
                     table.push(text, if text.is_empty() { Form::Null } else { Form::Field })
                 });
@@ -86,6 +91,9 @@ impl<R: Read> Source<R> {
             });
             if let Some(line) = tidied.map_err(|error| labelled(error.into(), &self.text.label()))? {
                 notes.line(line, "has only empty fields: such rows were left out; tidy=false keeps them");
+            }
+            if quotes_everything {
+                table.empty_text_line = None;
             }
             table.names = match &self.header {
                 Some(header) => header.names.clone(),

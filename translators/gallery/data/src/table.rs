@@ -13,6 +13,8 @@ const TOTALS: [&str; 6] = ["total", "totals", "grand total", "sum", "summe", "ge
 pub struct Table {
     pub names: Vec<String>,
     pub types: Vec<Type>,
+    /// The first line of CSV where `""` was read as null, although the file's writer may have meant an empty text.
+    pub empty_text_line: Option<u64>,
     texts: String,
     /// Where each cell ends in `texts`.
     ends: Vec<usize>,

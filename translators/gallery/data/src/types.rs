@@ -154,7 +154,8 @@ pub fn types_of(
         if let Some(cell) = example.filter(|_| given.is_none())
             && let Some(number) = found.literal(cell)
         {
-            readings.push(format!("{cell:.40} as {number:.40} in the column {name}"));
+            let meaning = if number == **cell { " (with decimals, not thousands)" } else { "" };
+            readings.push(format!("{cell:.40} as {number:.40}{meaning} in the column {name}"));
         }
         found
     });

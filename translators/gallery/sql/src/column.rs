@@ -99,7 +99,7 @@ impl<'a> Column<'a> {
         let is_ordered = |one: &Use| match one {
             Use::Sorted | Use::Bounded => true,
             Use::Matched => query.strings().any(is_iso),
-            Use::Other => ["min", "max", "order", "<", "<=", ">", ">="].iter().any(|word| query.has(word)),
+            Use::Other => query.needs_order(),
             _ => false,
         };
         if self.storage == Storage::Dates
@@ -112,12 +112,39 @@ impl<'a> Column<'a> {
         {
             return Err(Failure::input(ambiguity(text)));
         }
+        if self.storage == Storage::Dates && query.needs_order() && query.drops_collation(&self.name) {
+            eprintln!(
+                "Inside an expression, the dates of the column {0:?} are sorted and compared as text: write date({0:?}) there",
+                self.name
+            );
+        }
+        if uses.iter().any(|one| *one != Use::Matched && is_ordered(one)) {
+            self.note_unreadable_date(dates, query);
+        }
         if self.storage == Storage::Text
             || uses.iter().any(|one| matches!(one, Use::Arithmetic | Use::Compared))
         {
             self.note_text(uses);
         }
         Ok(self)
+    }
+
+    /// A word sorts after every date, so it would pass for the latest. A query that names the word has dealt with it.
+    fn note_unreadable_date(&self, dates: &Dates, query: &Query) {
+        let texts = || self.cells().map(|cell| cell.text);
+        let has_dates = self.storage == Storage::Dates
+            || 2 * texts().filter(|text| is_iso(text)).count()
+                > texts().filter(|text| !is_missing(text)).count();
+        let is_stray = |text: &&str| {
+            !is_iso(text) && dates.read(text) == Reading::NoDate && query.strings().all(|own| own != *text)
+        };
+        if has_dates && let Some(text) = texts().find(is_stray) {
+            eprintln!(
+                "{:?} in the column {:?} is not a date, and is sorted and compared as text: correct it, or leave it out with date(nullif(COLUMN, TEXT))",
+                format!("{text:.64}"),
+                self.name
+            );
+        }
     }
 
     /// A cell's text for the result.
@@ -256,7 +283,7 @@ impl<'a> Column<'a> {
             Use::Bounded => !is_matched,
             Use::Shown => query.is_flat(),
             Use::Compared => !is_matched && matches!(kind, Some(Type::Number('.', _))),
-            Use::Carried | Use::Arithmetic | Use::Other => false,
+            Use::Carried | Use::Arithmetic | Use::Dated | Use::Other => false,
         });
         let name = &self.name;
         if let Some(kind) = kind.filter(|_| allows_text && (needs_text || twins.is_some())) {

@@ -28,7 +28,17 @@ pub fn read(parameters: &Parameters, input: impl Read, query: &Query) -> Result<
     let contents = source.tables(usize::MAX)?;
     let names = parameters.flag("filename")?.then(|| names_of(contents.len())).transpose()?;
     all.push(Files { table: "input".into(), contents, names });
+    all.iter().for_each(note_empty_text);
     Ok(all)
+}
+
+/// An earlier `sql` stage writes an empty text as `""`. Many other programs write a missing value so, hence it is read as NULL.
+fn note_empty_text(Files { table, contents, .. }: &Files) {
+    if let Some(line) = contents.iter().find_map(|file| file.empty_text_line) {
+        eprintln!(
+            "The empty text \"\" at line {line} is NULL in the table {table}; if sql wrote it, to=json in that stage keeps it"
+        );
+    }
 }
 
 fn names_of(count: usize) -> Result<Vec<String>, Failure> {

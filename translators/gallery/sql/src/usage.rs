@@ -16,6 +16,11 @@ const TEXT_FUNCTIONS: [&str; 12] = [
 ];
 const NUMBER_FUNCTIONS: [&str; 9] =
     ["sum", "avg", "total", "round", "abs", "median", "percentile", "floor", "ceil"];
+const DATE_FUNCTIONS: [&str; 7] =
+    ["date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff"];
+/// Their result is much the same text as their argument, but SQLite does not give it the column's collation.
+const PASSING_FUNCTIONS: [&str; 11] =
+    ["trim", "ltrim", "rtrim", "upper", "lower", "replace", "concat", "coalesce", "ifnull", "nullif", "iif"];
 const EQUALITIES: [&str; 5] = ["=", "==", "!=", "<>", "is"];
 const ORDERINGS: [&str; 5] = ["<", "<=", ">", ">=", "between"];
 
@@ -36,6 +41,8 @@ pub enum Use {
     /// It may reach the result unchanged, but not as a column: by `coalesce`, `case` or a new table.
     Carried,
     Arithmetic,
+    /// As the argument of a date function.
+    Dated,
     Other,
 }
 
@@ -105,6 +112,32 @@ impl Query {
             }
         }
         None
+    }
+
+    /// Whether it sorts anything, or compares by order.
+    pub fn needs_order(&self) -> bool {
+        ["min", "max", "order"].iter().chain(&ORDERINGS).any(|word| self.has(word))
+    }
+
+    /// Whether the column's text goes through an expression such as `trim(day)`, with no date function around it.
+    pub fn drops_collation(&self, column: &str) -> bool {
+        let names = [column.to_ascii_lowercase()];
+        let mut functions = Vec::new();
+        for (at, token) in self.tokens.iter().enumerate() {
+            if token == "(" {
+                functions.push(self.before(at));
+            } else if token == ")" {
+                functions.pop();
+            } else if self.is_named(at, &names)
+                && !functions.iter().any(|name| DATE_FUNCTIONS.contains(name))
+                && (["then", "else"].contains(&self.before(at))
+                    || self.at(at + 1) == "||"
+                    || functions.last().is_some_and(|name| PASSING_FUNCTIONS.contains(name)))
+            {
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether no result is the input of another part of the query.
@@ -194,6 +227,7 @@ impl Query {
             _ if beside(&["+", "-", "*", "/", "%"]) => Use::Arithmetic,
             _ if is_argument && NUMBER_FUNCTIONS.contains(&context) => Use::Arithmetic,
             _ if is_argument && before != "," && TEXT_FUNCTIONS.contains(&context) => Use::Text,
+            _ if is_argument && DATE_FUNCTIONS.contains(&context) => Use::Dated,
             "concat" | "concat_ws" if is_argument => Use::Text,
             "cast" if before == "(" && after == "as" => {
                 if operand == "text" {

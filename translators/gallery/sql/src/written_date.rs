@@ -15,7 +15,9 @@ const MONTHS: [&str; 12] = [
     "november",
     "december dezember",
 ];
-const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
+const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday \
+    montag dienstag mittwoch donnerstag freitag samstag sonntag";
+const SHORT_GERMAN_WEEKDAYS: [&str; 7] = ["mo", "di", "mi", "do", "fr", "sa", "so"];
 const FILLERS: [&str; 7] = ["st", "nd", "rd", "th", "of", "at", "t"];
 const BYTES_MAX: usize = 64;
 
@@ -75,6 +77,7 @@ fn day(text: &str, order: Order) -> Option<String> {
     let words: Vec<&str> = text
         .split(|letter: char| !letter.is_alphabetic() || "年月日".contains(letter))
         .filter(|word| !word.is_empty() && !FILLERS.contains(word) && !abbreviates(word, WEEKDAYS))
+        .filter(|word| !SHORT_GERMAN_WEEKDAYS.contains(word))
         .collect();
     if let [word] = words[..] {
         let month = (MONTHS.iter().position(|names| abbreviates(word, names))? + 1).to_string();

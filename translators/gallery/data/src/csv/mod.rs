@@ -81,7 +81,7 @@ impl<'a, R: Read> CsvFile<'a, R> {
             if row.follows_empty_line && row.width() == 1 && !awaits_header && !row.is_blank() {
                 notes.line(
                     row.line - 1,
-                    "is empty: such lines were left out; an empty cell of a single column is written \"\"",
+                    "is empty: such lines were left out; an empty cell of a single column is written \"\", and an earlier sql stage needs to=json to pass one on",
                 );
             }
             if options.tidy && row.is_blank() {

@@ -23,6 +23,10 @@ pub struct Row {
     /// Text follows a closing quote, as in `"a"b`.
     pub has_stray_quote: bool,
     pub follows_empty_line: bool,
+    /// A field is written as `""`.
+    pub has_empty_quotes: bool,
+    /// A plain word or number stands in quotes, as from a program that quotes every field.
+    pub has_needless_quotes: bool,
     bytes: Vec<u8>,
     ends: Vec<usize>,
 }
@@ -117,6 +121,8 @@ impl<R: BufRead> Reader<R> {
         row.bytes.clear();
         row.ends.clear();
         (row.line, row.has_stray_quote) = (self.line, false);
+        row.has_empty_quotes = false;
+        row.has_needless_quotes = false;
         while self.field(row)? == Some(self.dialect.delimiter) {
             self.input.consume(1);
         }
@@ -131,7 +137,14 @@ impl<R: BufRead> Reader<R> {
         let opened = self.line;
         let is_quoted = quotes && self.take(b'"')?;
         if is_quoted {
+            let start = row.bytes.len();
             self.quoted(&mut row.bytes)?;
+            let text = &row.bytes[start..];
+            if text.is_empty() {
+                row.has_empty_quotes = true;
+            } else if !row.has_needless_quotes {
+                row.has_needless_quotes = text.iter().all(u8::is_ascii_alphanumeric);
+            }
         }
         let start = row.bytes.len();
         let next = self.copy_until(delimiter, &mut row.bytes)?;
