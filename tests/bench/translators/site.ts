@@ -20,6 +20,7 @@ const PARAGRAPH = "We walked along the *old* road, past [the mill](https://examp
   .repeat(4);
 /** Lets a program finish its work in the background before the next measurement. */
 const REST_MS = 1500;
+const WATCHED_EDITS = 3;
 const BUILDS_MAX = 4;
 
 const { values } = parseArgs({
@@ -71,15 +72,11 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
     assert.fail(`${work}: the edit has not reached the site`);
   }
 
-  for (let round = 0; round < Number(values.rounds); round++) {
-    // New texts, so that no result is cached.
-    for (let i = 0; i < Number(values.posts); i++) {
-      await builder.write(`${postName(i)}.md`, postText(`Walk ${round}.${i}`, ""));
-    }
-    if (round > 0) await Deno.remove(`${folder}/public`, { recursive: true });
-    await time("first build", "Walk", build);
-    await time("the command again, after one edit", "Walk", build);
+  for (let i = 0; i < Number(values.posts); i++) {
+    await builder.write(`${postName(i)}.md`, postText(`Walk ${i}`, ""));
   }
+  await time("first build", "Walk", build);
+  await time("the command again, after one edit", "Walk", build);
   await using watcher = new Deno.Command(program, {
     args: [...args, ...builder.watchFlags],
     cwd: folder,
@@ -93,7 +90,7 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
     throw new Error(`${program} has stopped watching`);
   };
   await nextBuild();
-  for (let round = 0; round < Number(values.rounds); round++) {
+  for (let round = 0; round < WATCHED_EDITS; round++) {
     await time("watching, one title edited", `Hike ${round}`, nextBuild);
     await time("watching, one text edited", `Hike ${round}`, nextBuild);
   }
@@ -153,13 +150,19 @@ async function withEleventy(folder: string): Promise<Map<string, number>> {
 }
 
 await inFolder(async (folder) => {
-  const ours = await withLux9(`${folder}/lux9`);
-  const theirs = await withEleventy(`${folder}/eleventy`);
-  const rows = [...ours].map((
-    [work, ms],
-  ) => [work, ms.toFixed(0), theirs.get(work)!.toFixed(0), (theirs.get(work)! / ms).toFixed(2)]);
+  const ours: Map<string, number>[] = [];
+  const theirs: Map<string, number>[] = [];
+  for (let round = 0; round < Number(values.rounds); round++) {
+    ours.push(await withLux9(`${folder}/lux9-${round}`));
+    theirs.push(await withEleventy(`${folder}/eleventy-${round}`));
+  }
+  const rows = [...ours[0].keys()].map((work) => {
+    const own = median(ours.map((times) => times.get(work)!));
+    const other = median(theirs.map((times) => times.get(work)!));
+    return [work, own.toFixed(0), other.toFixed(0), (other / own).toFixed(2)];
+  });
   console.log(
-    `${values.posts} posts, median of ${values.rounds} rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
+    `${values.posts} posts, median of ${values.rounds} interleaved rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
   );
   console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
 });
