@@ -1,5 +1,5 @@
 /** The fields, flags and limits of the messages by which a node caches another node's tree (docs/design/remote-cache.md). */
-import { ATTRIBUTES } from "./attributes.ts";
+import { ATTRIBUTES } from "./stat.ts";
 import { bits32, exact64, list, qid, string, struct, u32, u8 } from "./field.ts";
 
 /** The names that one Tlook may walk. */

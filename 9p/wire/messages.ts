@@ -22,8 +22,7 @@ import {
   u64,
   u8,
 } from "./field.ts";
-import { type Stat, statField } from "./stat.ts";
-import { ATTRIBUTES } from "./attributes.ts";
+import { ATTRIBUTES, type Stat, statField } from "./stat.ts";
 import { description, LOOK_ENTRIES_MAX, LOOK_NAMES_MAX, news } from "./leases.ts";
 
 /** walk(5): at most this many names in one Twalk. */

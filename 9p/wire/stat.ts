@@ -1,7 +1,6 @@
 import { NONUNAME } from "../principal.ts";
 import type { Qid } from "../qid.ts";
-import type { Dialect, Field } from "./field.ts";
-import { bits32, qid, string, u16, u32, u64 } from "./field.ts";
+import { bits32, type Dialect, type Field, qid, seconds, string, u16, u32, u64 } from "./field.ts";
 import type { Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
@@ -169,3 +168,27 @@ export function statField(dialect: Dialect): Field<Stat> {
 function entries(fields: typeof base): [keyof Stat, Field<unknown>][] {
   return Object.entries(fields) as [keyof Stat, Field<unknown>][];
 }
+
+/** The fields of Rgetattr, which the replies of the lease extension carry too. */
+export const ATTRIBUTES = {
+  valid: u64,
+  qid,
+  mode: bits32,
+  uid: u32,
+  gid: u32,
+  nlink: u64,
+  rdev: u64,
+  size: u64,
+  blksize: u64,
+  blocks: u64,
+  atimeSec: seconds,
+  atimeNsec: u64,
+  mtimeSec: seconds,
+  mtimeNsec: u64,
+  ctimeSec: seconds,
+  ctimeNsec: u64,
+  btimeSec: seconds,
+  btimeNsec: u64,
+  gen: u64,
+  dataVersion: u64,
+} as const;
