@@ -156,6 +156,14 @@ async function play(seed: number, log: string[]) {
       world.allow("/mem", "/host");
       if (file) await world.run(file.close());
     },
+    async changeDuringStall(tree, path, folder) {
+      await changes.writeHere(tree, path, folder);
+      await reads.stat(tree, path, folder);
+      world.isStalled = true;
+      await changes.writeThere(tree, path, folder);
+      await world.pass(1000);
+      await reads.stat(tree, path, folder);
+    },
     cut() {
       world.grantsLeases = random.chance(0.9);
       world.cut();
