@@ -307,3 +307,79 @@
   with: { query: "select k from input where d between '2025-01-01' and '2025-01-31'" }
   input: "k;d\na;31.12.2024\nb;Mo., 6. Jan. 2025\n"
   output: "k\nb\n"
+- name: comparing the latest date gets a note
+  with:
+    query: "select k from input group by k having max(d)>'2025-01-01'"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "k\na\n"
+  message: "write date(\"d\") there"
+- name: sorting the latest date by its position gets a note
+  with:
+    query: "select k,max(d) m from input group by k order by 2"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "k,m\nb,15.01.2025\na,31.12.2024\n"
+  message: "write date(\"d\") there"
+- name: sorting the latest date by its alias gets a note
+  with:
+    query: "select max(d) m from input group by k order by m"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "m\n15.01.2025\n31.12.2024\n"
+  message: "write date(\"d\") there"
+- name: a pattern over written dates gets a note
+  with:
+    query: "select count(*) n from input where d like '2025-01%'"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "n\n0\n"
+  message: "write date(\"d\") there"
+- name: subtracting written dates gets a note
+  with:
+    query: "select round(min(d)-max(d)) n from input"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "n\n16.0\n"
+  message: "julianday(\"d\")"
+- name: a use of dates that is not known to be right gets a note
+  with:
+    query: "select cast(e as integer) n from (select d e from input)"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "n\n31\n15\n"
+  message: "write date(\"d\") there"
+- name: a written date in the query gets a note
+  with:
+    query: "select k from input where date(d)>='01.01.2025'"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "k\na\nb\n"
+  message: "write it as YYYY-MM-DD"
+- name: the advice for comparisons and patterns works
+  quiet: true
+  with:
+    query: "select k from input where date(d) like '2025-01%' group by k having max(date(d))>'2025-01-01'"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "k\nb\n"
+- name: the advice for counting days works
+  quiet: true
+  with:
+    query: "select max(julianday(d))-julianday(min(d)) n from input"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "n\n15.0\n"
+- name: showing the latest date needs no note
+  quiet: true
+  with:
+    query: "select count(d) n, max(d) m from input where d is not null order by 1"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "n,m\n2,15.01.2025\n"
+- name: comparing the column itself needs no note
+  quiet: true
+  with:
+    query: "select d from input where d between '01.01.2025' and '31.01.2025' and d not in ('02.01.2025') order by d desc"
+  input: "k;d\na;31.12.2024\nb;15.01.2025\n"
+  output: "d\n15.01.2025\n"
+- name: a bound that is no date gets a note
+  with: { query: "select count(*) n from input where d >= '01.2025'" }
+  input: "d\n31.12.2024\n15.01.2025\n"
+  output: "n\n2\n"
+  message: "in the query is not a date"
+- name: a number of eight digits in the query needs no note
+  quiet: true
+  with: { query: "select id from input where id = '20250115'" }
+  input: "id\n20250115\n7\n"
+  output: "id\n20250115\n"

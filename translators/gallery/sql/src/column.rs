@@ -112,12 +112,6 @@ impl<'a> Column<'a> {
         {
             return Err(Failure::input(ambiguity(text)));
         }
-        if self.storage == Storage::Dates && query.needs_order() && query.drops_collation(&self.name) {
-            eprintln!(
-                "Inside an expression, the dates of the column {0:?} are sorted and compared as text: write date({0:?}) there",
-                self.name
-            );
-        }
         if uses.iter().any(|one| *one != Use::Matched && is_ordered(one)) {
             self.note_unreadable_date(dates, query);
         }

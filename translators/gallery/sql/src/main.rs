@@ -2,6 +2,7 @@
 
 mod column;
 mod date_functions;
+mod date_notes;
 mod dates;
 mod inputs;
 mod result;
@@ -51,6 +52,7 @@ fn main() -> ExitCode {
             for files in &inputs {
                 columns.extend(tables::load(&connection, files, &words, &mut dates)?);
             }
+            date_notes::print(&words, &columns, &dates);
             date_functions::register(&connection, &dates, &words).map_err(Failure::input)?;
             let explain = |error| explain(error, &columns);
             let mut statements = Batch::new(&connection, query);

@@ -1,5 +1,7 @@
 //! How a query uses a column, from the words around its name. In doubt, the query computes with it.
 
+mod date_uses;
+
 const TEXT_FUNCTIONS: [&str; 12] = [
     "length",
     "substr",
@@ -18,9 +20,6 @@ const NUMBER_FUNCTIONS: [&str; 9] =
     ["sum", "avg", "total", "round", "abs", "median", "percentile", "floor", "ceil"];
 const DATE_FUNCTIONS: [&str; 7] =
     ["date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff"];
-/// Their result is much the same text as their argument, but SQLite does not give it the column's collation.
-const PASSING_FUNCTIONS: [&str; 11] =
-    ["trim", "ltrim", "rtrim", "upper", "lower", "replace", "concat", "coalesce", "ifnull", "nullif", "iif"];
 const EQUALITIES: [&str; 5] = ["=", "==", "!=", "<>", "is"];
 const ORDERINGS: [&str; 5] = ["<", "<=", ">", ">=", "between"];
 
@@ -119,35 +118,15 @@ impl Query {
         ["min", "max", "order"].iter().chain(&ORDERINGS).any(|word| self.has(word))
     }
 
-    /// Whether the column's text goes through an expression such as `trim(day)`, with no date function around it.
-    pub fn drops_collation(&self, column: &str) -> bool {
-        let names = [column.to_ascii_lowercase()];
-        let mut functions = Vec::new();
-        for (at, token) in self.tokens.iter().enumerate() {
-            if token == "(" {
-                functions.push(self.before(at));
-            } else if token == ")" {
-                functions.pop();
-            } else if self.is_named(at, &names)
-                && !functions.iter().any(|name| DATE_FUNCTIONS.contains(name))
-                && (["then", "else"].contains(&self.before(at))
-                    || self.at(at + 1) == "||"
-                    || functions.last().is_some_and(|name| PASSING_FUNCTIONS.contains(name)))
-            {
-                return true;
-            }
-        }
-        false
-    }
-
     /// Whether no result is the input of another part of the query.
     pub fn is_flat(&self) -> bool {
         self.at(0) == "select"
             && !self.tokens[1..].iter().any(|token| ["select", "values", "natural"].contains(&&**token))
     }
 
-    pub fn uses(&self, column: &str) -> Vec<Use> {
-        let (mut names, mut uses) = (vec![column.to_ascii_lowercase()], Vec::new());
+    /// The column's name and its aliases, in lower case.
+    pub fn names_of(&self, column: &str) -> Vec<String> {
+        let mut names = vec![column.to_ascii_lowercase()];
         // An alias may be used before the subquery that gives it.
         for at in 0..self.tokens.len() {
             let alias = at + 1 + usize::from(self.at(at + 1) == "as");
@@ -159,6 +138,12 @@ impl Query {
                 names.push(self.at(alias).trim_start_matches('"').into());
             }
         }
+        names
+    }
+
+    pub fn uses(&self, column: &str) -> Vec<Use> {
+        let names = self.names_of(column);
+        let mut uses = Vec::new();
         // For each open bracket: the word before it, or the clause that has begun in it.
         let mut contexts = vec![""];
         // The numbers of the result's columns that name it, for `order by 2`.
@@ -215,7 +200,7 @@ impl Query {
             ]
             .contains(&word)
         };
-        let is_argument = ["(", ",", "distinct"].contains(&before) && [")", ","].contains(&after);
+        let is_argument = self.is_argument(at);
         let is_condition =
             ["where", "and", "or", "on", "when", "("].contains(&before) && ends(self.at(at + 3));
         match context {
@@ -276,6 +261,10 @@ impl Query {
 
     fn starts_item(&self, at: usize) -> bool {
         ["select", "distinct", "all", "returning", "by", ","].contains(&self.before(at))
+    }
+
+    fn is_argument(&self, at: usize) -> bool {
+        ["(", ",", "distinct"].contains(&self.before(at)) && [")", ","].contains(&self.at(at + 1))
     }
 
     fn is_named(&self, at: usize, names: &[String]) -> bool {
