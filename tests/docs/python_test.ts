@@ -67,6 +67,8 @@ interopTest(
     await t.step("the csv module keeps a quoted line break from lines()", async () => {
       const lines = String.raw`type(input)(b'a\n"x\ny"\n').lines()`;
       assert.equal(await resultOf("csv", `next(csv.DictReader(${lines}))['a']`), "x\ny");
+      const filtered = `x for x in ${lines} if not x.startswith('#')`;
+      assert.equal(await resultOf("csv", `list(csv.reader(${filtered}))[1][0]`), "x\ny");
       assert.equal(await resultOf("csv", `'|'.join(${lines})`), 'a|"x|y"');
     });
 

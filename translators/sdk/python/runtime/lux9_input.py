@@ -93,7 +93,18 @@ class Lines:
 
 def read_csv(lines, /, *args, **options):
     """csv.reader needs line ends, or it silently joins the lines of a quoted field. csv.DictReader calls this too."""
-    return standard_csv_reader(lines.with_ends if isinstance(lines, Lines) else lines, *args, **options)
+    if isinstance(lines, Lines):
+        lines = lines.with_ends
+    elif not isinstance(lines, io.IOBase):
+        lines = map(with_line_end, lines)
+    return standard_csv_reader(lines, *args, **options)
+
+
+def with_line_end(line):
+    """Anything but a string is left for csv.reader to refuse."""
+    if isinstance(line, str) and not line.endswith(("\n", "\r")):
+        return line + "\n"
+    return line
 
 
 standard_csv_reader = csv.reader
