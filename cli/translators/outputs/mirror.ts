@@ -29,7 +29,7 @@ export class Mirror {
   #temporaries = 0;
 
   constructor(readonly folder: string, readonly top: string) {
-    this.#source = createHash("sha256").update(top).digest("hex").slice(0, 8);
+    this.#source = sourceOf(top);
   }
 
   /** Removes the copies of former outputs. Those at and below `uncertain` stay. The report fills during the pass. */
@@ -59,6 +59,14 @@ export class Mirror {
     if (present === NO_FILE) {
       this.#removeAll((below) => below !== name && isWithin(below, name));
       present = this.#hashOf(name);
+    }
+    // Equal contents are refused too: either project could later change or remove the other's page.
+    if (present !== undefined && this.#isOfOtherProject(name, path)) {
+      throw new NineError(
+        "EEXIST",
+        `${target} was copied from another path than ${this.top}: give each project its own folder. ` +
+          "If the project was renamed, remove this file and run the command again",
+      );
     }
     if (hash !== undefined && hash === present) return this.#confirm(name, hash);
     Deno.mkdirSync(dirname(target), { recursive: true });
@@ -132,6 +140,13 @@ export class Mirror {
     }
   }
 
+  #isOfOtherProject(name: string, path: string): boolean {
+    const source = this.#copies.get(name)?.source;
+    if (source === undefined || source === this.#source) return false;
+    // An output gets the same name whether the command is given its own path or its directory.
+    return name !== basename(path) || ![path, dirname(path)].map(sourceOf).includes(source);
+  }
+
   #nameOf(path: string): string {
     return path === this.top ? basename(path) : path.slice(this.top === "/" ? 1 : this.top.length + 1);
   }
@@ -185,6 +200,10 @@ export class Mirror {
     if (this.#isUnsaved) writeRecord(this.folder, this.#copies);
     this.#isUnsaved = false;
   }
+}
+
+function sourceOf(top: string): string {
+  return createHash("sha256").update(top).digest("hex").slice(0, 8);
 }
 
 /** In place of a stamp or hash, for a folder or a link. */

@@ -44,6 +44,24 @@ Deno.test("Mirror leaves other people's files alone", () =>
     assert.deepEqual(namesIn(folder), ["edited", "mine", "other"]);
   }));
 
+Deno.test("Mirror neither replaces nor removes another project's copy", () =>
+  inFolder(async (folder) => {
+    await pass(folder, { page: "1" });
+    for (const page of ["1", "2"]) await assert.rejects(pass(folder, { page }, "/other"), { code: "EEXIST" });
+    await pass(folder, {}, "/other");
+    assert.equal(Deno.readTextFileSync(`${folder}/page`), "1");
+  }));
+
+Deno.test("Mirror copies one output by itself and with its directory in turn", () =>
+  inFolder(async (folder) => {
+    await pass(folder, { page: "1" });
+    const single = new Mirror(folder, "/site/page");
+    single.begin(["/site/page"], []);
+    await single.update("/site/page", undefined, [Buffer.from("2")]);
+    single.end();
+    assert.equal((await pass(folder, { page: "3" })).written, 1);
+  }));
+
 Deno.test("Mirror owns exactly the files that an interrupted pass has written", () =>
   inFolder(async (folder) => {
     await pass(folder, { changed: "1" });
@@ -63,6 +81,8 @@ Deno.test("Mirror reports what a renamed project has left, until it is removed",
   inFolder(async (folder) => {
     await pass(folder, { unrelated: "1" }, "/docs");
     await pass(folder, { index: "1", deleted: "1" });
+    await assert.rejects(pass(folder, { index: "2" }, "/renamed"), /renamed, remove/);
+    Deno.removeSync(`${folder}/index`);
     await pass(folder, { index: "2" }, "/renamed");
     const mirror = new Mirror(folder, "/renamed");
     mirror.begin(["/renamed/index"], []);
