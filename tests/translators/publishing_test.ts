@@ -69,6 +69,18 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
     assert.deepEqual(["each", "from"].filter((name) => existsSync(`${copies}/${name}`)), []);
   });
 
+  await t.step("the note of a recipe reaches the outputs that are made from its outputs", async () => {
+    await tree.mkdir("/data/chain");
+    await tree.writeFile("/data/chain/pages.fn", "each: ../typo/each/**\npipe: grep:.\n");
+    await tree.writeFile("/data/chain/all.fn", "from: pages/**\npipe: grep:.\n");
+    const { code, err } = await lux9(...home, "compute", "/data/chain", "--strict", "--to", copies);
+    assert.equal(code, 1);
+    for (const name of ["pages/b", "all"]) {
+      assert.ok(err.includes(`${name}: /data/typo/each.fn: bb under exclude`), err);
+      assert.ok(!existsSync(`${copies}/${name}`));
+    }
+  });
+
   await t.step("an emptied recipe fails, and keeps its copies", async () => {
     await ok(...home, "compute", "/data/typo", "--to", copies);
     await tree.writeFile("/data/typo/each.fn", "");

@@ -28,6 +28,8 @@ interface Shared {
   readonly trees: Map<unknown, OpenTree>;
   /** The stored files that have been opened. */
   readonly stored: Input[];
+  /** The directories of the recipes with `each` whose outputs have been used. */
+  readonly eachDirectories: Set<string>;
   readonly pins: Pins;
   readonly slice: Slice;
   inputs: number;
@@ -59,6 +61,7 @@ export class Asking {
       evaluations: new Map(),
       trees: new Map(),
       stored: [],
+      eachDirectories: new Set(),
       pins: { bytesLeft: PINNED_BYTES_MAX },
       slice: new Slice(),
       inputs: 0,

@@ -50,6 +50,7 @@ export class ChainJob {
     if (!named) return undefined;
     const inputs = new Inputs();
     inputs.labels = chain.labels;
+    inputs.notes.push(...request.inputs.notes);
     for (const { input } of named) inputs.list.push(input);
     // Results that are here may be from several nodes, and one node would have to make them again.
     const computed = named.filter((_, i) => this.outputs.options.outputOf(chain.nodes![i]));
@@ -118,6 +119,7 @@ export class ChainJob {
       origin: job,
       size: about?.size ?? 0,
       version: 0,
+      notes: [...request.inputs.notes, ...inputs.flatMap(({ notes }) => notes ?? [])],
     });
     return { input, isHere: about !== undefined };
   }
@@ -128,7 +130,7 @@ function nameOf(
   path: string,
   mtimeSec: number,
   hash: string | undefined,
-  facts: Pick<Input, "origin" | "size" | "version" | "stamp">,
+  facts: Pick<Input, "origin" | "size" | "version" | "stamp" | "notes">,
 ): Input {
   return {
     ...textInput("", path, mtimeSec),

@@ -28,11 +28,23 @@ export class ChangeTimes {
   readonly #saves = new Serial();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #linesInFile = 0;
+  /** A killed node may have shown times up to this one without saving them. */
+  #loadedMs = 0;
+  #urgentSave: Promise<void> | undefined;
 
   /** `file` is a log in which the last line for an output counts. Without it, nothing outlasts a restart. */
   constructor(readonly file?: string, readonly now: () => number = Date.now) {}
 
+  /**
+   * Set while a time that is ahead of the clock is being saved. Wait for it before showing a time: a node that is killed
+   * and restarted would give the same second to another version.
+   */
+  get urgentSave(): Promise<void> | undefined {
+    return this.#urgentSave;
+  }
+
   async load(): Promise<void> {
+    this.#loadedMs = this.now();
     const text = this.file && await unless(["ENOENT", "EACCES", "EIO"], Deno.readTextFile(this.file));
     const slice = new Slice();
     for (const [, key, version, timeMs] of text?.matchAll(LINE) ?? []) {
@@ -51,12 +63,15 @@ export class ChangeTimes {
     const seen = this.#seen.get(key);
     let timeMs = Math.max(mtimeSec * 1000, seen?.timeMs ?? 0);
     if (version === 0) return seen && timeMs;
-    if (seen && seen.version !== version) timeMs = Math.max(timeMs, timeAfter(seen.timeMs, this.now()));
+    const nowMs = this.now();
+    const isChanged = seen !== undefined && seen.version !== version;
+    if (isChanged) timeMs = Math.max(timeMs, timeAfter(Math.max(seen.timeMs, this.#loadedMs), nowMs));
     if (timeMs === seen?.timeMs) return timeMs;
     this.#set(key, { version, timeMs });
     if (this.file !== undefined) {
       this.#unsaved.add(key);
-      this.#timer ??= setTimeout(() => this.save(), SAVE_DELAY_MS);
+      if (isChanged && timeMs > nowMs) this.#saveUrgently();
+      else this.#timer ??= setTimeout(() => this.save(), SAVE_DELAY_MS);
     }
     return timeMs;
   }
@@ -73,6 +88,13 @@ export class ChangeTimes {
         this.#linesInFile = Infinity;
       }
     });
+  }
+
+  #saveUrgently(): void {
+    const saving = this.save().then(() => {
+      if (this.#urgentSave === saving) this.#urgentSave = undefined;
+    });
+    this.#urgentSave = saving;
   }
 
   async #write(file: string): Promise<void> {

@@ -20,6 +20,25 @@ Deno.test("ChangeTimes moves forward with each version, also across a restart an
   }
 });
 
+Deno.test("ChangeTimes does not use a second again after the node was killed", async () => {
+  for (const edits of [1, 5]) {
+    const file = await Deno.makeTempFile();
+    const killed = new ChangeTimes(file, () => 50_100);
+    const restarted = new ChangeTimes(file, () => 50_900);
+    try {
+      killed.changedMs("/a", { version: 100, mtimeSec: 10 });
+      await killed.save();
+      for (let version = 1; version <= edits; version++) killed.changedMs("/a", { version });
+      await killed.urgentSave;
+      await restarted.load();
+      assert.equal(restarted.changedMs("/a", { version: 99 }), 50_000 + edits * 1000);
+    } finally {
+      await Promise.all([killed.save(), restarted.save()]);
+      await Deno.remove(file);
+    }
+  }
+});
+
 Deno.test("ChangeTimes gives quick changes a second each, but stays near the clock", () => {
   let nowMs = 50_000;
   const times = new ChangeTimes(undefined, () => nowMs += 100);

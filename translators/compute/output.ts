@@ -59,6 +59,11 @@ export interface Made
   extends Pick<Explanation, "size" | "hash" | "node" | "notes" | "failure" | "code" | "isBlocked"> {
   readonly isCached?: boolean;
   readonly isOverQuota?: boolean;
+  /**
+   * The directories of the recipes with `each` that took part, and the output's own path on this node. Their notes
+   * apply to it too. Finding those takes a search of all inputs, so the client asks once for each directory.
+   */
+  readonly upstream?: { readonly directories: readonly string[]; readonly output: string };
   /** In base64, if they were asked for and are short. */
   readonly contents?: string;
   /** Of a directory, which is not computed: the names and sizes of files that are cached. */
@@ -75,6 +80,12 @@ export interface MakeOptions {
   /** For a directory: the first entry to tell about. */
   readonly from?: number;
   readonly withContents?: boolean;
+}
+
+/** Marks an explanation as part of `make`, whose runs may go to other nodes. */
+export interface Making {
+  /** Collects the requests that it took. */
+  readonly askings: Asking[];
 }
 
 const NAMED_INPUTS_MAX = 8;
@@ -174,7 +185,10 @@ export abstract class Output {
     // An evaluation that passes by has no use for the size, and might be this one's own.
     if (Asking.of(call)) return lookOf(undefined);
     const quick = recover(() => this.quickLook(call), () => undefined);
-    return then(then(quick, (look) => look ?? this.#look(call)), (look) => this.#dated(look));
+    return then(then(quick, (look) => look ?? this.#look(call)), (look) => {
+      const dated = this.#dated(look);
+      return then(this.outputs.times.urgentSave, () => dated);
+    });
   }
 
   #dated(look: Look): Look {
@@ -253,9 +267,10 @@ export abstract class Output {
   abstract sources(call: Call): Promise<Sources>;
 
   /** How its result comes about. It is evaluated for that. */
-  async explain(call: Call, isSpread = false): Promise<Explanation> {
+  async explain(call: Call, making?: Making): Promise<Explanation> {
     const evaluation = (await this.ask((asking) => {
-      asking.shared.isSpread = isSpread;
+      asking.shared.isSpread = making !== undefined;
+      making?.askings.push(asking);
       return this.evaluateFor(asking, call, true);
     }))!;
     const outcome = await evaluation.result(call.signal).then(
@@ -276,7 +291,8 @@ export abstract class Output {
 
   /** Computes it on the least busy node that can. */
   async make(call: Call, { withContents }: MakeOptions = {}): Promise<Made> {
-    const explained: Partial<Explanation> = await this.explain(call, true).catch((thrown) =>
+    const making: Making = { askings: [] };
+    const explained: Partial<Explanation> = await this.explain(call, making).catch((thrown) =>
       failureOf(thrown, call)
     );
     const { inputs = [], stages = [], size, hash, node, notes, failure, code, isBlocked } = explained;
@@ -289,7 +305,12 @@ export abstract class Output {
         : undefined;
       const contents = result?.about.hash === hash ? result?.bytes?.toBase64() : undefined;
       result?.release();
-      return { size, hash, node, notes, contents, isCached: stages.every(({ from }) => from === "cache") };
+      const isCached = stages.every(({ from }) => from === "cache");
+      const directories = new Set(making.askings.flatMap(({ shared }) => [...shared.eachDirectories]));
+      const upstream = directories.size > 0
+        ? { directories: [...directories], output: this.path }
+        : undefined;
+      return { size, hash, node, notes, contents, isCached, upstream };
     }
     const isOverQuota = code === "EDQUOT" && this.outputs.options.isOverQuota?.(call.user.name);
     return {

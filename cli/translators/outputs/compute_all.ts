@@ -8,6 +8,7 @@ import { progress } from "../../terminal/mod.ts";
 import { findOutputs, type FoundOutputs } from "./find_outputs.ts";
 import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
+import { UpstreamNotes } from "./upstream_notes.ts";
 
 export interface Report {
   outputs: number;
@@ -59,7 +60,7 @@ export async function computeAll(
   }
 
   /** Returns whether the output is acceptable with these notes. */
-  function addNotes(path: string, notes: string[] = []): boolean {
+  function addNotes(path: string, notes: string[]): boolean {
     if (notes.length === 0) return true;
     report.notes.push({ path, notes });
     for (const note of notes) onMessage(`${visible(path)}: ${escapeLines(note)}`);
@@ -68,9 +69,10 @@ export async function computeAll(
   }
 
   async function finish(path: string, made: Made): Promise<void> {
-    const { failure, isOverQuota, inputs, isCached, node, notes, hash, contents, size = 0 } = made;
+    const { failure, isOverQuota, inputs, isCached, node, hash, contents, size = 0 } = made;
     if (isOverQuota) return void (report.stopped = failure);
     if (failure !== undefined) return fail(path, failure, inputs);
+    const notes = [...await upstreamNotes.of(path, made), ...made.notes ?? []];
     if (!addNotes(path, notes)) return;
     try {
       await mirror?.update(
@@ -84,13 +86,14 @@ export async function computeAll(
     report[isCached ? "cached" : "computed"]++;
     if (node !== undefined && !isCached) report.nodes[node] = (report.nodes[node] ?? 0) + 1;
     report.bytes += size;
-    if (!notes) cached.set(path, { size, hash });
+    if (notes.length === 0) cached.set(path, { size, hash });
   }
 
   const onUnlisted = async (dir: string, thrown: unknown) =>
     fail(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
   const found = options.known ?? await onPath(top, () => findOutputs(tree, top, onUnlisted));
   const { singles, cached, hidden, notes, absent } = found;
+  const upstreamNotes = new UpstreamNotes(tree, found);
   for (const [path, warning] of hidden) {
     report.failed.push({ path, inputs: [], reason: warning });
     onMessage(warning);

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { z } from "zod";
 import { Qt, type Tree } from "../../../9p/client_only.ts";
 import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/files/mod.ts";
@@ -93,6 +94,8 @@ export async function findOutputs(
   if (await isComputed(tree, top)) {
     await search(top, true);
     await addNotes(tree, top, found);
+    // The recipe's notes are those of a directory further up, which only an output's own answer names.
+    if (await isComputed(tree, dirname(top))) found.cached.clear();
   } else if (prefix) await search(original, true, prefix);
   else await search(top, false);
   return found;
@@ -113,9 +116,13 @@ async function addCached(tree: Tree, dir: string, found: FoundOutputs, from = 0)
 }
 
 async function addNotes(tree: Tree, dir: string, found: FoundOutputs): Promise<void> {
+  found.notes.set(dir, await notesOfDirectory(tree, dir));
+}
+
+export async function notesOfDirectory(tree: Tree, dir: string): Promise<string[]> {
   await using file = await tree.walk(dir, { follow: true });
   const text = new TextDecoder().decode(await file.getxattr(NOTES_XATTR));
-  if (text !== "") found.notes.set(dir, text.split("\n"));
+  return text === "" ? [] : text.split("\n");
 }
 
 /** A recipe with a mistake counts: making its output gives the reason. */

@@ -13,6 +13,7 @@ const MADE = z.object({
   size: z.number().optional(),
   hash: z.string().optional(),
   notes: z.array(z.string()).optional(),
+  upstream: z.object({ directories: z.array(z.string()), output: z.string() }).optional(),
   contents: z.string().optional(),
   isBlocked: z.boolean().optional(),
   isCached: z.boolean().optional(),

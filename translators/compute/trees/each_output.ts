@@ -29,6 +29,7 @@ export class EachOutput extends PipelineOutput {
     const inputs = await EachInputs.of(this.file, request);
     const { recipe, search, depends } = inputs;
     const { node, path, name } = await inputs.inputOf(this.names);
+    request.asking.shared.eachDirectories.add(this.file.outputPath);
     // A folder that was listed in the search concerns this output only by its one input.
     const listed = new Set(depends.filter((one) => one.endsWith("/") && !one.startsWith("/translators/")));
     const { dependents, options: { outputOf } } = this.outputs;

@@ -3,7 +3,15 @@ import { type Member, readEnvironment } from "../../listing/mod.ts";
 import type { Asking } from "../asking.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";
-import { type Explanation, type Look, type Members, type Opened, Output, type Request } from "../output.ts";
+import {
+  type Explanation,
+  type Look,
+  type Making,
+  type Members,
+  type Opened,
+  Output,
+  type Request,
+} from "../output.ts";
 import { PipedOutput } from "../pipeline_output.ts";
 import { ModuleFailure } from "../runs/module_failure.ts";
 import type { Sources } from "../sources.ts";
@@ -159,11 +167,14 @@ export class MemberOutput extends Output {
     ]);
   }
 
-  override async explain(call: Call, isSpread = false): Promise<Explanation> {
+  override async explain(call: Call, making?: Making): Promise<Explanation> {
     const { path } = this;
     let open: OpenTree;
     try {
-      open = await this.tree.use(call, (open) => open);
+      open = await this.tree.use(call, (open, asking) => {
+        making?.askings.push(asking);
+        return open;
+      });
     } catch (thrown) {
       if (call.signal.aborted) throw thrown;
       return { path, inputs: [], stages: [], failure: reasonOf(thrown) };
@@ -171,15 +182,15 @@ export class MemberOutput extends Output {
     const member = this.#memberOf(open);
     const { type, at, size } = member;
     // Reads use the block, so that is the result to make.
-    const block = isSpread && member.block !== undefined ? await super.explain(call, true) : undefined;
+    const block = making && member.block !== undefined ? await super.explain(call, making) : undefined;
     if (block && (block.failure === undefined || !isSeparable(member))) {
       return { ...block, size, hash: undefined };
     }
     if (isSeparable(member)) {
-      return await new MemberOutput(this.tree, this.names, type, true).explain(call, isSpread);
+      return await new MemberOutput(this.tree, this.names, type, true).explain(call, making);
     }
     const own = type === "file" && at === undefined
-      ? await super.explain(call, isSpread)
+      ? await super.explain(call, making)
       : { path, size, stages: [] };
     const stages = open.evaluations.flatMap(({ stages }) => stages);
     // The member's run is shown in place of the listing's.
