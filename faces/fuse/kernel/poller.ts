@@ -40,6 +40,8 @@ export class Poller {
   readonly #hasClients: boolean;
   /** The last request of the kernel has no answer yet. */
   isAnswering = false;
+  /** How many sources the last poll(2) found ready. */
+  readyCount = 0;
 
   constructor({ isShared = false, hasClients = false } = {}) {
     this.isShared = isShared;
@@ -89,7 +91,8 @@ export class Poller {
       return void (this.#hasClients ? nap().then(this.#resume) : setImmediate(this.#resume));
     }
     const needsLoop = this.elsewhere > 0 || this.isShared && this.isAnswering;
-    if (c.poll(fds, sources.length, needsLoop ? 0 : LINGER_MS) <= 0) {
+    this.readyCount = c.poll(fds, sources.length, needsLoop ? 0 : LINGER_MS);
+    if (this.readyCount <= 0) {
       this.#isRunning = false;
       return this.#rest();
     }

@@ -1,4 +1,3 @@
-import { nextTick } from "node:process";
 import {
   bytesOfPath,
   type Creation,
@@ -40,12 +39,10 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     return fs.entry(inode, epoch);
   }
 
-  async function lookUpInNew(dir: Inode, name: string, request: Request): Promise<Reply> {
-    // An invalidation that arrived in the same poll(2) as this request is applied by the time that all microtasks have run.
-    await Promise.resolve();
-    await new Promise((resolve) => nextTick(resolve));
-    if (dir.made!.lacks(name, request.header.pid)) throw MISSING;
-    return await fs.lookup(dir, name, request);
+  function isKnownMissing(dir: Inode, name: string, { header }: Request): boolean {
+    if (!dir.made?.lacks(name, header.pid) || !fs.cache.isReportedAtOnce(dir)) return false;
+    // If the node's socket was ready together with this request, it may have an invalidation that is not applied yet.
+    return fs.device.poller.readyCount === 1;
   }
 
   /** Walks to the name anew: a cached fid follows its file, which somebody else may have moved away. */
@@ -110,8 +107,8 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
   return {
     LOOKUP(request, dir) {
       const name = request.name();
-      const looksMissing = dir.made?.lacks(name, request.header.pid) && fs.cache.isReportedAtOnce(dir);
-      const found = looksMissing ? lookUpInNew(dir, name, request) : fs.lookup(dir, name, request);
+      if (isKnownMissing(dir, name, request)) throw MISSING;
+      const found = fs.lookup(dir, name, request);
       return mayLag ? found.catch(cachedAsMissing) : found;
     },
     MKDIR(request, dir) {
