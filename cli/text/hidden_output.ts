@@ -4,7 +4,7 @@ import { printedWord, visible } from "../output.ts";
 
 /** The warning for a stored file that hides a recipe's output, or that lies in a folder which does. */
 export async function hidingWarning(tree: Tree, given: string): Promise<string | undefined> {
-  // Other servers, and most files, have no such attribute.
+  // Other servers have no such attribute.
   const value = await readAttribute(tree, given).catch(() => undefined);
   if (!value?.length) return undefined;
   const path = new TextDecoder().decode(value);

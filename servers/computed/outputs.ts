@@ -191,8 +191,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
 
   async function hiding(node: object, call: Call): Promise<Uint8Array> {
     const path = await hidden.above(node, call);
-    if (path === undefined) throw new NineError("ENODATA", "The file hides no output");
-    return utf8.encode(path);
+    // Empty rather than an error: `lux9 cat` asks for every file, and errors are logged and explained.
+    return utf8.encode(path ?? "");
   }
 
   function walk(dir: object, name: string, call: Call): Later<object> {
