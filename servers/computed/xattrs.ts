@@ -8,7 +8,7 @@ export const SOURCES_XATTR = "user.lux9.sources";
 export const MAKE_XATTR = "user.lux9.make";
 /** A computed file has this attribute: `wait` if `stat` is to wait for its length, or `quick`. */
 export const STAT_XATTR = "user.lux9.stat";
-/** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. */
+/** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. Empty if there is none. */
 export const HIDING_XATTR = "user.lux9.hiding";
 /** Like `MAKE_XATTR`. The owner also gets the contents of a short file, which saves a second evaluation to read it. */
 export const RESULT_XATTR = "user.lux9.result";
