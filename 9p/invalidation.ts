@@ -15,7 +15,7 @@ export const WATCHED_XATTR = "user.lux9.watched";
 export const DURABLE_XATTR = "user.lux9.durable";
 
 /** For this long after it has made a directory, a mount may itself answer that a name in it is missing. */
-export const NEW_DIRECTORY_MS = 1000;
+export const NEW_DIRECTORY_MS = 100;
 
 /** The nanoseconds of ctime in a computed file that can be written. Other computed files have 0, and no write bits. */
 export const VIEW_CTIME_NSEC = 1;

@@ -24,7 +24,7 @@ import { type Handle, serve } from "./serve.ts";
 import { scoped } from "./scoped.ts";
 import { Sight } from "./sight.ts";
 import { namesOf, type Owner, Tree } from "./tree.ts";
-import { invalidatingFirst } from "./new_directories.ts";
+import { withNewDirectories } from "./new_directories.ts";
 
 /** Where a mount goes among what is there already: bind(1). */
 export type Order = "replace" | "before" | "after";
@@ -85,7 +85,7 @@ export class Namespace {
     this.#sight = new Sight(this.#tree, this.#positions);
     this.#guard = new Guard(this.#tree, this.#positions, auditor ?? undefined);
     const server = scoped(
-      invalidatingFirst(serve(this.#tree, this.#guard, this.gate, this.#sight, this.events), this.events),
+      withNewDirectories(serve(this.#tree, this.#guard, this.gate, this.#sight, this.events), this.events),
       this.#tree,
       this.#positions,
       this.openToScopes,

@@ -1,6 +1,6 @@
 import { NEW_DIRECTORY_MS } from "../9p/client_only.ts";
 import { type Call, type FileServer, type Later, then, type U64 } from "../9p/mod.ts";
-import { nap } from "../lib/async/nap.ts";
+import { pause } from "../lib/async/pause.ts";
 import type { Events } from "./events.ts";
 import type { Node } from "./node.ts";
 import type { Handle } from "./serve.ts";
@@ -8,10 +8,10 @@ import type { Handle } from "./serve.ts";
 type Server = FileServer<Node, Handle>;
 
 /**
- * A mount takes a directory that it has just made for empty until it gets an invalidation. So when another client adds a name
- * there, that client's reply is held for a turn of the event loop, and the invalidation leaves first.
+ * For a moment after a mount has made a directory, it answers by itself that a name there is missing. If another client adds a
+ * name in that moment, its reply waits until the moment is over. An invalidation alone could arrive later than that reply.
  */
-export function invalidatingFirst(server: Server, events: Events): Server {
+export function withNewDirectories(server: Server, events: Events): Server {
   /** By qid.path, the oldest first. */
   const recent = new Map<U64, { readonly maker: object; readonly untilMs: number }>();
 
@@ -30,10 +30,9 @@ export function invalidatingFirst(server: Server, events: Events): Server {
     if (recent.size === 0) return added;
     const { path } = server.qid(dir);
     const made = recent.get(path);
-    if (!made || made.maker === call.session) return added;
+    if (!made || made.maker === call.session || made.untilMs <= performance.now()) return added;
     return then(added, async (result) => {
-      await nap();
-      recent.delete(path);
+      while (performance.now() < made.untilMs) await pause(made.untilMs - performance.now());
       return result;
     });
   }

@@ -72,12 +72,12 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
       await using other = await rig.mount();
       const python = (text: string) => `python3 -c 'from os import *\n${text}'`;
       const probe = python(
-        'mkdir("volume/new")\nfor i in range(50): assert not path.exists(f"volume/new/{i}")\nrmdir("volume/new")',
+        'mkdir("volume/new")\nfor i in range(20): assert not path.exists(f"volume/new/{i}")\nrmdir("volume/new")',
       );
-      // The mount answers for a second only, which a loaded machine can miss.
+      // The mount answers for 100 ms only, which a loaded machine can miss.
       await until(async () => await count("Rlerror", probe) < 10, "the mount answers by itself");
       for (const [here, there] of [["volume/g", `${other.directory}/volume/g`], ["host", rig.hostFolder]]) {
-        await inMount(python(`for i in range(100):
+        await inMount(python(`for i in range(50):
           mkdir(f"${here}/n{i}")
           assert not path.exists(f"${here}/n{i}/f") and not path.exists(f"${here}/n{i}/f")
           mkdir(f"${there}/n{i}/f")
