@@ -114,7 +114,8 @@ Deno.test("a volume that is larger than its bound", async (t) => {
       /claim (\w+)/.exec(await on("vault", "ls"))![1],
       "--yes",
     );
-    assert.ok(bytesIn(usb) < before - 29 * MB, `${bytesIn(usb)} of ${before}`);
+    // The photo has 30 MB. Its first and last pack of 4 MiB stay if other files fill half of them.
+    assert.ok(bytesIn(usb) < before - 25 * MB, `${bytesIn(usb)} of ${before}`);
   });
 
   await t.step("keeps its vault while the end of the bound is unfinished", async () => {
