@@ -15,15 +15,19 @@ export const UNCHECKED =
  * `*` stands for one name. The first row that fits holds.
  */
 export const LIMITS: readonly (readonly [string, string, string])[] = [
-  ["policies state/entries mesh/dag mesh/member mesh/presence", "", "a simulation runs these pure rules"],
+  [
+    "policies state/entries mesh/consensus/dag mesh/membership mesh/network/overlay",
+    "",
+    "a simulation runs these pure rules",
+  ],
   [
     "state/tree state/text state/record state/sync",
     "state/entries state/tree state/record",
     "the CRDT is pure",
   ],
   [
-    "mesh/finality mesh/ledger mesh/replica",
-    "mesh/dag mesh/finality mesh/ledger mesh/member",
+    "mesh/consensus/finality mesh/consensus/ledger mesh/consensus/protocol",
+    "mesh/consensus/dag mesh/consensus/finality mesh/consensus/ledger mesh/membership",
     "agreement is pure",
   ],
   ["services/update/roll", "node/releases/manifest", "a simulation runs a roll as a node does"],
@@ -32,7 +36,7 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
     "9p state/disk state/log state/chunks state/operation state/store state/record state/guard state/ingest",
     "Automerge in the main isolate would cost an idle node memory",
   ],
-  ["mesh/home mesh/exports", "9p policies", "idle nodes and commands load it without the mesh"],
+  ["mesh/home mesh/remote_trees/exports", "9p policies", "idle nodes and commands load it without the mesh"],
   ["servers/dev servers/kv servers/net servers/queue", "sdk", "it is written on the public interface"],
   ["servers/volume", "9p state/operation state/store state/ingest", "the store is handed to it"],
   ["servers/*", "9p", "a file server knows no other server, and no namespace"],
@@ -48,16 +52,20 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
     "node/releases/manifest sdk/control state/disk",
     "a keeper outlives many versions",
   ],
-  ["machine/measure", "machine mesh/tpm node/releases", "only a machine with a TPM loads it"],
+  ["machine/measure", "machine mesh/attestation/tpm node/releases", "only a machine with a TPM loads it"],
   ["machine", "node/releases/versions", "the first process must never fail, so it loads little"],
   ["services/vaults/bucket", "services/vaults/store", "a vault works without any code that could open it"],
-  ["services/vaults/store", "9p mesh/membership", "a vault works without any code that could open it"],
+  [
+    "services/vaults/store",
+    "9p mesh/network mesh/runtime",
+    "a vault works without any code that could open it",
+  ],
   ["docs/examples", "9p sdk servers namespace", "an example uses the public interface"],
 ];
 
 /** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node, or since that mod.ts is public. */
 export const SIDE_DOORS: readonly string[] = `
-  9p/client_only.ts mesh/membership/frame_stream.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
+  9p/client_only.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
   lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts os/libc/file_use.ts
   9p/client/copy/keep.ts 9p/client/copy/side.ts services/vaults/archive/entry.ts services/vaults/archive/parts.ts services/vaults/buckets.ts
   services/vaults/other_keys.ts state/store/edge_row.ts state/store/noted_purges.ts

@@ -92,12 +92,13 @@ function againstLimit(file: string, target: string): string | undefined {
 }
 
 /**
- * A part is a top folder with a mod.ts, or else a folder in a top folder. Other parts enter it by a mod.ts, or by a side
- * door. The files of node/, services/ and cli/ are loaded one by one, to keep a start short.
+ * A part is a top folder with a mod.ts, or else a folder in a top folder or in a group of mesh/.
+ * Other parts enter it by a mod.ts, or by a side door.
+ * The files of node/, services/ and cli/ are loaded one by one, to keep a start short.
  */
 function againstDoor(file: string, target: string): string | undefined {
   if (folderOf(target, "node services cli") || folderOf(file, "faces/page/worker")) return undefined;
-  const part = ["*", "*/*"].map((depth) => folderOf(target, depth))
+  const part = ["*", "*/*", "mesh/*/*"].map((depth) => folderOf(target, depth))
     .find((folder) => folder && exists(`${root}/${folder}/mod.ts`));
   if (!part || folderOf(file, part) || target.endsWith("/mod.ts") || SIDE_DOORS.includes(target)) {
     return undefined;

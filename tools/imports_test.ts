@@ -39,7 +39,11 @@ Deno.test("checkCycles finds a cycle between sibling folders, also through a fil
     filesOf(there, at("node/b/z.ts", "node/tree.ts"), at("node/tree.ts", "node/a/mod.ts")),
     [["node/a/deep/x.ts", "node/b/z.ts", "node/tree.ts"]],
   );
-  assert.deepEqual(filesOf(at("mesh/net/a.ts", "node/b/y.ts"), at("node/c.ts", "mesh/dag/d.ts")).length, 1);
+  assert.deepEqual(
+    filesOf(at("mesh/network/connections/a.ts", "node/b/y.ts"), at("node/c.ts", "mesh/consensus/dag/d.ts"))
+      .length,
+    1,
+  );
   assert.deepEqual(filesOf(there, at("node/b/z_test.ts", "node/a/mod.ts")), []);
   assert.deepEqual(filesOf(at("node/a/x.ts", "node/tree.ts"), at("node/tree.ts", "node/a/x.ts")), []);
 });

@@ -1,4 +1,4 @@
-import type { Answers, Request } from "../../mesh/agreed/mod.ts";
+import type { Answers, Request } from "../../mesh/consensus/agreed/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { Exit, EXITS } from "../exit.ts";

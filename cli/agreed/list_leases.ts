@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
+import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { printJson, printLines, table, visible } from "../output.ts";
 import { ask } from "./ask.ts";
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
+import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
-import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
+import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { ask } from "./ask.ts";
 import { HeldLease } from "./held_lease.ts";
 import { callerOf, Job, NOT_STARTED, uptimeMs } from "../held_command/mod.ts";

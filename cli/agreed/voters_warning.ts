@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { note, visible } from "../output.ts";
 
 /** Says so where the whole mesh depends on one voter. */

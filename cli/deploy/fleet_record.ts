@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { Serial } from "../../lib/async/serial.ts";
-import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
+import { MeshFolder, StoredMembership } from "../../mesh/runtime/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
 import { replaceFile, unless } from "../../os/mod.ts";
 import type { Host } from "./fleet.ts";

@@ -6,7 +6,7 @@ import { errnoName, errnoOf, exists, LAUNCHER, reasonOf } from "../../os/mod.ts"
 import { requestWith } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
 import { freePath, meshSyncWords } from "../folders/default_place.ts";
-import { parseInvitation } from "../../mesh/member/mod.ts";
+import { parseInvitation } from "../../mesh/membership/mod.ts";
 import { joinMesh, otherNameText } from "../mesh/joining.ts";
 import { note, print, shellWord, visible } from "../output.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { localAddress } from "../../lib/io/reachable.ts";
 import { isPermitted } from "../../faces/certificates/mod.ts";
 import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
-import type { Standing } from "../../mesh/membership/mod.ts";
+import type { Standing } from "../../mesh/runtime/mod.ts";
 import { standingIn } from "../mesh/joining.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { collect } from "../command_line/arguments.ts";
 import type { Command } from "../command_line/command.ts";
 import { parseSize } from "../../lib/amounts.ts";
-import { checkName, parseInvitation } from "../../mesh/member/mod.ts";
+import { checkName, parseInvitation } from "../../mesh/membership/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";

@@ -1,4 +1,4 @@
-import type { DrawnBlock } from "../../mesh/agreed/mod.ts";
+import type { DrawnBlock } from "../../mesh/consensus/agreed/mod.ts";
 
 const COLOURS = { blue: "#2563eb", red: "#dc2626" } as const;
 /** Pixels. */

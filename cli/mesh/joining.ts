@@ -1,13 +1,13 @@
 /** The parts that `join`, `up --join` and `init` have in common. */
 import { existsSync, rmSync } from "node:fs";
-import { invitationSigner, parseInvitation } from "../../mesh/member/mod.ts";
+import { invitationSigner, parseInvitation } from "../../mesh/membership/mod.ts";
 import {
   MeshFolder,
   type Standing,
   standingOf,
   StoredMembership,
   takesNewIdentity,
-} from "../../mesh/membership/mod.ts";
+} from "../../mesh/runtime/mod.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";

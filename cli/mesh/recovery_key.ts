@@ -1,4 +1,4 @@
-import { recoverySigner } from "../../mesh/member/mod.ts";
+import { recoverySigner } from "../../mesh/membership/mod.ts";
 import { Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
 

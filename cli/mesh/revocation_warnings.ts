@@ -1,6 +1,6 @@
 /** What `mesh revoke` and `invite --replace` tell the owner about a removal. */
 import type { Tree } from "../../9p/mod.ts";
-import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { plural, warn } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
 import { meshStatusOf, readMesh } from "./order_mesh.ts";

@@ -23,7 +23,7 @@ export async function awaitStart(home: string): Promise<KeeperLink> {
   await Promise.all([
     import(import.meta.resolve("../../servers/volume/mod.ts")),
     import(import.meta.resolve("../../services/volumes/annexes/mod.ts")),
-    ...isInMesh(home) ? [loadMesh(), import(import.meta.resolve("../../mesh/agreed/mod.ts"))] : [],
+    ...isInMesh(home) ? [loadMesh(), import(import.meta.resolve("../../mesh/consensus/agreed/mod.ts"))] : [],
   ]);
   const isOnTrial = !!Deno.env.get(HELD_FORMAT_VARIABLE);
   if (isOnTrial) await makeScratchVolume(`${versionsFolder(home)}/scratch`);

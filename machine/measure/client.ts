@@ -1,5 +1,5 @@
 /** The side of node and keeper in a measured boot. */
-import type { BootLog } from "../../mesh/tpm/mod.ts";
+import type { BootLog } from "../../mesh/attestation/tpm/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { MEASURED_FILES, MEASURED_VARIABLE } from "../layout.ts";
 import type { Program } from "./hash_program.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ProgramEvent } from "../../mesh/tpm/mod.ts";
+import type { ProgramEvent } from "../../mesh/attestation/tpm/mod.ts";
 import { hashFile, listFiles, releaseFacts, sha256 } from "../../node/releases/manifest/mod.ts";
 import { isProgramFile, programOf } from "../../node/releases/program/mod.ts";
 import { unless } from "../../os/mod.ts";

@@ -1,7 +1,12 @@
 import { Buffer } from "node:buffer";
 import { Serial } from "../../lib/async/serial.ts";
 import { checkedJson } from "../../lib/json.ts";
-import { eventDigest, extendPrograms, type ProgramEvent, PROGRAMS_MAX } from "../../mesh/tpm/mod.ts";
+import {
+  eventDigest,
+  extendPrograms,
+  type ProgramEvent,
+  PROGRAMS_MAX,
+} from "../../mesh/attestation/tpm/mod.ts";
 import { NineError, reasonOf, unless } from "../../os/mod.ts";
 import { MEASURED_FILES } from "../layout.ts";
 import { hashProgram, type Program, PROGRAM_REQUEST } from "./hash_program.ts";

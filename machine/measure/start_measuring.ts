@@ -1,4 +1,4 @@
-import { parseFirmwareLog } from "../../mesh/tpm/mod.ts";
+import { parseFirmwareLog } from "../../mesh/attestation/tpm/mod.ts";
 import { launchCommand, STARTER_VARIABLE } from "../../node/releases/versions/launch_command.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { MEASURED_VARIABLE, PROGRAM } from "../layout.ts";

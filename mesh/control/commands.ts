@@ -1,6 +1,6 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import type { RunningMesh } from "../membership/mod.ts";
-import type { MeshVolumes } from "../volumes/mod.ts";
+import type { RunningMesh } from "../runtime/mod.ts";
+import type { MeshVolumes } from "../replication/shares/mod.ts";
 import type { ControlLine } from "./control_line.ts";
 import { cancel, changeRole, invite, rename, revoke, signerOf } from "./member_commands.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../9p/mod.ts";
-import { twoMembers } from "../membership/_members.ts";
-import type { RunningMesh } from "../membership/mod.ts";
-import type { MeshVolumes } from "../volumes/mod.ts";
+import { twoMembers } from "../runtime/_members.ts";
+import type { RunningMesh } from "../runtime/mod.ts";
+import type { MeshVolumes } from "../replication/shares/mod.ts";
 import { runCommand } from "./commands.ts";
 import { ControlLine } from "./control_line.ts";
 

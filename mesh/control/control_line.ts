@@ -1,6 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import type { AttestationLevel } from "../member/mod.ts";
+import type { AttestationLevel } from "../membership/mod.ts";
 
 /** A parsed line of `/mesh/ctl`, such as `share notes with=beta,gamma read-only`. */
 export class ControlLine {

@@ -1,8 +1,8 @@
 /** The lines of `/mesh/ctl` that admit, rename and remove members. */
 import { NineError } from "../../9p/mod.ts";
-import { lineOf, type Member, recoverySigner, renaming, type Role, type Signer } from "../member/mod.ts";
-import type { RunningMesh } from "../membership/mod.ts";
-import type { MeshVolumes } from "../volumes/mod.ts";
+import { lineOf, type Member, recoverySigner, renaming, type Role, type Signer } from "../membership/mod.ts";
+import type { RunningMesh } from "../runtime/mod.ts";
+import type { MeshVolumes } from "../replication/shares/mod.ts";
 import type { ControlLine } from "./control_line.ts";
 import { invitationId, openInvitations } from "./status.ts";
 

@@ -3,7 +3,7 @@ import { type CtlFile, type CtlTree, quoteWord } from "../../servers/ctl/mod.ts"
 import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import type { Feed } from "../../servers/log/mod.ts";
 import { metricsText } from "./metrics.ts";
-import type { CopyStatus } from "../volumes/mod.ts";
+import type { CopyStatus } from "../replication/shares/mod.ts";
 import type { MemberStatus, MeshStatus } from "./status.ts";
 
 export interface MeshFilesOptions {

@@ -7,12 +7,12 @@ import {
   type Member,
   type Membership,
   whyClosed,
-} from "../member/mod.ts";
-import { isOpen, isYggdrasil, type Peer } from "../net/mod.ts";
-import type { VotersStatus } from "../agreed/mod.ts";
-import type { Mapping } from "../port_mapping/mod.ts";
-import type { VolumeStatus } from "../volumes/mod.ts";
-import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
+} from "../membership/mod.ts";
+import { isOpen, isYggdrasil, type Peer } from "../network/connections/mod.ts";
+import type { VotersStatus } from "../consensus/agreed/mod.ts";
+import type { Mapping } from "../network/port_mapping/mod.ts";
+import type { VolumeStatus } from "../replication/shares/mod.ts";
+import { type RunningMesh, versionTrouble } from "../runtime/mod.ts";
 
 /** A role as users name it. To the rules of membership, a vault and a guest are relays. */
 export type ShownRole = Member["role"] | "vault" | "guest";

@@ -1,16 +1,33 @@
 /**
- * A node as a member of its mesh: its key, the stored operations, and its connections to the other members. It knows no
- * files: shared volumes and peers' trees attach to it as a `MeshPart`.
+ * A mesh's membership: signed operations in a causal graph, and the state that follows from them. The state depends only on
+ * their set, not on the order of arrival (docs/design/membership.md#why-seniority-decides). Pure: clock, randomness, disk and network are
+ * arguments.
  *
  * @module
  */
-export { checkInNoMesh, type Founding, foundMesh } from "./founding.ts";
-export { FrameStream } from "./frame_stream.ts";
-export { joinWithoutNode } from "./join_without_node.ts";
-export { StoredMembership } from "./stored_membership.ts";
-export type { LocalSettings } from "./local_settings.ts";
-export type { StreamNeeds } from "./held_streams.ts";
-export { versionTrouble } from "./member_streams.ts";
-export { MeshFolder } from "./mesh_folder.ts";
-export { type MeshConfig, type MeshEvent, type MeshPart, pinOf, RunningMesh } from "./running_mesh.ts";
-export { type Standing, standingOf, takesNewIdentity } from "./standing.ts";
+export type { Body } from "./bodies.ts";
+export type { Received } from "./operation_sync.ts";
+export { checkName } from "./fields.ts";
+export { admit, invitationSigner, invite, joinRequest, ruleSetOfRequest, whyClosed } from "./invitation.ts";
+export { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";
+export { isSignedBy, newSecretKey, type Signer, signerOf, volumeKeyStatement } from "./key.ts";
+export { Operations } from "./operations.ts";
+export { recoverySigner, recoveryText } from "./recovery_key.ts";
+export { accessTo } from "./rules/shared_volumes.ts";
+export type {
+  AttestationLevel,
+  Count,
+  Invitation,
+  Key,
+  Member,
+  Membership,
+  Operation,
+  OperationId,
+  Role,
+  SharedVolume,
+  TpmPin,
+} from "./types.ts";
+export { bindNames, type NameBindings, renamedTo, rightHolders } from "./name_bindings.ts";
+export { lineOf } from "./rules/members.ts";
+export { RULE_SET } from "./rules/membership.ts";
+export { admitting, renaming, shareName, unsharing } from "./stable_names.ts";

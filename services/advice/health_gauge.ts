@@ -4,7 +4,7 @@ import type { User } from "../../9p/mod.ts";
 import { isLive, Tokens } from "../../faces/access/mod.ts";
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import { within } from "../../lib/async/pause.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import {
   type CopyFacts,
   type FolderFacts,
@@ -22,7 +22,7 @@ import { type DiskSample, withSample } from "./disk_samples.ts";
 import { lossPerDay } from "./disk_trend.ts";
 import type { Crashes, DiskHealth, Health, MeshHealth, QuorumHealth, TokenHealth } from "./health.ts";
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
-import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { metadataOf } from "./metadata_of.ts";
 import { tokensRestoredMs } from "./restored_tokens.ts";
 

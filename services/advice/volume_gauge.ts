@@ -1,5 +1,5 @@
 import { within } from "../../lib/async/pause.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { type CopyFacts, copyGap, type Gap } from "../../lib/stages/mod.ts";
 import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";
 import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";

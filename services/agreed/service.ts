@@ -1,9 +1,9 @@
 import { type Call, NineError, plainAttr, Qt, reasonOf, S, type User } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
-import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
+import type { Deed, NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { log } from "../log/service.ts";
 import {
   declareService,
@@ -56,8 +56,8 @@ export const agreed = declareService({
     }
 
     async function make(): Promise<NodeAgreed> {
-      const { NodeAgreed }: typeof import("../../mesh/agreed/mod.ts") = await import(
-        import.meta.resolve("../../mesh/agreed/mod.ts")
+      const { NodeAgreed }: typeof import("../../mesh/consensus/agreed/mod.ts") = await import(
+        import.meta.resolve("../../mesh/consensus/agreed/mod.ts")
       );
       return new NodeAgreed({
         ...{ home, owned, onDeed, onTrouble },

@@ -1,5 +1,5 @@
 import type { Duplex, Export, User } from "../../9p/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { Limits } from "../../lib/supervisor/confine/mod.ts";
 import type { MeshAccess } from "../mesh/mesh_access.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";

@@ -1,7 +1,7 @@
 import { type Duplex, Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { quoteWord } from "../../lib/text/words.ts";
-import { splice } from "../../mesh/tls/mod.ts";
+import { splice } from "../../mesh/network/tls/mod.ts";
 import { c, errno, failure, OPEN } from "../../os/libc/mod.ts";
 import { removeQuietly } from "../../os/mod.ts";
 import {

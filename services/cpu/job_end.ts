@@ -1,6 +1,6 @@
 import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { Key } from "../../mesh/member/mod.ts";
+import type { Key } from "../../mesh/membership/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { ownClient } from "../../node/service/own_client.ts";

@@ -1,5 +1,5 @@
 import { type Export, NineError } from "../../9p/mod.ts";
-import { accessTo, type Member } from "../../mesh/member/mod.ts";
+import { accessTo, type Member } from "../../mesh/membership/mod.ts";
 import { isWithin, joinPath } from "../../os/mod.ts";
 import { type CpuHost, type Served, servedFromTree } from "./cpu_host.ts";
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { type Duplex, Errno, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Key } from "../../mesh/member/mod.ts";
+import type { Key } from "../../mesh/membership/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { joinPath, removeQuietly } from "../../os/mod.ts";

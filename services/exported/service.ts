@@ -1,5 +1,5 @@
 import { type Allow, type Config, grantedPaths, KEYS, refusal, rightsOf } from "../../node/config/mod.ts";
-import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
+import { exportedTree, Exports } from "../../mesh/remote_trees/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../../node/mounts/mod.ts";
 import { listChanges } from "../../node/service/changes.ts";

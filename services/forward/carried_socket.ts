@@ -1,6 +1,6 @@
 import { Socket } from "node:net";
 import { ioBuffer } from "../../lib/io/io_buffer.ts";
-import { FRAME_HEAD_BYTES, frameHead } from "../../mesh/resumable/mod.ts";
+import { FRAME_HEAD_BYTES, frameHead } from "../../mesh/network/resumable/mod.ts";
 import { c, errno, MSG_DONTWAIT, MSG_NOSIGNAL, resetConnection, SHUT_WR } from "../../os/libc/mod.ts";
 import { Errno } from "../../os/mod.ts";
 import type { Meter } from "./terms.ts";

@@ -1,6 +1,6 @@
 import { NineError, type User } from "../../9p/mod.ts";
 import { DescriptorChannel } from "../../lib/io/descriptor_channel.ts";
-import { ResumableStream } from "../../mesh/resumable/mod.ts";
+import { ResumableStream } from "../../mesh/network/resumable/mod.ts";
 import { c, connectUnix, failure, SOCK_SEQPACKET, tcpInfo } from "../../os/libc/mod.ts";
 import type { MeshAccess } from "../mesh/mesh_access.ts";
 import { CarriedSocket } from "./carried_socket.ts";

@@ -1,5 +1,5 @@
 import type { Duplex, User } from "../../9p/mod.ts";
-import { ResumableStream } from "../../mesh/resumable/mod.ts";
+import { ResumableStream } from "../../mesh/network/resumable/mod.ts";
 import { c, tcpInfo } from "../../os/libc/mod.ts";
 import type { NetChannel } from "../hosting/mod.ts";
 import { CarriedSocket } from "./carried_socket.ts";

@@ -1,5 +1,10 @@
 import { ioBuffer } from "../../lib/io/io_buffer.ts";
-import { FRAME_HEAD_BYTES, frameHead, FrameParser, type ResumableStream } from "../../mesh/resumable/mod.ts";
+import {
+  FRAME_HEAD_BYTES,
+  frameHead,
+  FrameParser,
+  type ResumableStream,
+} from "../../mesh/network/resumable/mod.ts";
 
 /** A frame's number names a conversation of `/net/tcp`. */
 export const TUNNEL = {

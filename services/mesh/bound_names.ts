@@ -1,7 +1,7 @@
 import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { MeshStatus } from "../../mesh/control/mod.ts";
-import { bindNames, type NameBindings, renamedTo, rightHolders } from "../../mesh/member/mod.ts";
-import { MeshFolder, type MeshPart, type StoredMembership } from "../../mesh/membership/mod.ts";
+import { bindNames, type NameBindings, renamedTo, rightHolders } from "../../mesh/membership/mod.ts";
+import { MeshFolder, type MeshPart, type StoredMembership } from "../../mesh/runtime/mod.ts";
 import type { Config } from "../../node/config/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 

@@ -1,7 +1,7 @@
-import { accessTo } from "../../mesh/member/mod.ts";
+import { accessTo } from "../../mesh/membership/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { MeshVolumes } from "../../mesh/volumes/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import type { ComputeMesh } from "../translators/mesh_peers.ts";
 

@@ -1,4 +1,4 @@
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
 
 /** Long enough for the members to report a second home that runs with this node's key. */
 const WATCH_MS = 15_000;

@@ -1,6 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
 import type { ControlLine } from "../../mesh/control/mod.ts";
-import type { Member } from "../../mesh/member/mod.ts";
+import type { Member } from "../../mesh/membership/mod.ts";
 import {
   ADDRESS_RANGE_PROBLEM,
   type Allowance,

@@ -1,7 +1,7 @@
 import type { Call } from "../../9p/mod.ts";
-import type { Operation } from "../../mesh/member/mod.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import type { MeshVolumes } from "../../mesh/volumes/mod.ts";
+import type { Operation } from "../../mesh/membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
 
 /**
  * Acts on operations of this node that come back from peers. A node saves each operation before it sends it, so the home

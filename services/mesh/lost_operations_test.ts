@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../9p/mod.ts";
-import { twoMembers } from "../../mesh/membership/_members.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { MeshVolumes } from "../../mesh/volumes/mod.ts";
+import { twoMembers } from "../../mesh/runtime/_members.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
 import { lostOperations } from "./lost_operations.ts";
 
 const CASES = [

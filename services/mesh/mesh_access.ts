@@ -1,6 +1,6 @@
 import type { Duplex } from "../../9p/mod.ts";
-import type { Member } from "../../mesh/member/mod.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
+import type { Member } from "../../mesh/membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
 import { NineError, type Subscribers } from "../../os/mod.ts";
 
 /** The mesh as other services use it. They need not know when the node joins or leaves one. */

@@ -3,9 +3,9 @@
  *
  * @module
  */
-export type { Attestation } from "../../mesh/attest/mod.ts";
+export type { Attestation } from "../../mesh/attestation/reports/mod.ts";
 export type { MemberStatus, MeshStatus } from "../../mesh/control/mod.ts";
-export { foundMesh, joinWithoutNode, pinOf } from "../../mesh/membership/mod.ts";
-export type { VolumeStatus } from "../../mesh/volumes/mod.ts";
+export { foundMesh, joinWithoutNode, pinOf } from "../../mesh/runtime/mod.ts";
+export type { VolumeStatus } from "../../mesh/replication/shares/mod.ts";
 export type { AllowedNode } from "./grant_lines.ts";
 export { NodeMesh } from "./node_mesh.ts";

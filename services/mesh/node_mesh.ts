@@ -1,5 +1,5 @@
 import { type Call, errnoName, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
-import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
+import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import {
   ControlLine,
   memberStatus,
@@ -10,8 +10,8 @@ import {
   runCommand,
   signerOf,
 } from "../../mesh/control/mod.ts";
-import type { Exports } from "../../mesh/exports/mod.ts";
-import { parseInvitation } from "../../mesh/member/mod.ts";
+import type { Exports } from "../../mesh/remote_trees/exports/mod.ts";
+import { parseInvitation } from "../../mesh/membership/mod.ts";
 import {
   checkInNoMesh,
   foundMesh,
@@ -22,9 +22,9 @@ import {
   standingOf,
   StoredMembership,
   takesNewIdentity,
-} from "../../mesh/membership/mod.ts";
-import { MountedPeers } from "../../mesh/peers/mod.ts";
-import { MeshVolumes, type Occasion, type VolumeHost } from "../../mesh/volumes/mod.ts";
+} from "../../mesh/runtime/mod.ts";
+import { MountedPeers } from "../../mesh/remote_trees/mounts/mod.ts";
+import { MeshVolumes, type Occasion, type VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import { ctl, splitWords } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import { answerAttestLine, type AttestedMembers, attestedMembers, type MeasuredParts } from "./attest/mod.ts";

@@ -1,6 +1,6 @@
 import { Serial } from "../../lib/async/serial.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import type { Mapping, PortMapping } from "../../mesh/port_mapping/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { Mapping, PortMapping } from "../../mesh/network/port_mapping/mod.ts";
 
 /** The key `mesh.upnp`. The port mapping is loaded when that is first set. */
 export class OptionalPortMapping implements MeshPart {
@@ -30,8 +30,8 @@ export class OptionalPortMapping implements MeshPart {
         this.#running = undefined;
         return;
       }
-      const { PortMapping }: typeof import("../../mesh/port_mapping/mod.ts") = await import(
-        import.meta.resolve("../../mesh/port_mapping/mod.ts")
+      const { PortMapping }: typeof import("../../mesh/network/port_mapping/mod.ts") = await import(
+        import.meta.resolve("../../mesh/network/port_mapping/mod.ts")
       );
       this.#running ??= new PortMapping({
         addresses: () => this.#mesh.addresses,

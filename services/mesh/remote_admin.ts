@@ -5,10 +5,10 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { Key, Member } from "../../mesh/member/mod.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import type { PeerStream } from "../../mesh/net/mod.ts";
-import { splice } from "../../mesh/tls/mod.ts";
+import type { Key, Member } from "../../mesh/membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { PeerStream } from "../../mesh/network/connections/mod.ts";
+import { splice } from "../../mesh/network/tls/mod.ts";
 import { Errno, errnoOf, reasonOf, removeQuietly } from "../../os/mod.ts";
 import { adminSocketOf } from "../../node/home/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";

@@ -1,7 +1,7 @@
 /** The lines of `/mesh/ctl` that edit a member's rights in lux9.yaml, under whichever name they are written there. */
 import { NineError } from "../../9p/mod.ts";
 import type { ControlLine } from "../../mesh/control/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import type { AttestedMembers } from "./attest/mod.ts";
 import type { BoundNames } from "./bound_names.ts";

@@ -1,5 +1,5 @@
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { VolumeHost } from "../../mesh/volumes/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../../node/config/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";

@@ -1,5 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
-import type { VolumeHost } from "../../mesh/volumes/mod.ts";
+import type { VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import {
   type Config,
   type Configuration,

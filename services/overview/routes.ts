@@ -1,7 +1,7 @@
 /** A node knows only its own routes, so it asks the other members for theirs. */
 import { z } from "zod";
 import type { Duplex } from "../../9p/mod.ts";
-import { FrameStream, type RunningMesh } from "../../mesh/membership/mod.ts";
+import { FrameStream, type RunningMesh } from "../../mesh/runtime/mod.ts";
 
 /** A drawing has no room for more. */
 const ASKED_MAX = 11;

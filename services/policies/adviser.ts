@@ -32,7 +32,7 @@ import {
   warningsOf,
 } from "../../policies/text/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
-import type { Exports } from "../../mesh/exports/mod.ts";
+import type { Exports } from "../../mesh/remote_trees/exports/mod.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
 import type { PolicyFiles } from "../../node/policies/node_policies.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";

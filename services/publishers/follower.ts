@@ -1,8 +1,8 @@
 import { rm } from "node:fs/promises";
 import type { Outcome } from "../../faces/client/modules/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import type { Member } from "../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { Member } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { builtInFolder } from "../translators/built_in_modules.ts";

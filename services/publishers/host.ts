@@ -1,4 +1,4 @@
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { Configuration } from "../../node/config/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
 

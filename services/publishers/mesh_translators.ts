@@ -10,8 +10,8 @@ import {
 import { Serial } from "../../lib/async/serial.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { splitWords } from "../../lib/text/words.ts";
-import type { Member } from "../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { Member } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { inNoMesh } from "../mesh/mesh_access.ts";
 import { builtInFolder } from "../translators/built_in_modules.ts";

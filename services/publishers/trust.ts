@@ -1,6 +1,6 @@
 import { parseDocument, type YAMLSeq } from "yaml";
 import { z } from "zod";
-import type { Member } from "../../mesh/member/mod.ts";
+import type { Member } from "../../mesh/membership/mod.ts";
 import { withSection } from "../../node/config/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
 import { replaceFile, unless } from "../../os/mod.ts";

@@ -1,8 +1,8 @@
 /** A stream of the kind `translators` carries one question in JSON. The answer is `piece`s and `end`, or `missing`. */
 import { z } from "zod";
 import type { Duplex } from "../../9p/mod.ts";
-import type { Key } from "../../mesh/member/mod.ts";
-import { FrameStream, type RunningMesh } from "../../mesh/membership/mod.ts";
+import type { Key } from "../../mesh/membership/mod.ts";
+import { FrameStream, type RunningMesh } from "../../mesh/runtime/mod.ts";
 import { FILE_PATH, parseJson } from "../../node/releases/manifest/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { NAME } from "../../translators/manifest/mod.ts";

@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
+import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import type { KeeperLink } from "../../node/releases/versions/mod.ts";
 import type { Configuration } from "../../node/config/mod.ts";
 import type { UpdateConfig } from "./settings.ts";

@@ -1,5 +1,5 @@
 import { within } from "../../lib/async/pause.ts";
-import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
+import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import type { Voters } from "./roll/mod.ts";
 
 const PING_MS = 5000;

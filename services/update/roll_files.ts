@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { z } from "zod";
-import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
+import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { NO_ORDER, NO_TURN, ORDER, REPORT, type Report, type Shared, TURN } from "./roll/mod.ts";
 

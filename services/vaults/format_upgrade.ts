@@ -1,6 +1,6 @@
 /** Whether a vault may get format 3, and what keeps it from that. */
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { accessTo } from "../../mesh/member/mod.ts";
+import { accessTo } from "../../mesh/membership/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { type Head, type Readiness, unreadyNodes } from "./head/mod.ts";

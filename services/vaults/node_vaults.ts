@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type { Duplex } from "../../9p/mod.ts";
 import { within } from "../../lib/async/pause.ts";
-import type { Key } from "../../mesh/member/mod.ts";
+import type { Key } from "../../mesh/membership/mod.ts";
 import { NineError, unless } from "../../os/mod.ts";
 import { type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";

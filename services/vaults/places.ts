@@ -1,5 +1,5 @@
-import { accessTo, type Key, type SharedVolume } from "../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { accessTo, type Key, type SharedVolume } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { FolderStore, RemoteStore, type VaultStore } from "./store/mod.ts";
 import type { VaultsHost } from "./vaults_host.ts";

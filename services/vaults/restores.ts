@@ -1,7 +1,7 @@
 import { basename, dirname } from "node:path";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { accessTo, type Key } from "../../mesh/member/mod.ts";
+import { accessTo, type Key } from "../../mesh/membership/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Backup } from "./backup/backup.ts";

@@ -1,6 +1,6 @@
 import type { Duplex } from "../../9p/mod.ts";
-import { accessTo, type Key } from "../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { accessTo, type Key } from "../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { folderName, FolderStore, serveStore } from "./store/mod.ts";
 
 /** Each stream may hold one object in memory. */

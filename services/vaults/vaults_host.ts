@@ -1,5 +1,5 @@
-import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { MeshVolume, VolumeHost } from "../../mesh/volumes/mod.ts";
+import type { RunningMesh } from "../../mesh/runtime/mod.ts";
+import type { MeshVolume, VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import type { Buckets } from "./buckets.ts";
 import type { SpareWorker } from "./job/mod.ts";

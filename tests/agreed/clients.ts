@@ -1,5 +1,5 @@
-import type { Ledger, Unnamed } from "../../mesh/ledger/mod.ts";
-import { isConditional } from "../../mesh/replica/mod.ts";
+import type { Ledger, Unnamed } from "../../mesh/consensus/ledger/mod.ts";
+import { isConditional } from "../../mesh/consensus/protocol/mod.ts";
 import type { Operation } from "./history.ts";
 import type { SimulatedNode, World } from "./world.ts";
 

@@ -1,5 +1,5 @@
-import { signBlock } from "../../mesh/dag/mod.ts";
-import { type Checkpoint, signVote, type Vote } from "../../mesh/finality/mod.ts";
+import { signBlock } from "../../mesh/consensus/dag/mod.ts";
+import { type Checkpoint, signVote, type Vote } from "../../mesh/consensus/finality/mod.ts";
 import { CRYPTO, signerOf, type SimulatedNode } from "./world.ts";
 
 /**

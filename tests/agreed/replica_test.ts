@@ -1,9 +1,9 @@
 /** Bad input and single faults, on simulated nodes. */
 import assert from "node:assert/strict";
-import { type Block, endorsementText, refOf, signBlock } from "../../mesh/dag/mod.ts";
-import { signVote } from "../../mesh/finality/mod.ts";
-import { Ledger, type Unnamed } from "../../mesh/ledger/mod.ts";
-import { parseMessage } from "../../mesh/replica/mod.ts";
+import { type Block, endorsementText, refOf, signBlock } from "../../mesh/consensus/dag/mod.ts";
+import { signVote } from "../../mesh/consensus/finality/mod.ts";
+import { Ledger, type Unnamed } from "../../mesh/consensus/ledger/mod.ts";
+import { parseMessage } from "../../mesh/consensus/protocol/mod.ts";
 import { CRYPTO, formedWorld, signerOf, type SimulatedNode, World } from "./world.ts";
 
 const [MINUTE, DAY] = [60_000, 86_400_000];

@@ -1,6 +1,6 @@
 /** When later rules start and end, and what they do, on simulated nodes. */
 import assert from "node:assert/strict";
-import { applyChange, CLAIMS_MAX, type Context, type Unnamed } from "../../mesh/ledger/mod.ts";
+import { applyChange, CLAIMS_MAX, type Context, type Unnamed } from "../../mesh/consensus/ledger/mod.ts";
 import { CRYPTO, formedWorld, type SimulatedNode } from "./world.ts";
 
 const [MINUTE, DAY] = [60_000, 86_400_000];

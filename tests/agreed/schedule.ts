@@ -1,6 +1,6 @@
 /** One seeded life of a mesh: clients and faults for some seconds, then calm, in which everything must become final. */
 import assert from "node:assert/strict";
-import { isLie, toleranceOf, type Vote, VOTERS_MAX } from "../../mesh/finality/mod.ts";
+import { isLie, toleranceOf, type Vote, VOTERS_MAX } from "../../mesh/consensus/finality/mod.ts";
 import { Clients } from "./clients.ts";
 import type { Operation } from "./history.ts";
 import { makeLiar } from "./liar.ts";

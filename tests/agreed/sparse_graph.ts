@@ -1,6 +1,6 @@
 /** The links of a mesh that is too large for all to have one with each other, and gossipsub on them. */
-import { neighboursOf } from "../../mesh/presence/mod.ts";
-import { type Announcement, type Placement, placementOf } from "../../mesh/replica/mod.ts";
+import { neighboursOf } from "../../mesh/network/overlay/mod.ts";
+import { type Announcement, type Placement, placementOf } from "../../mesh/consensus/protocol/mod.ts";
 import type { SimulatedNode, World } from "./world.ts";
 
 /** A ring is the longest way round, and has no spare edge. */

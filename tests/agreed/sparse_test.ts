@@ -1,8 +1,8 @@
 /** Simulated nodes that have streams with a few others only. */
 import assert from "node:assert/strict";
-import { signBlock } from "../../mesh/dag/mod.ts";
-import type { Unnamed } from "../../mesh/ledger/mod.ts";
-import type { Announcement } from "../../mesh/replica/mod.ts";
+import { signBlock } from "../../mesh/consensus/dag/mod.ts";
+import type { Unnamed } from "../../mesh/consensus/ledger/mod.ts";
+import type { Announcement } from "../../mesh/consensus/protocol/mod.ts";
 import { SparseGraph } from "./sparse_graph.ts";
 import { CRYPTO, formedWorld, signerOf, type SimulatedNode, type World } from "./world.ts";
 

@@ -1,7 +1,7 @@
 /** Real replicas on a simulated clock, network and disk. Only hashes, signatures and the membership log are stand-ins. */
 import assert from "node:assert/strict";
-import type { Crypto, Signer } from "../../mesh/dag/mod.ts";
-import type { Change, Ledger, Member, Refusal, Rules, Unnamed } from "../../mesh/ledger/mod.ts";
+import type { Crypto, Signer } from "../../mesh/consensus/dag/mod.ts";
+import type { Change, Ledger, Member, Refusal, Rules, Unnamed } from "../../mesh/consensus/ledger/mod.ts";
 import {
   type Entry,
   type Era,
@@ -9,7 +9,7 @@ import {
   type Message,
   type Output,
   Replica,
-} from "../../mesh/replica/mod.ts";
+} from "../../mesh/consensus/protocol/mod.ts";
 import { type Random, seeded } from "../../state/disk/random.ts";
 import type { SparseGraph } from "./sparse_graph.ts";
 

@@ -1,7 +1,7 @@
 /** go-libp2p, with its default settings, at the port of a real node. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { peerOf } from "../../mesh/p2p/worker/peer_ids.ts";
+import { peerOf } from "../../mesh/network/libp2p/worker/peer_ids.ts";
 import { Lab, LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { mustRun, run, which } from "./command.ts";

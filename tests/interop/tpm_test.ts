@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { EXPECTED, NODE } from "../../mesh/attest/_fixture.ts";
-import { type Evidence, evidenceFor, judge, shortfall } from "../../mesh/attest/mod.ts";
-import { quotedHash } from "../../mesh/attest/report.ts";
-import { publicKeyPem, quoteOf } from "../../mesh/tpm/mod.ts";
+import { EXPECTED, NODE } from "../../mesh/attestation/reports/_fixture.ts";
+import { type Evidence, evidenceFor, judge, shortfall } from "../../mesh/attestation/reports/mod.ts";
+import { quotedHash } from "../../mesh/attestation/reports/report.ts";
+import { publicKeyPem, quoteOf } from "../../mesh/attestation/tpm/mod.ts";
 import { mustRun, run } from "./command.ts";
 import { interopTest } from "./interop_test_case.ts";
 import { startSwtpm, SWTPM_MISSING } from "./swtpm.ts";

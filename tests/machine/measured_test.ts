@@ -4,7 +4,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Buffer } from "node:buffer";
 import { Measurer } from "../../machine/measure/measurer.ts";
-import { parseFirmwareLog, replay } from "../../mesh/tpm/mod.ts";
+import { parseFirmwareLog, replay } from "../../mesh/attestation/tpm/mod.ts";
 import { writeRelease } from "../../node/releases/client/_releases.ts";
 import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun, run } from "../interop/command.ts";
@@ -12,7 +12,7 @@ import { startSwtpm, SWTPM_MISSING } from "../interop/swtpm.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
 
-const LOG_FILE = `${PROGRAM_ROOT}/mesh/tpm/testdata/ovmf_event_log.bin`;
+const LOG_FILE = `${PROGRAM_ROOT}/mesh/attestation/tpm/testdata/ovmf_event_log.bin`;
 const LOG = Deno.readFileSync(LOG_FILE);
 const EVENTS = parseFirmwareLog(LOG);
 const WAIT_MS = 45_000;

@@ -1,7 +1,7 @@
 /** The program of broken_path_test.ts. It drops packets on the loopback, so it needs a network namespace of its own. */
 import assert from "node:assert/strict";
-import { newSecretKey } from "../../mesh/member/mod.ts";
-import { dialDirect, Identity, Listener, Lobby, type MemberStream } from "../../mesh/tls/mod.ts";
+import { newSecretKey } from "../../mesh/membership/mod.ts";
+import { dialDirect, Identity, Listener, Lobby, type MemberStream } from "../../mesh/network/tls/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { until } from "../slowness.ts";
 

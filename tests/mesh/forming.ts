@@ -1,6 +1,6 @@
 /** Nodes that become one mesh: by the commands alone, by multicast DNS alone, through a relay, over a bad link. */
 import assert from "node:assert/strict";
-import { invitationLine, parseInvitation } from "../../mesh/member/mod.ts";
+import { invitationLine, parseInvitation } from "../../mesh/membership/mod.ts";
 import { mountFuse, ninepfuseMissing } from "../interop/ninepfuse.ts";
 import { mountOwn, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { until } from "../slowness.ts";

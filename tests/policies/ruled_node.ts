@@ -1,7 +1,7 @@
 import { served } from "../../9p/client/_served.ts";
 import { type Address, errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
-import { Exports } from "../../mesh/exports/exports.ts";
+import { Exports } from "../../mesh/remote_trees/exports/exports.ts";
 import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
 import { testUsers } from "../../node/users/_test_users.ts";

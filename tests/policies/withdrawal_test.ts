@@ -1,7 +1,7 @@
 /** Rights are taken back on a node whose disk is full. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
+import { MeshFolder, StoredMembership } from "../../mesh/runtime/mod.ts";
 import { Grants } from "../../translators/library/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { MeshFolder } from "../../mesh/membership/mod.ts";
+import { MeshFolder } from "../../mesh/runtime/mod.ts";
 import { VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { interopTest } from "../interop/interop_test_case.ts";

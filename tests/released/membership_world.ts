@@ -1,9 +1,9 @@
 /** A simulated mesh of today's nodes and those of a release. A model records every right that somebody gives. */
 import assert from "node:assert/strict";
-import { PAPER, secretOf, signerNamed } from "../../mesh/member/_fixture.ts";
-import { signOperation } from "../../mesh/member/encoding.ts";
-import * as today from "../../mesh/member/mod.ts";
-import type { Body, Key, Member, SharedVolume } from "../../mesh/member/mod.ts";
+import { PAPER, secretOf, signerNamed } from "../../mesh/membership/_fixture.ts";
+import { signOperation } from "../../mesh/membership/encoding.ts";
+import * as today from "../../mesh/membership/mod.ts";
+import type { Body, Key, Member, SharedVolume } from "../../mesh/membership/mod.ts";
 import type { Random } from "../fuzz/random.ts";
 
 const NOW = 1_800_000_000;

@@ -11,9 +11,9 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
-import { call, owned, presence, users } from "../../mesh/peers/_nodes.ts";
-import { PeerLeases } from "../../mesh/peers/leases/peer_leases.ts";
-import { peerTrees } from "../../mesh/peers/peer_trees.ts";
+import { call, owned, presence, users } from "../../mesh/remote_trees/mounts/_nodes.ts";
+import { PeerLeases } from "../../mesh/remote_trees/mounts/leases/peer_leases.ts";
+import { peerTrees } from "../../mesh/remote_trees/mounts/peer_trees.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
 import type { Clock } from "../../servers/remote/cache/mod.ts";

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { type Duplex, Errno, Tree } from "../../9p/mod.ts";
 import { jsonBytes } from "../../lib/json.ts";
-import { type Kind, startNet } from "../../mesh/net/mod.ts";
-import { writeAll } from "../../mesh/tls/tls_stream.ts";
-import { packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
-import { MEMBER } from "../../mesh/membership/member_protocol.ts";
-import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
+import { type Kind, startNet } from "../../mesh/network/connections/mod.ts";
+import { writeAll } from "../../mesh/network/tls/tls_stream.ts";
+import { packPeerFrame, PEER } from "../../mesh/replication/anti_entropy/wire/peer_frames.ts";
+import { MEMBER } from "../../mesh/runtime/member_protocol.ts";
+import { MeshFolder, StoredMembership } from "../../mesh/runtime/mod.ts";
 import { newSecret, pemOf } from "../../lib/signing/mod.ts";
 import { assertTook, until } from "../slowness.ts";
 import { inFolder, lux9, ok } from "./lux9_command.ts";

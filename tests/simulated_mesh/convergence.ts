@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { PAPER, textOf } from "../../mesh/member/_fixture.ts";
-import { type Key, type Membership, Operations } from "../../mesh/member/mod.ts";
+import { PAPER, textOf } from "../../mesh/membership/_fixture.ts";
+import { type Key, type Membership, Operations } from "../../mesh/membership/mod.ts";
 import { linesOf } from "../../state/tree/_fixture.ts";
 import { indexTree } from "../../state/tree/mod.ts";
 import { checkShape } from "../../state/tree/simulation.ts";

@@ -1,6 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
-import { type Body, type Operation, Operations, type Role, type Signer } from "../../mesh/member/mod.ts";
-import { workOf } from "../../mesh/copies/volume_rights.ts";
+import { type Body, type Operation, Operations, type Role, type Signer } from "../../mesh/membership/mod.ts";
+import { workOf } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import type { NodeId } from "../../state/tree/mod.ts";
 import { operate } from "../../state/tree/simulation.ts";
 import type { Random } from "../fuzz/random.ts";

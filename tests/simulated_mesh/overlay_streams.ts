@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { type Act, StreamSchedule } from "../../mesh/copies/schedule/stream_schedule.ts";
-import { overlayOf } from "../../mesh/presence/mod.ts";
+import { type Act, StreamSchedule } from "../../mesh/replication/anti_entropy/schedule/stream_schedule.ts";
+import { overlayOf } from "../../mesh/network/overlay/mod.ts";
 import type { Link, Network } from "./network.ts";
 import type { SimulatedNode } from "./simulated_node.ts";
 import type { VolumeExchange } from "./volume_exchange.ts";

@@ -1,6 +1,6 @@
-import { Node } from "../../mesh/member/_fixture.ts";
-import type { Body, Role } from "../../mesh/member/mod.ts";
-import { workOf } from "../../mesh/copies/volume_rights.ts";
+import { Node } from "../../mesh/membership/_fixture.ts";
+import type { Body, Role } from "../../mesh/membership/mod.ts";
+import { workOf } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import { shrunk } from "../../state/sync/_simulation.ts";
 import { Random } from "../fuzz/random.ts";
 import { allBecomeOne, changersBecomeOne, forgive, recover } from "./convergence.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { Node } from "../../mesh/member/_fixture.ts";
+import type { Node } from "../../mesh/membership/_fixture.ts";
 import {
   accessTo,
   type Body,
@@ -8,9 +8,9 @@ import {
   Operations,
   type SharedVolume,
   volumeKeyStatement,
-} from "../../mesh/member/mod.ts";
-import { AntiEntropySchedule } from "../../mesh/copies/schedule/anti_entropy_schedule.ts";
-import { type AuthorHere, volumeRights } from "../../mesh/copies/volume_rights.ts";
+} from "../../mesh/membership/mod.ts";
+import { AntiEntropySchedule } from "../../mesh/replication/anti_entropy/schedule/anti_entropy_schedule.ts";
+import { type AuthorHere, volumeRights } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import { Copy, keyOf } from "../../state/sync/_copy.ts";
 import type { Rights } from "../../state/volume/mod.ts";
 

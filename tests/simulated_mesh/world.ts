@@ -1,6 +1,6 @@
-import { Node } from "../../mesh/member/_fixture.ts";
-import type { Operation, Role } from "../../mesh/member/mod.ts";
-import { takenWork } from "../../mesh/copies/volume_rights.ts";
+import { Node } from "../../mesh/membership/_fixture.ts";
+import type { Operation, Role } from "../../mesh/membership/mod.ts";
+import { takenWork } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import type { Author } from "../../state/tree/mod.ts";
 import { Tokens } from "../../state/tree/simulation.ts";
 import type { Random } from "../fuzz/random.ts";

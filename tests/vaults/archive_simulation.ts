@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { cpSync, rmSync } from "node:fs";
 import { O, S } from "../../9p/mod.ts";
 import { choosePoint } from "../../cli/vaults/choose_point.ts";
-import { chooseContents } from "../../mesh/copies/mod.ts";
+import { chooseContents } from "../../mesh/replication/anti_entropy/mod.ts";
 import { call, mkdir, type Place } from "../../servers/volume/_fixture.ts";
 import { BucketStore } from "../../services/vaults/bucket/mod.ts";
 import type { Copy } from "../../services/vaults/exchange/_vaults.ts";

@@ -1,7 +1,7 @@
 /** Bounded replicas around one bucket in memory, with kills at chosen steps. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { chooseContents } from "../../mesh/copies/mod.ts";
+import { chooseContents } from "../../mesh/replication/anti_entropy/mod.ts";
 import { call } from "../../servers/volume/_fixture.ts";
 import { BucketStore } from "../../services/vaults/bucket/mod.ts";
 import { type Copy, FOLDER, World } from "../../services/vaults/exchange/_vaults.ts";

@@ -58,7 +58,7 @@ export const ALWAYS: readonly (
   // Hostile peers.
   { place: "state/sync/hostile_test.ts" },
   { place: "state/copies/hostile_contents_test.ts" },
-  { place: "mesh/copies/bad_peers_test.ts" },
+  { place: "mesh/replication/anti_entropy/bad_peers_test.ts" },
   { place: "tests/scenarios/hostile_member_test.ts" },
   { place: "tests/mesh/faults_test.ts", only: "a partition in which", cpuSec: 25 },
   { place: "tests/interop/kernel_mount_test.ts" },
@@ -78,7 +78,7 @@ const ALSO_LIGHT = "tests/conformance/mem_test.ts";
 /** A suite watches its own folder, and tests/NAME the folders of that name in the source. These watch more. */
 const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "cli/": ["9p/client/"],
-  "mesh/copies/": ["state/copies/", "state/sync/", "state/clone/"],
+  "mesh/replication/anti_entropy/": ["state/copies/", "state/sync/", "state/clone/"],
   "servers/volume/": ["state/"],
   "state/": ["state/"],
   "tests/conditions/": [
@@ -116,13 +116,13 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   ],
   "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/sharing/placements/"],
-  "tests/net/": ["mesh/resumable/", "services/forward/"],
+  "tests/net/": ["mesh/network/resumable/", "services/forward/"],
   "tests/mcp/": ["faces/files/"],
   "tests/page/": ["faces/api/", "translators/wasi/", "translators/pipeline/", "state/text/"],
   "tests/policies/": ["namespace/", "node/audit/"],
-  "tests/remote_cache/": ["9p/", "mesh/peers/", "servers/remote/"],
+  "tests/remote_cache/": ["9p/", "mesh/remote_trees/mounts/", "servers/remote/"],
   "tests/scenarios/": ["cli/", "node/"],
-  "tests/simulated_mesh/": ["mesh/member/", "mesh/copies/", "state/"],
+  "tests/simulated_mesh/": ["mesh/membership/", "mesh/replication/anti_entropy/", "state/"],
   "tests/scripts/": ["translators/gallery/js/", "translators/sdk/"],
   "tests/folders/": ["state/ingest/"],
   "tests/gallery/": ["translators/gallery/"],

@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Command } from "../../command_line/command.ts";
-import type { DrawnBlock } from "../../../mesh/agreed/mod.ts";
+import type { DrawnBlock } from "../../../mesh/consensus/agreed/mod.ts";
 import { dagSvg } from "../dag_svg.ts";
 import { readMesh } from "../order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";

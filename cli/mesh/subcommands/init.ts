@@ -1,5 +1,5 @@
 import type { Command } from "../../command_line/command.ts";
-import { recoverySigner, recoveryText } from "../../../mesh/member/mod.ts";
+import { recoverySigner, recoveryText } from "../../../mesh/membership/mod.ts";
 import { control } from "../../control.ts";
 import { usualNodeName } from "../node_name.ts";
 import { withHome } from "../take_home.ts";

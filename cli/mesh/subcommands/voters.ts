@@ -1,6 +1,6 @@
 import { Argument } from "commander";
 import type { Command } from "../../command_line/command.ts";
-import type { VotersStatus } from "../../../mesh/agreed/mod.ts";
+import type { VotersStatus } from "../../../mesh/consensus/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
 import { orderMesh, readMesh } from "../order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";

@@ -128,8 +128,8 @@ async function copyChecked(encrypted: EncryptedHome, master: Uint8Array): Promis
     throw new Error("The copy differs from the home: did a program write there meanwhile?");
   }
   // The copy replaces the home, so the mesh must not take it for a clone.
-  const { MeshFolder }: typeof import("../../../mesh/membership/mod.ts") = await import(
-    import.meta.resolve("../../../mesh/membership/mod.ts")
+  const { MeshFolder }: typeof import("../../../mesh/runtime/mod.ts") = await import(
+    import.meta.resolve("../../../mesh/runtime/mod.ts")
   );
   if (isInMesh(home) && !MeshFolder.of(home).copiedAs) MeshFolder.of(copy).forgetPlace();
 }

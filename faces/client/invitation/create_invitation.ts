@@ -1,5 +1,5 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
-import { invitationLine, invitationSigner, type Key } from "../../../mesh/member/mod.ts";
+import { invitationLine, invitationSigner, type Key } from "../../../mesh/membership/mod.ts";
 import { order } from "../control/mod.ts";
 
 /** The mesh's limit on the uses of one invitation. */

@@ -32,7 +32,7 @@ export async function releaseFacts(folder: string): Promise<{ version: string; s
 
 /** The highest rule set of membership that a release knows. Releases up to 0.2.0 name none. */
 export async function knownRuleSet(folder: string): Promise<number> {
-  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/mesh/member/rules/membership.ts`));
+  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/mesh/membership/rules/membership.ts`));
   return Number(/^export const RULE_SET = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
 }
 

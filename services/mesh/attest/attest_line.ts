@@ -1,6 +1,6 @@
 import { escapeJson } from "../../../lib/text/escape.ts";
 import { splitWords } from "../../../lib/text/words.ts";
-import type { StoredMembership } from "../../../mesh/membership/mod.ts";
+import type { StoredMembership } from "../../../mesh/runtime/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { AttestedMembers } from "./attested_members.ts";
 

@@ -1,9 +1,9 @@
 import { within } from "../../../lib/async/pause.ts";
-import type { Attestation } from "../../../mesh/attest/mod.ts";
+import type { Attestation } from "../../../mesh/attestation/reports/mod.ts";
 import type { MeshStatus } from "../../../mesh/control/mod.ts";
-import { accessTo, type AttestationLevel, type Key, type Member } from "../../../mesh/member/mod.ts";
-import type { MeshPart, RunningMesh } from "../../../mesh/membership/mod.ts";
-import type { PeerStream } from "../../../mesh/net/mod.ts";
+import { accessTo, type AttestationLevel, type Key, type Member } from "../../../mesh/membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../../mesh/runtime/mod.ts";
+import type { PeerStream } from "../../../mesh/network/connections/mod.ts";
 import { backOffMs, Errno, errnoOf, reasonOf, Subscribers } from "../../../os/mod.ts";
 import type { ExportConfig } from "../../../node/config/mod.ts";
 import type { Attester } from "./attester.ts";

@@ -12,9 +12,9 @@ import {
   reportOf,
   shortfall,
   type SignedRelease,
-} from "../../../mesh/attest/mod.ts";
-import type { Key, Member } from "../../../mesh/member/mod.ts";
-import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+} from "../../../mesh/attestation/reports/mod.ts";
+import type { Key, Member } from "../../../mesh/membership/mod.ts";
+import type { RunningMesh } from "../../../mesh/runtime/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 
 /** The first answer of a node hashes all files of its program, which takes long on a small machine. */

@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
-import type { Measurements } from "../../../mesh/attest/mod.ts";
-import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+import type { Measurements } from "../../../mesh/attestation/reports/mod.ts";
+import type { RunningMesh } from "../../../mesh/runtime/mod.ts";
 import { statIfThere } from "../../../os/mod.ts";
 import { hashFile, sha256 } from "../../../node/releases/manifest/mod.ts";
 import { modulesFolder } from "../../../node/home/mod.ts";

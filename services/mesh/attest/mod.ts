@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Exports } from "../../../mesh/exports/mod.ts";
-import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+import type { Exports } from "../../../mesh/remote_trees/exports/mod.ts";
+import type { RunningMesh } from "../../../mesh/runtime/mod.ts";
 import { AttestedMembers } from "./attested_members.ts";
 import type { Attester } from "./attester.ts";
 import type { MeasuredParts } from "./attester_of.ts";

@@ -1,5 +1,5 @@
 import { Tree } from "../../../9p/mod.ts";
-import type { SignedRelease } from "../../../mesh/attest/mod.ts";
+import type { SignedRelease } from "../../../mesh/attestation/reports/mod.ts";
 import { exists, reasonOf } from "../../../os/mod.ts";
 import { isInDist, programOf } from "../../../node/releases/program/mod.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";

@@ -295,8 +295,8 @@ export class Caches {
 
   async #choose(volume: string, store: VolumeStore, contents: "whole" | "on-demand"): Promise<void> {
     if ((store.index.meta("contents") ?? "whole") === contents) return;
-    const { chooseContents }: typeof import("../../../mesh/copies/mod.ts") = await import(
-      import.meta.resolve("../../../mesh/copies/mod.ts")
+    const { chooseContents }: typeof import("../../../mesh/replication/anti_entropy/mod.ts") = await import(
+      import.meta.resolve("../../../mesh/replication/anti_entropy/mod.ts")
     );
     await (this.host.copyOf(volume)?.choose(contents) ?? chooseContents(store, contents));
   }

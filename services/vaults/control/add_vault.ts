@@ -14,7 +14,7 @@ import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_ne
 import { watchForNews } from "./watch_for_news.ts";
 import { homePaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
-import { accessTo } from "../../../mesh/member/mod.ts";
+import { accessTo } from "../../../mesh/membership/mod.ts";
 
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {

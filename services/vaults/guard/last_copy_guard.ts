@@ -1,5 +1,5 @@
 import { within } from "../../../lib/async/pause.ts";
-import { accessTo, type SharedVolume } from "../../../mesh/member/mod.ts";
+import { accessTo, type SharedVolume } from "../../../mesh/membership/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { hasAllContents } from "../absent_contents.ts";
 import type { Backup } from "../backup/backup.ts";

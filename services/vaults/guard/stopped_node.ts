@@ -1,7 +1,7 @@
 /** The guard for a home whose node is not running. It goes by what the node knew when it stopped. */
-import { PeerChoices } from "../../../mesh/copies/mod.ts";
-import { accessTo } from "../../../mesh/member/mod.ts";
-import { MeshFolder, StoredMembership } from "../../../mesh/membership/mod.ts";
+import { PeerChoices } from "../../../mesh/replication/anti_entropy/mod.ts";
+import { accessTo } from "../../../mesh/membership/mod.ts";
+import { MeshFolder, StoredMembership } from "../../../mesh/runtime/mod.ts";
 import { volumeFolder } from "../../../node/home/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import { backupName, readBackup } from "../backup_file.ts";

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Duplex } from "../../../9p/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { FrameStream } from "../../../mesh/membership/frame_stream.ts";
+import { FrameStream } from "../../../mesh/network/frame_stream.ts";
 import { NineError } from "../../../os/mod.ts";
 import { LOCK_MODES, OBJECT_BYTES_MAX } from "./vault_store.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { FrameStream } from "../../../mesh/membership/mod.ts";
+import { FrameStream } from "../../../mesh/runtime/mod.ts";
 import { Errno } from "../../../os/mod.ts";
 import { FolderStore } from "./folder_store.ts";
 import { RemoteStore } from "./remote_store.ts";

@@ -7,8 +7,8 @@ import {
   refOf,
   signBlock,
   type Signer,
-} from "../../../mesh/dag/mod.ts";
-import { CRYPTO, signerOfSecret } from "../../../mesh/agreed/hosts.ts";
+} from "../../../mesh/consensus/dag/mod.ts";
+import { CRYPTO, signerOfSecret } from "../../../mesh/consensus/agreed/hosts.ts";
 import { seeded } from "../../../state/disk/mod.ts";
 
 const signers = [..."abcdefgh"].map((letter) => signerOfSecret(btoa(letter.repeat(32))));

@@ -15,8 +15,8 @@ import {
   Principals,
   Tree,
 } from "../../../9p/mod.ts";
-import { newSecretKey, signerOf } from "../../../mesh/member/mod.ts";
-import { type Net, startNet } from "../../../mesh/net/mod.ts";
+import { newSecretKey, signerOf } from "../../../mesh/membership/mod.ts";
+import { type Net, startNet } from "../../../mesh/network/connections/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 
 const ROUNDS = 5;

@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { type Call, type FileServer, NONUNAME, O, S } from "../../../9p/mod.ts";
 import { parseConfig } from "../../../node/config/mod.ts";
-import { Exports } from "../../../mesh/exports/exports.ts";
+import { Exports } from "../../../mesh/remote_trees/exports/exports.ts";
 import { buildTree } from "../../../services/mod.ts";
 import { loadUsers } from "../../../node/users/mod.ts";
 

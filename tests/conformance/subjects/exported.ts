@@ -1,13 +1,13 @@
 import { type Call, type FileServer, Principals } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
-import { exportedTree } from "../../../mesh/exports/exported_tree.ts";
-import { Exports } from "../../../mesh/exports/exports.ts";
+import { exportedTree } from "../../../mesh/remote_trees/exports/exported_tree.ts";
+import { Exports } from "../../../mesh/remote_trees/exports/exports.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { serve, USERS } from "../in_process.ts";
 import { PROBES, withProbes } from "../probes.ts";
 import { ALL } from "../rule.ts";
 import type { Started } from "../subject.ts";
-import { PeerLeases } from "../../../mesh/peers/leases/peer_leases.ts";
+import { PeerLeases } from "../../../mesh/remote_trees/mounts/leases/peer_leases.ts";
 
 type Server = FileServer<object, unknown>;
 type Node = Parameters<Namespace["path"]>[0];

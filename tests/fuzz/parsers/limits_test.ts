@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { parseXml } from "../../../faces/webdav/xml.ts";
-import { readParcel } from "../../../mesh/net/parcels.ts";
-import { UNREAD_BYTES_MAX } from "../../../mesh/resumable/resumable_stream.ts";
+import { readParcel } from "../../../mesh/network/connections/parcels.ts";
+import { UNREAD_BYTES_MAX } from "../../../mesh/network/resumable/resumable_stream.ts";
 import { NineError } from "../../../os/mod.ts";
 import { textsOf } from "../../../services/vaults/bucket/replies.ts";
 import { LIST } from "../../../translators/listing/mod.ts";
@@ -12,7 +12,7 @@ import { runModule } from "./modules.ts";
 import { frame, PARSERS, resumed, sender } from "./parsers.ts";
 import { encodeHeader } from "../../../cli/tar/header.ts";
 import { TarReader } from "../../../cli/tar/mod.ts";
-import { parseFirmwareLog } from "../../../mesh/tpm/firmware_log.ts";
+import { parseFirmwareLog } from "../../../mesh/attestation/tpm/firmware_log.ts";
 
 const KIB = 1024;
 const run = (name: string, text: string) => PARSERS[name].run(Buffer.from(text));

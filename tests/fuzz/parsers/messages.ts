@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { signingKey } from "../../../lib/signing/mod.ts";
 import { socketPair } from "../../../lib/supervisor/confine/descriptors.ts";
-import { ResumableStream } from "../../../mesh/resumable/mod.ts";
+import { ResumableStream } from "../../../mesh/network/resumable/mod.ts";
 import { c } from "../../../os/libc/mod.ts";
 import { CarriedSocket } from "../../../services/forward/carried_socket.ts";
 import { TUNNEL, Tunnel } from "../../../services/forward/tunnel.ts";

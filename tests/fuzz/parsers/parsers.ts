@@ -17,10 +17,10 @@ import { matchesGlob, parseGlob } from "../../../lib/text/glob.ts";
 import { textOf } from "../../../lib/text/saved_text.ts";
 import { quoteWord, splitLines, splitWords } from "../../../lib/text/words.ts";
 import { decodeReply } from "../../../machine/network/dhcp_message.ts";
-import { parseJson } from "../../../mesh/net/parcels.ts";
-import { offer, whyNoPath } from "../../../mesh/net/punch/offer.ts";
-import { replyBody } from "../../../mesh/port_mapping/pcp_router.ts";
-import { FRAME_HEAD_BYTES, frameHead, ResumableStream } from "../../../mesh/resumable/mod.ts";
+import { parseJson } from "../../../mesh/network/connections/parcels.ts";
+import { offer, whyNoPath } from "../../../mesh/network/connections/punch/offer.ts";
+import { replyBody } from "../../../mesh/network/port_mapping/pcp_router.ts";
+import { FRAME_HEAD_BYTES, frameHead, ResumableStream } from "../../../mesh/network/resumable/mod.ts";
 import { parseAddressRange } from "../../../node/config/schema/address_range.ts";
 import { parseConfig } from "../../../node/config/schema/config.ts";
 import { parsePolicy } from "../../../policies/text/policy_file.ts";
@@ -38,7 +38,7 @@ import { parseManifest } from "../../../translators/manifest/manifest.ts";
 import { formatPipeline, parsePipeline } from "../../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../../translators/recipe/recipe.ts";
 import { serverTimeMs } from "../../../machine/network/sntp.ts";
-import { parseFirmwareLog } from "../../../mesh/tpm/firmware_log.ts";
+import { parseFirmwareLog } from "../../../mesh/attestation/tpm/firmware_log.ts";
 import { parseManifest as parseReleaseManifest } from "../../../node/releases/manifest/manifest.ts";
 
 export interface Parser {
@@ -111,7 +111,7 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
   ),
   "a firmware's event log": ofBytes(
     (bytes) => assert.ok(parseFirmwareLog(bytes).every(({ digest }) => digest.length === 64)),
-    Deno.readFileSync(new URL("../../../mesh/tpm/testdata/ovmf_event_log.bin", import.meta.url)),
+    Deno.readFileSync(new URL("../../../mesh/attestation/tpm/testdata/ovmf_event_log.bin", import.meta.url)),
   ),
   "manifests of releases": ofText(
     (text) => {

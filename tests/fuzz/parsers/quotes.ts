@@ -1,8 +1,8 @@
 /** A member chooses its attestation key, so it can sign any message. */
 import { Buffer } from "node:buffer";
 import { createHash, createPrivateKey, createPublicKey, sign } from "node:crypto";
-import { checkQuote, PCR_COUNT, quotedPcrs } from "../../../mesh/tpm/quote.ts";
-import { ALG, selection, sized, u16 } from "../../../mesh/tpm/structures.ts";
+import { checkQuote, PCR_COUNT, quotedPcrs } from "../../../mesh/attestation/tpm/quote.ts";
+import { ALG, selection, sized, u16 } from "../../../mesh/attestation/tpm/structures.ts";
 import type { Parser } from "./parsers.ts";
 
 /** A fixed key of P-256, so that a seed gives the same inputs in every run. */

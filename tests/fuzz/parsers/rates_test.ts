@@ -1,6 +1,6 @@
 /** Each rate of the manual is allowed, and a little more is not. */
 import assert from "node:assert/strict";
-import { Conduct } from "../../../mesh/p2p/worker/conduct.ts";
+import { Conduct } from "../../../mesh/network/libp2p/worker/conduct.ts";
 import { AuditLog } from "../../../node/audit/audit_log.ts";
 import { inFolder } from "../../scenarios/lux9_command.ts";
 

@@ -1,0 +1,338 @@
+import { stretched } from "../../../lib/time/slowdown.ts";
+import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
+import { escapeText } from "../../../lib/text/escape.ts";
+import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
+import { within } from "../../../lib/async/pause.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
+import type { Key } from "../../membership/mod.ts";
+import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";
+import type { Endpoint, FromWorker, Request, StreamEnd, ToWorker } from "./messages.ts";
+import { Offences } from "./offences.ts";
+import { PortStream } from "./port_stream.ts";
+import { GOSSIP_BYTES_MAX, type Link, type P2pOptions, type Topic, type Verdict } from "./types.ts";
+
+/** How long a request waits for a Worker that restarts. */
+const RESTART_MS = 5000;
+/** How long a stream has to name its kind, or to answer that. */
+const KIND_MS = 10_000;
+
+/**
+ * This node's libp2p peer, which runs in a supervised Worker. It dials only when asked. A new Worker is given the members,
+ * addresses, relays and topics again; links are not dialled again.
+ */
+export class P2p {
+  readonly links = new Map<Key, Link & { latencyMs?: number }>();
+  /** The relays that hold a reservation for this node now. */
+  reserved: ReadonlySet<Key> = new Set();
+  readonly #child = new Child({ spawn: (run) => this.#spawn(run) });
+  #thread: WorkerThread<ToWorker, FromWorker> | undefined;
+  /** Resolves when `#thread` is set again, or never will be. */
+  #spawned = Promise.withResolvers<void>();
+  #members = new Set<Key>();
+  #addresses: readonly Endpoint[] = [];
+  #relays: readonly Key[] = [];
+  readonly #topics = new Map<string, Topic>();
+  readonly #waiting = new Map<number, PromiseWithResolvers<PortStream | undefined>>();
+  readonly #streams = new Set<PortStream>();
+  readonly #offences = new Offences();
+  #lastId = 0;
+  #isClosed = false;
+
+  /** Starts the Worker. It admits nobody before `allow`. */
+  constructor(readonly options: P2pOptions) {
+    this.#child.list("libp2p");
+    this.#child.send("need");
+  }
+
+  /** Sets the keys that may connect. All others lose their connections at once. */
+  allow(keys: Iterable<Key>): void {
+    this.#members = new Set(keys);
+    this.#offences.forgive(this.#members);
+    this.#tellMembers();
+    for (const key of [...this.links.keys()]) {
+      if (!this.#members.has(key)) this.#unlink(key, "It is no member any more");
+    }
+  }
+
+  /** Sets this node's addresses, `tcp!host!port`, for identify and multicast DNS. */
+  announce(addresses: readonly string[]): void {
+    this.#addresses = endpointsOf(addresses);
+    this.#thread?.post({ type: "announce", addresses: this.#addresses });
+  }
+
+  /** Asks the local network for libp2p peers. Nothing asks periodically, as every peer there answers. */
+  lookAround(): void {
+    this.#thread?.post({ type: "look" });
+  }
+
+  /** Runs libp2p on a duplicate of an accepted socket. `fd` must stay open until this resolves, which it does when the other end has proven a member's key, or is closed. */
+  async accept(fd: number, address: string): Promise<void> {
+    await this.#ask({ type: "accept", fd, address }).catch(() => {});
+  }
+
+  /** Runs libp2p on a proven stream with a node of the first release, until either ends. One of both ends is the dialler. */
+  carry(key: Key, isDialler: boolean, stream: Duplex & { readonly address?: string }): void {
+    if (this.#thread === undefined) return stream.close();
+    const { port1, port2 } = new MessageChannel();
+    const address = stream.address ?? "";
+    this.#thread.post({ type: "carry", key, isDialler, address, port: port2 }, [port2]);
+    splice(stream, this.#hold({ port: port1, address }));
+  }
+
+  /**
+   * Connects directly, racing the addresses (`tcp!host!port`), unless there is a direct link. It replaces a relayed one.
+   * Throws EACCES if another key answers or the member hangs up on this node, EPROTO if the port speaks no libp2p (as that
+   * of the first release), EHOSTUNREACH, or the reason of `signal`.
+   */
+  dial(key: Key, addresses: readonly string[], signal?: AbortSignal): Promise<Link> {
+    return this.#link(key, { type: "dial", key, addresses: endpointsOf(addresses) }, signal);
+  }
+
+  /** Connects through `relay`, unless there is a link. This node needs a direct or carried link with `relay`, and `key` a reservation there. */
+  dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link> {
+    return this.#link(key, { type: "dial through", key, relay }, signal);
+  }
+
+  /** Ends the link, and the streams on it. */
+  hangUp(key: Key, reason: string): void {
+    this.#thread?.post({ type: "hang up", key, reason, onlyIdle: false });
+  }
+
+  /** Ends the link unless it carries streams or circuits, or its member is among the relays of `reserve`. */
+  hangUpIfIdle(key: Key): void {
+    if (this.#relays.includes(key)) return;
+    this.#thread?.post({ type: "hang up", key, reason: "The link was not needed any more", onlyIdle: true });
+  }
+
+  /** Opens a stream on the link. Throws EHOSTUNREACH without a link, the other end's refusal of `kind`, or the reason of `signal`. */
+  async open(key: Key, kind: string, signal?: AbortSignal): Promise<MemberStream> {
+    const stream = (await this.#ask({ type: "open", key }, signal))!;
+    using _listener = onAbort(signal, () => stream.close());
+    using _timer = setTimeout(() => stream.close(), stretched(KIND_MS));
+    try {
+      await requestKind(stream, kind);
+      signal?.throwIfAborted();
+      return stream;
+    } catch (thrown) {
+      stream.close();
+      signal?.throwIfAborted();
+      throw thrown;
+    }
+  }
+
+  /** Sets the relays through which others may reach this node. Each is asked whenever it has a direct or carried link. */
+  reserve(relays: Iterable<Key>): void {
+    this.#relays = [...relays];
+    this.#thread?.post({ type: "reserve", relays: this.#relays });
+  }
+
+  /** Returns the function that unsubscribes. A topic has one subscriber. */
+  subscribe(topic: string, options: Topic): () => void {
+    if (this.#topics.has(topic)) throw new NineError("EEXIST", `The topic ${topic} has a subscriber already`);
+    this.#topics.set(topic, options);
+    this.#tellMembers();
+    return () => {
+      if (this.#topics.get(topic) !== options) return;
+      this.#topics.delete(topic);
+      this.#tellMembers();
+    };
+  }
+
+  /** A hint: it is lost unless this node and a neighbour subscribe and the Worker runs. Throws EMSGSIZE above `GOSSIP_BYTES_MAX`. */
+  publish(topic: string, data: Uint8Array): void {
+    if (data.length > GOSSIP_BYTES_MAX) {
+      throw new NineError(
+        "EMSGSIZE",
+        `A message for ${topic} has ${data.length} bytes; allowed: ${GOSSIP_BYTES_MAX}`,
+      );
+    }
+    // `data` may be a view of a much larger buffer, all of which would be cloned.
+    const copy = new Uint8Array(data);
+    this.#thread?.post({ type: "publish", topic, data: copy }, [copy.buffer]);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#spawned.resolve();
+    await this.#child.close();
+  }
+
+  #spawn(run: Run): Instance {
+    const thread = this.#thread = new WorkerThread(new URL("./worker/main.ts", import.meta.url), {
+      name: "libp2p",
+      onMessage: (message: FromWorker) =>
+        message.type === "ready" ? run.ready() : this.#guarded(() => this.#receive(message)),
+      onExit: (reason) => {
+        this.#lose(`The libp2p Worker ended: ${reason ?? "it was stopped"}`);
+        run.exited(reason);
+      },
+    });
+    const { secret, run: name, relay, mdns, beatMs } = this.options;
+    thread.post({ type: "start", settings: { secret, run: name, relay, mdns, beatMs } });
+    this.#tellMembers();
+    thread.post({ type: "announce", addresses: this.#addresses });
+    thread.post({ type: "reserve", relays: this.#relays });
+    this.#spawned.resolve();
+    return thread;
+  }
+
+  /** Ends everything that lived in the Worker. */
+  #lose(reason: string): void {
+    this.#thread = undefined;
+    if (!this.#isClosed) this.#spawned = Promise.withResolvers();
+    this.reserved = new Set();
+    for (const { reject } of this.#waiting.values()) reject(new NineError("EHOSTUNREACH", reason));
+    this.#waiting.clear();
+    for (const stream of [...this.#streams]) stream.close();
+    if (this.#isClosed) return this.links.clear();
+    this.options.report({ message: reason });
+    for (const key of [...this.links.keys()]) this.#guarded(() => this.#unlink(key, reason));
+  }
+
+  #tellMembers(): void {
+    const members = [...this.#members];
+    const closedTo = new Map<string, Key[]>();
+    for (const [topic, options] of this.#topics) {
+      closedTo.set(topic, members.filter((key) => options.admits?.(key) === false));
+    }
+    this.#thread?.post({ type: "allow", members, closedTo });
+  }
+
+  async #link(key: Key, request: Request, signal?: AbortSignal): Promise<Link> {
+    await this.#ask(request, signal);
+    const link = this.links.get(key);
+    if (link === undefined) throw new NineError("EHOSTUNREACH", "The link ended at once");
+    return link;
+  }
+
+  /** Without a signal this settles only when the Worker has answered or exited, so a descriptor can be lent to it. */
+  async #ask(request: Request, signal?: AbortSignal): Promise<PortStream | undefined> {
+    if (this.#thread === undefined) await orAborted(within(RESTART_MS, this.#spawned.promise), signal);
+    signal?.throwIfAborted();
+    const thread = this.#thread;
+    if (thread === undefined) {
+      throw new NineError("EHOSTUNREACH", "The libp2p Worker of this node does not run");
+    }
+    const id = ++this.#lastId;
+    const waiting = Promise.withResolvers<PortStream | undefined>();
+    this.#waiting.set(id, waiting);
+    thread.post({ type: "request", id, request });
+    try {
+      return await orAborted(waiting.promise, signal);
+    } catch (thrown) {
+      if (this.#waiting.has(id)) thread.post({ type: "cancel", id });
+      waiting.promise.then((late) => late?.close(), () => {});
+      throw thrown;
+    }
+  }
+
+  #receive(message: Exclude<FromWorker, { type: "ready" }>): void {
+    const { options } = this;
+    switch (message.type) {
+      case "done":
+      case "failed": {
+        const waiting = this.#waiting.get(message.id)!;
+        this.#waiting.delete(message.id);
+        if (message.type === "failed") return waiting.reject(new NineError(message.errno, message.reason));
+        return waiting.resolve(message.stream && this.#hold(message.stream));
+      }
+      case "incoming":
+        return void this.#admit(message.key, this.#hold(message.stream));
+      case "link":
+        // The member may have been removed while the message was on its way.
+        if (!this.#members.has(message.link.key)) return;
+        this.links.set(message.link.key, message.link);
+        return options.onLink(message.link);
+      case "unlink":
+        return this.#unlink(message.key, message.reason, message.isSilent);
+      case "latency": {
+        const link = this.links.get(message.key);
+        if (link) link.latencyMs = message.latencyMs;
+        return;
+      }
+      case "twin":
+        return options.onTwin(message.key);
+      case "found":
+        return options.onFound(
+          message.key,
+          message.addresses.map((at) => formatAddress({ net: "tcp", ...at })),
+        );
+      case "reserved":
+        this.reserved = new Set(message.relays);
+        return;
+      case "validate":
+        return void this.#validate(message);
+      case "offence": {
+        const { offence } = message;
+        if (offence.kind === "no member" && this.#members.has(offence.key!)) return;
+        const sentence = this.#offences.note(offence, performance.now());
+        if (sentence !== undefined) options.report({ message: sentence, key: offence.key });
+        return;
+      }
+      case "report":
+        return options.report({ message: escapeText(message.message), key: message.key });
+    }
+  }
+
+  #unlink(key: Key, reason: string, isSilent = false): void {
+    if (this.links.delete(key)) this.options.onUnlink(key, reason, isSilent);
+  }
+
+  async #validate({ id, topic, from, data }: FromWorker & { type: "validate" }): Promise<void> {
+    const thread = this.#thread;
+    let verdict: Verdict = "ignore";
+    try {
+      if (this.#members.has(from)) {
+        verdict = await this.#topics.get(topic)?.validate(data, from) ?? "ignore";
+      }
+    } catch (thrown) {
+      this.options.report({ message: `Cannot validate gossip on ${topic}: ${reasonOf(thrown)}`, key: from });
+    }
+    // A successor numbers its messages anew.
+    if (thread === this.#thread) thread?.post({ type: "verdict", id, verdict });
+  }
+
+  /** libp2p has proven the other end's key. The stream then names its kind, as a direct one does. */
+  async #admit(key: Key, stream: PortStream): Promise<void> {
+    const { judge, take, report } = this.options;
+    using _timer = setTimeout(() => stream.close(), stretched(KIND_MS));
+    try {
+      const kind = await readKind(stream);
+      const refusal = judge(key, kind);
+      await writeAll(stream, answer(refusal));
+      if (!refusal) return take(key, kind, stream);
+      report({ message: `Refused a stream for ${escapeText(kind)}: ${refusal}`, key });
+      stream.close();
+    } catch {
+      stream.close();
+    }
+  }
+
+  #hold({ port, address }: StreamEnd): PortStream {
+    const stream = new PortStream(port, address);
+    this.#streams.add(stream);
+    stream.closed.subscribe(() => this.#streams.delete(stream));
+    return stream;
+  }
+
+  /** An exception in a handler of the Worker's messages would end the process. */
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (thrown) {
+      this.options.report({ message: reasonOf(thrown) });
+    }
+  }
+}
+
+/** Addresses come from peers, so invalid ones are left out. */
+function endpointsOf(addresses: readonly string[]): Endpoint[] {
+  return addresses.flatMap((text) => {
+    try {
+      const address = parseAddress(text);
+      return address.net === "tcp" ? [{ host: address.host, port: address.port }] : [];
+    } catch {
+      return [];
+    }
+  });
+}

@@ -1,0 +1,60 @@
+import {
+  type Attr,
+  type Call,
+  type Change,
+  type Creation,
+  type ErrnoName,
+  IDENTITY_XATTR,
+  NineError,
+  primaryGroup,
+  type Principals,
+  S,
+  type User,
+} from "../../../9p/mod.ts";
+
+/**
+ * Maps ownership for another node: the owner's files are shown as its own, and the files that it creates belong to the
+ * owner. It cannot give a file away, or make a program setuid or setgid.
+ */
+export class AsOwner {
+  constructor(readonly owner: User, readonly principals: Principals) {}
+
+  show(attr: Attr, { user }: Call): Attr {
+    if (attr.uid === this.owner.name) attr.uid = user.name;
+    if (this.owner.groups.has(attr.gid)) attr.gid = user.name;
+    return attr;
+  }
+
+  creation({ gid: _, ...what }: Creation): Creation {
+    checkMode(what.mode, (what.mode & S.IFMT) === S.IFDIR);
+    return { ...what, uid: this.owner.name, gid: primaryGroup(this.owner) };
+  }
+
+  /** Drops a uid or gid that changes nothing, and refuses any other. */
+  change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: Call): Change {
+    const { principals } = this;
+    const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
+      (gid === undefined || principals.gid(gid) === principals.gid(user.name));
+    if (!isOwn) throw new NineError("EPERM", `${user.name} may not change the owner of files`);
+    if (rest.mode !== undefined) checkMode(rest.mode, isDirectory);
+    return rest;
+  }
+
+  /** Attributes outside `user.` have meaning for the machine, such as the capabilities of programs. */
+  checkAttribute(name: string, errno: ErrnoName, { user }: Call): void {
+    if (name.startsWith("user.") || name === IDENTITY_XATTR) return;
+    throw new NineError(
+      errno,
+      `The attribute ${JSON.stringify(name)}: ${user.name} may use those in user.* only`,
+    );
+  }
+
+  attributes(names: readonly string[]): string[] {
+    return names.filter((name) => name.startsWith("user."));
+  }
+}
+
+function checkMode(mode: number, isDirectory: boolean): void {
+  const refused = isDirectory ? S.ISUID : S.ISUID | S.ISGID;
+  if (mode & refused) throw new NineError("EPERM", "Other nodes may not make programs setuid or setgid");
+}

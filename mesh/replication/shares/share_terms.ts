@@ -1,0 +1,52 @@
+/** The terms of a share as this node sees them. They follow from the membership alone, whether or not a replica is here. */
+import { NineError } from "../../../9p/mod.ts";
+import { accessTo, type Key, type Member, type Membership, type SharedVolume } from "../../membership/mod.ts";
+import type { VolumeStatus } from "./status.ts";
+
+/** Throws EACCES, with the remedy, unless this node may have a replica. */
+export function checkMaySubscribe(membership: Membership, self: Member, shared: SharedVolume): void {
+  if (accessTo(shared, self) === undefined) {
+    if ((self.only?.share ?? shared.id) !== shared.id) {
+      throw new NineError(
+        "EACCES",
+        `${shared.name} is not shared with this node, which is a guest of another volume: see lux9 mesh status`,
+      );
+    }
+    const { name, removed } = membership.members.get(shared.sharer)!;
+    const sharer = removed ? "an admin that has a copy" : name;
+    throw new NineError(
+      "EACCES",
+      `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
+    );
+  }
+  if (shared.require === "tpm" && !self.tpm && self.key !== shared.sharer) {
+    throw new NineError(
+      "EACCES",
+      `${shared.name} requires the level tpm, and this node has no pinned TPM: name one as mesh.tpm in lux9.yaml, ` +
+        `then run lux9 attest ${self.name} --pin on an admin`,
+    );
+  }
+}
+
+export function shareStatus(
+  { members }: Membership,
+  self: Member | undefined,
+  shared: SharedVolume,
+): Omit<VolumeStatus, "here"> {
+  const { volume, name, sharer, with: others, isReadOnly, require, holders } = shared;
+  const nameOf = (key: Key) => members.get(key)?.name ?? key;
+  const getsFiles = (key: Key) =>
+    !members.get(key)?.removed && (members.get(key)?.role !== "relay" || members.get(key)?.only);
+  const access = self && accessTo(shared, self);
+  return {
+    name,
+    volume,
+    sharer: nameOf(sharer),
+    isReadOnly,
+    // A node that lost the share keeps its files, but is no replica any more.
+    holders: [...holders].filter((key) => accessTo(shared, members.get(key)!)).map(nameOf),
+    ...others !== undefined && { with: [...others].filter(getsFiles).map(nameOf) },
+    ...require && { require },
+    ...access !== undefined && { access },
+  };
+}

@@ -1,0 +1,133 @@
+import {
+  admit,
+  admitting,
+  type InvitationLine,
+  joinRequest,
+  ruleSetOfRequest,
+  type TpmPin,
+} from "../membership/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import type { Net, PeerStream } from "../network/connections/mod.ts";
+import { REFUSAL, tellWhyRefused } from "./refusal.ts";
+import { FrameStream } from "../network/frame_stream.ts";
+import type { StoredMembership } from "./stored_membership.ts";
+import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
+
+/**
+ * The frames of a `join` stream: a request, then the operations and an end, or a refusal. Before them the inviter may ask with
+ * `knowsBorrow`, which a node answers with the same frame, and one of an earlier release ignores.
+ */
+const JOIN = { request: 1, operations: 2, end: 3, refused: 4, knowsBorrow: 5 } as const;
+/** Enough for a request, and for one message of operations. */
+const REQUEST_BYTES_MAX = 64 * 1024;
+/** How long a joining node may take to send its request. */
+const REQUEST_MS = 10_000;
+/** How long a joining node may take to answer a question. */
+const ANSWER_MS = 5000;
+/** How long a join may take, with the transfer of all operations. */
+const JOIN_MS = 60_000;
+
+/** Joins by an invitation: connects to the inviter, and receives the mesh's operations. Throws if that fails. */
+export async function joinBy(
+  line: InvitationLine,
+  name: string,
+  kept: StoredMembership,
+  net: Net,
+  tpm?: TpmPin,
+): Promise<void> {
+  const signal = AbortSignal.timeout(JOIN_MS);
+  net.learn(line.inviter, line.addresses);
+  const stream = new FrameStream(await reached(net, line, signal), MESSAGE_BYTES_MAX);
+  try {
+    await stream.send(JOIN.request, joinRequest(line, kept.key, name, tpm));
+    for (;;) {
+      const { kind, payload } = await stream.next(signal);
+      if (kind === JOIN.end) break;
+      if (kind === JOIN.refused) throw new NineError("EACCES", new TextDecoder().decode(payload));
+      if (kind === JOIN.knowsBorrow) await stream.send(JOIN.knowsBorrow, new Uint8Array());
+      if (kind === JOIN.operations) kept.receive(payload);
+    }
+  } finally {
+    stream.close();
+  }
+  if (kept.self === undefined || kept.self.removed) {
+    throw new NineError("EPROTO", "The other node said that this one is in the mesh, but did not let it in");
+  }
+  kept.save();
+}
+
+async function reached(net: Net, { inviter, addresses }: InvitationLine, signal: AbortSignal) {
+  try {
+    return await net.connect(inviter, "join", signal);
+  } catch (thrown) {
+    const where = addresses.join(", ") || "no address";
+    throw new NineError(
+      errnoOf(thrown),
+      `The node that wrote the invitation cannot be reached at ${where} (${
+        reasonOf(thrown)
+      }): is it running, and is its port open? lux9 mesh netcheck tells there`,
+    );
+  }
+}
+
+/**
+ * Admits a node with a valid invitation and sends it all operations, or sends the refusal. A node that considers itself a
+ * member may use the stream to ask why it is refused. `borrowPolicy` is an agreed policy with the action `borrow`, if there is one.
+ */
+export async function serveJoin(
+  { key, duplex }: PeerStream,
+  kept: StoredMembership,
+  borrowPolicy?: string,
+  onAdmitted?: (ruleSet: number) => void,
+): Promise<void> {
+  const stream = new FrameStream(duplex, REQUEST_BYTES_MAX);
+  try {
+    const first = await stream.next(AbortSignal.timeout(REQUEST_MS));
+    const { kind, payload } = first;
+    if (kind === REFUSAL.operations) return await tellWhyRefused(stream, key, kept, first);
+    if (kind !== JOIN.request) throw new NineError("EPROTO", "No request to join");
+    try {
+      // A node that lost the answer asks again.
+      const admission = () => admit(payload, key, kept.membership, Math.floor(Date.now() / 1000));
+      // The invitation is checked first, so that a stranger learns nothing, and again after the wait.
+      if (borrowPolicy !== undefined && !isIn(kept, key) && admission()) {
+        await checkKnowsBorrow(stream, borrowPolicy);
+      }
+      if (!isIn(kept, key)) {
+        // The inviter is an admin. Another member can admit too, but not assign names.
+        kept.writeAll(kept.self!.role === "admin" ? admitting(kept.membership, admission()) : [admission()]);
+        onAdmitted?.(ruleSetOfRequest(payload));
+      }
+    } catch (thrown) {
+      if (errnoOf(thrown) === Errno.EACCES) {
+        await stream.send(JOIN.refused, new TextEncoder().encode(reasonOf(thrown)));
+      }
+      throw thrown;
+    }
+    for (const message of kept.tell()) await stream.send(JOIN.operations, message);
+    await stream.send(JOIN.end, new Uint8Array());
+    // The joining node closes the stream when it has read everything.
+    await stream.next(AbortSignal.timeout(REQUEST_MS)).catch(() => {});
+  } finally {
+    stream.close();
+  }
+}
+
+/** A node that cannot read one agreed policy would enforce none of them. */
+async function checkKnowsBorrow(stream: FrameStream, policy: string): Promise<void> {
+  await stream.send(JOIN.knowsBorrow, new Uint8Array());
+  // The signal of `next` closes the stream, which must stay open for the refusal.
+  const answer = await orAborted(stream.next(new AbortController().signal), AbortSignal.timeout(ANSWER_MS))
+    .catch(() => undefined);
+  if (answer?.kind === JOIN.knowsBorrow) return;
+  throw new NineError(
+    "EACCES",
+    `The mesh's policy ${policy} has the action borrow, which this version of lux9 does not know: upgrade it, and join again`,
+  );
+}
+
+function isIn({ membership }: StoredMembership, key: string): boolean {
+  const member = membership.members.get(key);
+  return member !== undefined && member.removed === undefined;
+}
