@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
-import { assertTook } from "../tests/slowness.ts";
+import { assertTook } from "../tests/support/slowness.ts";
 
 fc.configureGlobal({ seed: 1 });
 

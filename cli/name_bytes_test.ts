@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../9p/client/_served.ts";
+import { served } from "../9p/client/testing/served.ts";
 import { formatAddress, Principals } from "../9p/mod.ts";
 import { host } from "../servers/host/mod.ts";
 

@@ -1,7 +1,7 @@
 /** What short commands must not load. `./lux9 task bench-start` measures their start. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { served } from "../9p/client/_served.ts";
+import { served } from "../9p/client/testing/served.ts";
 import { formatAddress, Tree } from "../9p/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 

@@ -5,7 +5,7 @@ import { search } from "../faces/files/listing.ts";
 import { Policy, Zone } from "../policies/mod.ts";
 import { freePort } from "../tools/test/free_port.ts";
 import { parseConfig } from "../node/config/mod.ts";
-import { liveNode } from "./_live_node.ts";
+import { liveNode } from "./testing/live_node.ts";
 import { RunningServices } from "../node/service/running_services.ts";
 import { declareService, type Server, type ServiceContext } from "../node/service/declaration.ts";
 import { declaredBy } from "../node/service/declared.ts";

@@ -7,8 +7,7 @@ export const ORDER: readonly string[] =
   );
 
 /** Not shipped, and free to import anything. */
-export const UNCHECKED =
-  /^(tests|tools|state\/simulated)\/|_(test|bench)\.ts$|\/(_\w+|simulation)\.ts$|\/testdata\//;
+export const UNCHECKED = /^(tests|tools)\/|_test\.ts$|\/(testing|testdata)\//;
 
 /**
  * Folders that must stay pure or light: the folders, the others that each may import besides os/ and lib/, and the reason.

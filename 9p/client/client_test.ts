@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Qt } from "../qid.ts";
 import { Errno, errnoOf, type NineError } from "../../os/mod.ts";
-import { Scripted } from "./_scripted.ts";
+import { Scripted } from "./testing/scripted.ts";
 import { Client } from "./client.ts";
 import { RemoteFile } from "./remote_file.ts";
 import { readPage } from "./listing.ts";

@@ -3,7 +3,7 @@ import { Errno, errnoOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { O, S } from "../qid.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
-import { served } from "./_served.ts";
+import { served } from "./testing/served.ts";
 import { pieces, readInto } from "./reading.ts";
 import { Tree } from "./tree.ts";
 import { writeAll, writeFrom } from "./writing.ts";

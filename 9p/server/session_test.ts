@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import { served } from "../client/_served.ts";
+import { served } from "../client/testing/served.ts";
 import { Client } from "../client/client.ts";
 import { NONUNAME } from "../principal.ts";
 import { Qt } from "../qid.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { relative } from "node:path";
 import type { Command } from "./command.ts";
-import { inFolder } from "../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 import { usualArguments } from "./arguments.ts";
 import { rootCommand } from "../dispatch.ts";
 

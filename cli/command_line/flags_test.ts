@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { all, root } from "./_all_commands.ts";
+import { all, root } from "./testing/all_commands.ts";
 import { usualArguments } from "./arguments.ts";
 import type { Command } from "./command.ts";
 

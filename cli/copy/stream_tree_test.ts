@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type CopyOptions, Errno, errnoOf, remoteSide, Tree } from "../../9p/mod.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { removeTree } from "../tree_paths.ts";
 import { machineSide } from "./machine_side.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { hostingNode } from "../../services/hosting/_hosting.ts";
-import { LAUNCHER, lux9, ok } from "../../tests/scenarios/lux9_command.ts";
-import { until } from "../../tests/slowness.ts";
+import { hostingNode } from "../../services/hosting/testing/hosting.ts";
+import { LAUNCHER, lux9, ok } from "../../tests/support/lux9_command.ts";
+import { until } from "../../tests/support/slowness.ts";
 
 const BOARD = new URL("../../docs/examples/board.ts", import.meta.url).pathname;
 

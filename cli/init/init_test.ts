@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { lux9 } from "../../tests/scenarios/lux9_command.ts";
-import { TestNode } from "../../tests/scenarios/node.ts";
+import { lux9 } from "../../tests/support/lux9_command.ts";
+import { TestNode } from "../../tests/support/node.ts";
 
 Deno.test("the plan of init --config names the rights that the file gives", async () => {
   await using node = await TestNode.start({ yaml: "{}\n", data: "volume" });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { remoteSide, S, Tree } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { mergeInto } from "./merge_volumes.ts";

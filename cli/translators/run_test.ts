@@ -1,7 +1,7 @@
 /** `lux9 run` as people call it: a process, its streams and its exit code. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { CAT, command, engineTest, wat } from "../../translators/engine/_testing.ts";
+import { CAT, command, engineTest, wat } from "../../translators/engine/testing/fixture.ts";
 
 const MAIN = new URL("../main.ts", import.meta.url).pathname;
 const MIB = 1024 * 1024;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Errno, O, S, Tree } from "../../9p/mod.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 import { listeners } from "../../services/listeners/service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { type Bulk, CONTENT_BYTES_MAX, type Listed, openBulk } from "./mod.ts";
 
 const CONFIG = `

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { Tree } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { OpenFile } from "./open_file.ts";

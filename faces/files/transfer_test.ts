@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
-import { folders } from "../../9p/client/copy/_folders.ts";
+import { served } from "../../9p/client/testing/served.ts";
+import { folders } from "../../9p/client/copy/testing/folders.ts";
 import { type FileServer, Tree } from "../../9p/mod.ts";
 import { move } from "./transfer.ts";
 

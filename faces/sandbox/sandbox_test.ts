@@ -6,7 +6,7 @@ import { c } from "../../os/libc/mod.ts";
 import { Errno, exists, NineError } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { readable } from "../../lib/supervisor/confine/for_sandbox.ts";
-import { runScript, sandboxTest, startScript } from "./_sandboxed.ts";
+import { runScript, sandboxTest, startScript } from "./testing/sandboxed.ts";
 import { withAdvice } from "./bubblewrap.ts";
 import { layoutArguments } from "./layout.ts";
 import { type Bind, openTerminal } from "./mod.ts";

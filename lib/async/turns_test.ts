@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { TGETATTR } from "../../9p/server/eager/_peers.ts";
+import { TGETATTR } from "../../9p/server/eager/testing/peers.ts";
 import { Slice, turns } from "./turns.ts";
-import { assertTook, slowness } from "../../tests/slowness.ts";
+import { assertTook, slowness } from "../../tests/support/slowness.ts";
 
 const FOR_MS = 600;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { until } from "../../tests/slowness.ts";
-import { startProcess } from "./_process.ts";
+import { until } from "../../tests/support/slowness.ts";
+import { startProcess } from "./testing/process.ts";
 import { Child, children, WorkerThread } from "./mod.ts";
 
 Deno.test("Child: a process is restarted after a signal, and gone after close", async () => {

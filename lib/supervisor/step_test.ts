@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { BACK_OFF, type Event, INITIAL, STABLE_MS, type State, step, STOP_MS, troubleOf } from "./step.ts";
 

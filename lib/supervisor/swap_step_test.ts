@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 import { Random } from "../../tests/fuzz/random.ts";
 import { type Event, INITIAL, step } from "./step.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../9p/mod.ts";
-import { twoMembers } from "../runtime/_members.ts";
+import { twoMembers } from "../runtime/testing/members.ts";
 import type { RunningMesh } from "../runtime/mod.ts";
 import type { MeshVolumes } from "../replication/shares/mod.ts";
 import { runCommand } from "./commands.ts";

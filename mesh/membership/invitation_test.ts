@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Node, secretOf, signerNamed } from "./_fixture.ts";
+import { Node, secretOf, signerNamed } from "./testing/fixture.ts";
 import { admit, joinRequest } from "./invitation.ts";
 import { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { amount } from "../../tests/amount.ts";
-import { assertTook } from "../../tests/slowness.ts";
-import { meet, Node, PAPER, textOf } from "./_fixture.ts";
+import { amount } from "../../tests/support/amount.ts";
+import { assertTook } from "../../tests/support/slowness.ts";
+import { meet, Node, PAPER, textOf } from "./testing/fixture.ts";
 
 Deno.test("Operations: three nodes join by invitations and converge", () => {
   const alpha = new Node("alpha").found();

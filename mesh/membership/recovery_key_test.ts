@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { secretOf } from "./_fixture.ts";
+import { secretOf } from "./testing/fixture.ts";
 import { recoverySigner, recoveryText } from "./recovery_key.ts";
 
 const TEXT = recoveryText(secretOf("paper"));

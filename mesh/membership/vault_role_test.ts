@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert";
-import { Node, secretOf } from "./_fixture.ts";
+import { Node, secretOf } from "./testing/fixture.ts";
 import { invite } from "./invitation.ts";
 
 Deno.test("a vault is a relay with a mark, which the next change of its role replaces", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import type { Topic } from "../network/connections/mod.ts";
-import { twoMembers } from "./_members.ts";
+import { twoMembers } from "./testing/members.ts";
 import { OperationGossip } from "./operation_gossip.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
-import { joinedAt, twoMembers } from "./_members.ts";
+import { joinedAt, twoMembers } from "./testing/members.ts";
 import { askWhyRefused } from "./refusal.ts";
 import { serveJoin } from "./join.ts";
 import type { StoredMembership } from "./stored_membership.ts";

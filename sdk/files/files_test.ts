@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter, on } from "node:events";
 import { O, READS_XATTR, type Tree } from "../../9p/mod.ts";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { connect, files, folder, NineError } from "../mod.ts";
 
 const utf8 = new TextEncoder();

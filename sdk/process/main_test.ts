@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readErrors } from "../../faces/client/control/mod.ts";
-import { type HostingNode, hostingNode } from "../../services/hosting/_hosting.ts";
-import { run } from "../../tests/scenarios/lux9_command.ts";
-import { until } from "../../tests/slowness.ts";
+import { type HostingNode, hostingNode } from "../../services/hosting/testing/hosting.ts";
+import { run } from "../../tests/support/lux9_command.ts";
+import { until } from "../../tests/support/slowness.ts";
 
 const SOURCE = `import { type Context, files, NineError } from "lux9";
 import { mem } from "lux9/servers/mem";

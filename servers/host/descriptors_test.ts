@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { asUser, UNPRIVILEGED } from "../../tests/scenarios/privileges.ts";
-import { skipUnless } from "../../tests/scenarios/skip.ts";
-import { until } from "../../tests/slowness.ts";
-import { descriptorCount, fails, Fixture, isRoot, owner, run, sleep } from "./fixture.ts";
+import { asUser, UNPRIVILEGED } from "../../tests/support/privileges.ts";
+import { skipUnless } from "../../tests/support/skip.ts";
+import { until } from "../../tests/support/slowness.ts";
+import { descriptorCount, fails, Fixture, isRoot, owner, run, sleep } from "./testing/fixture.ts";
 import type { Place } from "./place.ts";
 
 /** The second one finds a way longer than the cache again while the clock stands still. LUX9_SEED tries another. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Principals } from "../../9p/mod.ts";
-import { fails, Fixture, owner } from "./fixture.ts";
+import { fails, Fixture, owner } from "./testing/fixture.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";
 

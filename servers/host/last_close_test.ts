@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { AT, c, OPEN } from "../../os/libc/mod.ts";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { closeApart } from "./last_close.ts";
 import { path } from "./libc/cstring.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Entry, Principals, S } from "../../9p/mod.ts";
-import { fails, Fixture, owner, run } from "./fixture.ts";
+import { fails, Fixture, owner, run } from "./testing/fixture.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";
 

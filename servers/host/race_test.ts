@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fails, Fixture, owner, sleep } from "./fixture.ts";
+import { fails, Fixture, owner, sleep } from "./testing/fixture.ts";
 
 Deno.test("a file that another program replaced is ESTALE, never the other file", () => {
   using f = new Fixture();

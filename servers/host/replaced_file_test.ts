@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { O, Principals, Tree } from "../../9p/mod.ts";
 import { host } from "./host.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Invalidation, O, Principals } from "../../9p/mod.ts";
-import { slowness } from "../../tests/slowness.ts";
-import { descriptorCount, Fixture, owner, sleep } from "./fixture.ts";
+import { slowness } from "../../tests/support/slowness.ts";
+import { descriptorCount, Fixture, owner, sleep } from "./testing/fixture.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";
 import type { HostOptions } from "./tree.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O, Principals } from "../../9p/mod.ts";
-import { Fixture, owner, run } from "./fixture.ts";
+import { Fixture, owner, run } from "./testing/fixture.ts";
 import type { Handle } from "./handle.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";

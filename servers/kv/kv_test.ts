@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type FileServer, O, Tree } from "../../9p/mod.ts";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { remote } from "../remote/mod.ts";
 import { kvFiles } from "./files.ts";
 import { LIMITS, type Limits, VALUE_BYTES_MAX } from "./limits.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { NineError, type User } from "../../9p/mod.ts";
 import { Feed } from "./feed.ts";
-import { assertTook } from "../../tests/slowness.ts";
+import { assertTook } from "../../tests/support/slowness.ts";
 
 const user: User = { name: "alice", groups: new Set(), standing: "claimed" };
 const { signal } = new AbortController();

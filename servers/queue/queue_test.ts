@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type FileServer, O, type RemoteFile, Tree } from "../../9p/mod.ts";
-import { until } from "../../tests/slowness.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { queueFiles } from "./files.ts";
 import { Queues } from "./queues.ts";
 import { LIMITS, Store } from "./store.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { listTree } from "../../9p/client/copy/listed.ts";
 import { Client, move, O, remoteSide, Tree } from "../../9p/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
-import { Exportfs } from "./_exportfs.ts";
+import { Exportfs } from "./testing/exportfs.ts";
 import { remote } from "./mod.ts";
 
 async function imported(plan9: Exportfs, act: (tree: Tree) => Promise<void>): Promise<void> {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { Engine, type FileServer, O, Principals, Service, Tree, UPTIME_XATTR } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { mem } from "../mem/mod.ts";

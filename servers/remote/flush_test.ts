@@ -1,6 +1,6 @@
 /** What a client that gives up waits for, where the other side has stopped answering. */
 import assert from "node:assert/strict";
-import { type Served, served } from "../../9p/client/_served.ts";
+import { type Served, served } from "../../9p/client/testing/served.ts";
 import {
   type Call,
   Client,
@@ -16,7 +16,7 @@ import {
 } from "../../9p/mod.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";
-import { assertTook, until } from "../../tests/slowness.ts";
+import { assertTook, until } from "../../tests/support/slowness.ts";
 
 /** How long the other side has to answer a Tflush here, ms. */
 const FLUSH_MS = 100;

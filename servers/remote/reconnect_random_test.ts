@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf, O, type RemoteFile, S, type Tree } from "../../9p/mod.ts";
 import { type Random, seeded } from "../../state/disk/mod.ts";
-import { amount } from "../../tests/amount.ts";
-import { type Act, chain } from "./_chain.ts";
+import { amount } from "../../tests/support/amount.ts";
+import { type Act, chain } from "./testing/chain.ts";
 
 const NAMES = ["a", "b", "c", "dir/a", "dir/b"];
 /** What is to be done at most once. Writes in place may be repeated. */

@@ -1,8 +1,8 @@
 /** What becomes of files and requests when the connection to the other side is lost. */
 import assert from "node:assert/strict";
 import { type Call, Errno, errnoOf, NineError, O, S, Tree } from "../../9p/mod.ts";
-import { assertTook, until } from "../../tests/slowness.ts";
-import { chain } from "./_chain.ts";
+import { assertTook, until } from "../../tests/support/slowness.ts";
+import { chain } from "./testing/chain.ts";
 import { remote } from "./mod.ts";
 
 const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type Call, Errno, errnoOf, type FileServer, O, S, Tree } from "../../9p/mod.ts";
 import { type Dialect, DIALECTS } from "../../9p/wire/field.ts";
 import { mem } from "../mem/mod.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type FileServer, then, Tree, type U64 } from "../../9p/mod.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";

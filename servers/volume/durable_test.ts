@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
-import { call, file, now, type Place, type Server } from "./_fixture.ts";
+import { call, file, now, type Place, type Server } from "./testing/fixture.ts";
 import { volume, type VolumeOptions } from "./mod.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O, seekXattr, type Whence } from "../../9p/mod.ts";
-import { call, file, now, type Place, type Server, walk, withVolume } from "./_fixture.ts";
+import { call, file, now, type Place, type Server, walk, withVolume } from "./testing/fixture.ts";
 
 const MIB = 1024 * 1024;
 

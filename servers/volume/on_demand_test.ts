@@ -1,6 +1,6 @@
 /** On-demand replicas: two stores with file servers, and an exchange between them. */
 import assert from "node:assert/strict";
-import { assertBytes } from "../../tests/assert_bytes.ts";
+import { assertBytes } from "../../tests/support/assert_bytes.ts";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
 import {
   type ExchangePort,
@@ -8,10 +8,10 @@ import {
   packFrame,
   type VolumeStoreOptions,
 } from "../../state/volume/mod.ts";
-import { carry } from "../../state/simulated/carry_exchange.ts";
-import { noise, Volume } from "../../state/simulated/volume_client.ts";
+import { carry } from "../../state/testing/carry_exchange.ts";
+import { noise, Volume } from "../../state/testing/volume_client.ts";
 import { receiveClone, type Told, verify, type Wish } from "../../state/worker/mod.ts";
-import { call, now, walk } from "./_fixture.ts";
+import { call, now, walk } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Corner cases of Unix file systems, which `host` gets from the kernel and a volume must imitate. */
 import assert from "node:assert/strict";
 import { type Call, O, S } from "../../9p/mod.ts";
-import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./_fixture.ts";
+import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 
 const other: Call = {
   user: { name: "you", groups: new Set(["us"]), standing: "claimed" },

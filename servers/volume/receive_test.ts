@@ -13,8 +13,8 @@ import {
   put,
   rewrite,
   walk,
-} from "./_fixture.ts";
-import { type Side, withPair } from "./_pair.ts";
+} from "./testing/fixture.ts";
+import { type Side, withPair } from "./testing/pair.ts";
 
 const text = (bytes: string) => new TextEncoder().encode(bytes);
 const conflictOf = ({ server, root }: Side) => dump(server, root).join("\n").match(/\S*\.conflict-\S*/)![0];

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
-import { carry } from "../../state/simulated/carry_exchange.ts";
-import { KEEP_ALL, withHomeCutOff, withReleasedHomes } from "../../state/simulated/released_homes.ts";
+import { carry } from "../../state/testing/carry_exchange.ts";
+import { KEEP_ALL, withHomeCutOff, withReleasedHomes } from "../../state/testing/released_homes.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { call, dump, get, now, type Place, type Server, walk } from "./_fixture.ts";
+import { call, dump, get, now, type Place, type Server, walk } from "./testing/fixture.ts";
 import { type FileVersions, HISTORY_XATTR, snapshots, volume } from "./mod.ts";
 
 const OWNED = { uid: "me", gid: "us" };

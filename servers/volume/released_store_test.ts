@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { O, seekXattr } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
-import { call, get, now, put, rewrite, walk } from "./_fixture.ts";
+import { call, get, now, put, rewrite, walk } from "./testing/fixture.ts";
 import { HISTORY_XATTR, volume, type VolumeStore as Store } from "./mod.ts";
 
 /** A program's own store, with exactly the members that the interface had in c273337. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { assertBytes } from "../../tests/assert_bytes.ts";
+import { assertBytes } from "../../tests/support/assert_bytes.ts";
 import { type Call, type Creation, O, S, type User } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";

@@ -2,14 +2,26 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { basename } from "node:path";
 import { O } from "../../9p/mod.ts";
-import { newsFrom } from "../../state/simulated/folder_exchange.ts";
+import { newsFrom } from "../../state/testing/folder_exchange.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { type Child, children } from "../../lib/supervisor/mod.ts";
-import { amount } from "../../tests/amount.ts";
-import { until } from "../../tests/slowness.ts";
-import { call, change, dump, file, get, now, numbers, put, rewrite, walk, withVolume } from "./_fixture.ts";
-import { withPair } from "./_pair.ts";
+import { amount } from "../../tests/support/amount.ts";
+import { until } from "../../tests/support/slowness.ts";
+import {
+  call,
+  change,
+  dump,
+  file,
+  get,
+  now,
+  numbers,
+  put,
+  rewrite,
+  walk,
+  withVolume,
+} from "./testing/fixture.ts";
+import { withPair } from "./testing/pair.ts";
 
 const childOf = (store: VolumeStore) => children.get(`state-${basename(store.folder)}`)!;
 const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));

@@ -3,7 +3,7 @@ import { NineError, O } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { call, file, get, now, type Place, put, type Server, walk, withVolume } from "./_fixture.ts";
+import { call, file, get, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);

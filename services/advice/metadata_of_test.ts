@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TestRepository } from "../../node/releases/client/_releases.ts";
+import { TestRepository } from "../../node/releases/client/testing/releases.ts";
 import { metadataOf } from "./metadata_of.ts";
 
 Deno.test("metadataOf reads the records of a real publisher and a real client", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Errno, IDENTITY_XATTR, S } from "../../9p/mod.ts";
-import { hostingNode, until } from "./_hosting.ts";
+import { hostingNode, until } from "./testing/hosting.ts";
 
 /** A mock that misbehaves, also by writing to its 9P connection, when it is asked for certain names. */
 const MOCK = `

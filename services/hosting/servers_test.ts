@@ -5,7 +5,7 @@ import { Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { exported } from "../exported/service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
-import { type HostingNode, hostingNode, isAlive, until } from "./_hosting.ts";
+import { type HostingNode, hostingNode, isAlive, until } from "./testing/hosting.ts";
 
 const source = (version: string) => `
 import { files } from "lux9";

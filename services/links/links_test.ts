@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ask, order } from "../../faces/client/control/mod.ts";
 import { exists } from "../../os/mod.ts";
-import { skipUnless, WASMTIME } from "../../tests/scenarios/skip.ts";
-import { liveNode } from "../_live_node.ts";
+import { skipUnless, WASMTIME } from "../../tests/support/skip.ts";
+import { liveNode } from "../testing/live_node.ts";
 import type { LinkStatus, Review } from "./mod.ts";
 
 async function linkedNode() {

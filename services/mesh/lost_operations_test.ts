@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../9p/mod.ts";
-import { twoMembers } from "../../mesh/runtime/_members.ts";
+import { twoMembers } from "../../mesh/runtime/testing/members.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
 import { lostOperations } from "./lost_operations.ts";

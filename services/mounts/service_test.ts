@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
-import { type LiveNode, liveNode } from "../_live_node.ts";
+import { type LiveNode, liveNode } from "../testing/live_node.ts";
 
 const NAMES = ["name", "only-a", "only-b"];
 const mounts = (...entries: string[]) => `mounts:\n${entries.map((entry) => `  - {${entry}}\n`).join("")}`;

@@ -4,7 +4,7 @@ import { ask } from "../../faces/client/control/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
-import { type LiveNode, liveNode } from "../_live_node.ts";
+import { type LiveNode, liveNode } from "../testing/live_node.ts";
 
 function byToken({ home }: LiveNode, scopes?: Scope[]): Promise<Tree> {
   return Tree.dial({ net: "unix", path: socketOf(home) }, { uname: delegatedUname({ scopes }) });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PRIORITIES } from "../../lib/async/precedence.ts";
 import { Random } from "../../tests/fuzz/random.ts";
-import { type Sent, Simulation } from "./_simulation.ts";
+import { type Sent, Simulation } from "./testing/simulation.ts";
 import { ACTIVE_MS, OUTRANKED } from "./pace.ts";
 import type { SchedulerName } from "./schedulers.ts";
 import { HELD_MAX, USER_BYTES_MAX } from "./session_queue.ts";

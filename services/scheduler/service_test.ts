@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { directSession, Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
-import { type LiveNode, liveNode } from "../_live_node.ts";
+import { type LiveNode, liveNode } from "../testing/live_node.ts";
 import { listeners } from "../listeners/service.ts";
 
 const CONFIG = `

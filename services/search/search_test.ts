@@ -6,7 +6,7 @@ import { type Hits, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { liveNode } from "../_live_node.ts";
+import { liveNode } from "../testing/live_node.ts";
 import { search as service } from "./service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { Search } from "./search.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { Errno, exists } from "../../os/mod.ts";
-import { liveNode } from "../_live_node.ts";
+import { liveNode } from "../testing/live_node.ts";
 
 Deno.test("vaults: only the owner commands them, bad commands change nothing, and no key is logged", async () => {
   const socket = `${await Deno.makeTempDir()}/guests`;

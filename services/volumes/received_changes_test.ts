@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type Call, O } from "../../9p/mod.ts";
-import { carry } from "../../state/simulated/carry_exchange.ts";
-import { copyFolder } from "../../state/simulated/folder_exchange.ts";
-import { Volume } from "../../state/simulated/volume_client.ts";
+import { carry } from "../../state/testing/carry_exchange.ts";
+import { copyFolder } from "../../state/testing/folder_exchange.ts";
+import { Volume } from "../../state/testing/volume_client.ts";
 import type { Exchange } from "../../state/volume/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { buildTree } from "../tree.ts";

@@ -11,10 +11,10 @@ import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore } from "../volume/mod.ts";
-import { durableOf, takeBack } from "../simulated/rolled_back_database.ts";
+import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { Keeper } from "../worker/keeper.ts";
 import { verify } from "../worker/mod.ts";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 
 const ROOT_INO = 1;
 const STEPS = 250;

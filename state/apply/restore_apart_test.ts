@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Copy, meet, World } from "../simulated/copies.ts";
+import { type Copy, meet, World } from "../testing/copies.ts";
 
 Deno.test("a file restored here and concurrently removed elsewhere is revived under a real name, never in the hidden folder", async () => {
   for (const isReversed of [false, true]) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { assertBytes } from "../../tests/assert_bytes.ts";
+import { assertBytes } from "../../tests/support/assert_bytes.ts";
 import { Buffer } from "node:buffer";
 import * as fc from "fast-check";
 import { type Random, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
-import { chunkStore, KEY, MemoryIndex, randomBytes } from "./fixture.ts";
+import { chunkStore, KEY, MemoryIndex, randomBytes } from "./testing/fixture.ts";
 import { chunkSum } from "./chunk_id.ts";
 import { ListBuilder } from "./list.ts";
 import {

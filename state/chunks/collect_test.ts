@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type Disk, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
-import { chunkStore, KEY, MemoryIndex, randomBytes } from "./fixture.ts";
+import { chunkStore, KEY, MemoryIndex, randomBytes } from "./testing/fixture.ts";
 import {
   ChunkReader,
   type ChunkStore,

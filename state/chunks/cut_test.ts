@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { assertBytes } from "../../tests/assert_bytes.ts";
+import { assertBytes } from "../../tests/support/assert_bytes.ts";
 import * as fc from "fast-check";
 import { seeded } from "../disk/mod.ts";
-import { KEY, randomBytes } from "./fixture.ts";
+import { KEY, randomBytes } from "./testing/fixture.ts";
 import { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, Cutter, gearTable, HOLE_MIN } from "./mod.ts";
 
 const gear = gearTable(KEY);

@@ -1,6 +1,6 @@
 /** Maliciously crafted lists: each matches its id, but they describe no sensible content. */
 import assert from "node:assert/strict";
-import { chunkStore, randomBytes } from "./fixture.ts";
+import { chunkStore, randomBytes } from "./testing/fixture.ts";
 import { type ChunkStore, type Descriptor, recut } from "./mod.ts";
 
 const ENTRIES = 4096;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf } from "../../9p/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { noise, Volume } from "../simulated/volume_client.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { noise, Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 
 /** Corrupts bytes at intervals throughout each pack, and near its end. A second call undoes it. */

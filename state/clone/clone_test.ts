@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { chunkSum } from "../chunks/chunk_id.ts";
 import { FRAME } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { noise, Volume } from "../simulated/volume_client.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { noise, Volume } from "../testing/volume_client.ts";
 import { receiveClone, type Source, verify } from "../worker/mod.ts";
 import { newPackMessage, STATE, stateMessage } from "../copies/state_messages.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { copyKey, newCopyKey } from "../record/mod.ts";
-import { meet as meetBySessions } from "../sync/_channel.ts";
+import { meet as meetBySessions } from "../sync/testing/channel.ts";
 import type { SyncStore } from "../sync/mod.ts";
-import { type Copy, meet, World } from "../simulated/copies.ts";
+import { type Copy, meet, World } from "../testing/copies.ts";
 
 const NOTHING = { everything: 0, hourly: 0, daily: 0 };
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { copyKey, newCopyKey } from "../record/mod.ts";
-import { type Copy, meet, World } from "../simulated/copies.ts";
+import { type Copy, meet, World } from "../testing/copies.ts";
 import { type PurgeReport, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
 
 function collect(copy: Copy, retention: Retention, purged?: string): void {

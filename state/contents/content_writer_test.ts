@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { KEY, MemoryIndex, randomBytes } from "../chunks/fixture.ts";
+import { KEY, MemoryIndex, randomBytes } from "../chunks/testing/fixture.ts";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { type Disk, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
 import { Log, LogReader } from "../log/mod.ts";

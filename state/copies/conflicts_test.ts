@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Copy, meet, plain, World } from "../simulated/copies.ts";
+import { type Copy, meet, plain, World } from "../testing/copies.ts";
 
 /** Two replicas start equal, work concurrently and sync. */
 async function apart(

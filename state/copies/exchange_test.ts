@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { assertBytes } from "../../tests/assert_bytes.ts";
+import { assertBytes } from "../../tests/support/assert_bytes.ts";
 import { S } from "../../9p/mod.ts";
 import { VolumeStore } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { flipStored } from "../simulated/damaged_pack.ts";
-import { copyFolder } from "../simulated/folder_exchange.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { flipStored } from "../testing/damaged_pack.ts";
+import { copyFolder } from "../testing/folder_exchange.ts";
 import { verify } from "../worker/mod.ts";
 
 const ROOT_INO = 1;

@@ -8,8 +8,8 @@ import { copyKey, hashOf, type Record, type SignedRecord } from "../record/mod.t
 import { packPuts, parseKey, unpackPuts, unpackVersion } from "../tree/mod.ts";
 import { packVersion } from "../entries/mod.ts";
 import { DATABASE } from "../volume/mod.ts";
-import { type Copy, World } from "../simulated/copies.ts";
-import { newsFrom } from "../simulated/folder_exchange.ts";
+import { type Copy, World } from "../testing/copies.ts";
+import { newsFrom } from "../testing/folder_exchange.ts";
 
 type IdOf = ReturnType<typeof chunkIds>;
 

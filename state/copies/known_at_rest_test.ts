@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { haveNothingToTell, knownAtRest } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { copyFolder } from "../simulated/folder_exchange.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { copyFolder } from "../testing/folder_exchange.ts";
+import { Volume } from "../testing/volume_client.ts";
 
 const nowSec = () => Math.floor(Date.now() / 1000);
 

@@ -6,7 +6,7 @@ import { type Message, packMessage, unpackMessage } from "../sync/protocol/messa
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { DATABASE, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
 import type { Told, Wish } from "./exchange_messages.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { Volume } from "../testing/volume_client.ts";
 
 type Hello = Message & { kind: "hello" };
 type Said = Parameters<typeof packMessage>[0];

@@ -1,9 +1,9 @@
 /** A replica is rolled back to a point that its peer's journal no longer has. */
 import assert from "node:assert/strict";
-import { copyFolder } from "../simulated/folder_exchange.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { copyFolder } from "../testing/folder_exchange.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../simulated/meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../testing/meetings.ts";
 
 const LOST = 4;
 

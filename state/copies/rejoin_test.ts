@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { DATABASE } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { copyFolder } from "../simulated/folder_exchange.ts";
-import { noise, Volume } from "../simulated/volume_client.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { copyFolder } from "../testing/folder_exchange.ts";
+import { noise, Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../simulated/meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../testing/meetings.ts";
 
 /** Makes one side's independent changes. */
 async function change(volume: Volume, who: string): Promise<void> {

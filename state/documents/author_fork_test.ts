@@ -4,7 +4,7 @@ import { copyKey, newCopyKey } from "../record/mod.ts";
 import { sign } from "../sync/mod.ts";
 import { authorOf } from "../tree/mod.ts";
 import { DATABASE } from "../volume/mod.ts";
-import { type Copy, World } from "../simulated/copies.ts";
+import { type Copy, World } from "../testing/copies.ts";
 
 /** When the replica with this key was admitted. */
 function since(copy: Copy, key: Uint8Array): number {

@@ -5,7 +5,7 @@ import { S } from "../../9p/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore, type VolumeStoreOptions } from "../volume/mod.ts";
 import { verify } from "../worker/mod.ts";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 
 const ROOT_INO = 1;
 const FOLDERS = 8;
@@ -187,7 +187,7 @@ Deno.test("a kill at any point of compaction leaves everything intact and consis
         const child = new Deno.Command(Deno.execPath(), {
           args: [
             ...["run", "-A", "--no-check", "--cached-only"],
-            fileURLToPath(new URL("../simulated/compaction_process.ts", import.meta.url)),
+            fileURLToPath(new URL("../testing/compaction_process.ts", import.meta.url)),
             copy,
           ],
           stdout: "piped",

@@ -3,9 +3,9 @@ import { randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { packSeen, SEEN_MAX, unpackSeen } from "../record/mod.ts";
 import { DATABASE, GUARD, type VolumeStoreOptions } from "../volume/mod.ts";
-import { carry } from "../simulated/carry_exchange.ts";
-import { copyFolder } from "../simulated/folder_exchange.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { carry } from "../testing/carry_exchange.ts";
+import { copyFolder } from "../testing/folder_exchange.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 
 const JOURNAL = { records: 20, bytes: 1 << 20 };

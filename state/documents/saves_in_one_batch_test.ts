@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Copy, meet, World } from "../simulated/copies.ts";
+import { type Copy, meet, World } from "../testing/copies.ts";
 
 /** Each saves `f` and leaves the old file, `old`, as `f~`, where the file `backup` was. */
 const SAVES: Record<string, (copy: Copy, old: number, backup: number) => void> = {

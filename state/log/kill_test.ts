@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { realDisk } from "../disk/mod.ts";
-import { contents } from "./fixture.ts";
+import { contents } from "./testing/fixture.ts";
 import { Log } from "./mod.ts";
 
 /** Appends for ever, and acknowledges each record. */
 const WRITER = `
   import { realDisk } from ${JSON.stringify(import.meta.resolve("../disk/mod.ts"))};
   import { Log } from ${JSON.stringify(import.meta.resolve("./mod.ts"))};
-  import { payloadOf } from ${JSON.stringify(import.meta.resolve("./fixture.ts"))};
+  import { payloadOf } from ${JSON.stringify(import.meta.resolve("./testing/fixture.ts"))};
   const log = new Log(realDisk(Deno.args[0]), "log", { segmentBytes: 100_000 });
   for (;;) {
     const { number } = log.append((log.last + 1) % 256, payloadOf(log.last + 1));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
 import { realDisk, SimulatedDisk } from "../disk/mod.ts";
-import { contents, fill, payloadOf } from "./fixture.ts";
+import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, LogReader, PAYLOAD_MAX } from "./mod.ts";
 
 Deno.test("records are read back by place, and replayed in order from any number, through many segments", () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { seeded, SimulatedDisk } from "../disk/mod.ts";
-import { contents, fill, payloadOf } from "./fixture.ts";
+import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, LogReader } from "./mod.ts";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 
 const FIRST = "log/0000000001";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { type DiskFile, SimulatedDisk } from "../disk/mod.ts";
-import { contents, fill, payloadOf } from "./fixture.ts";
+import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, LogReader } from "./mod.ts";
-import { amount } from "../../tests/amount.ts";
+import { amount } from "../../tests/support/amount.ts";
 
 /** For looking further: `LUX9_SEED=7 LUX9_RUNS=100000`. */
 const SEED = Number(Deno.env.get("LUX9_SEED") ?? 1);

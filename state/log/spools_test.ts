@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { seeded, SimulatedDisk } from "../disk/mod.ts";
-import { payloadOf } from "./fixture.ts";
+import { payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, spoolPath } from "./mod.ts";
 
 const HEAD = Uint8Array.of(1, 2, 3);

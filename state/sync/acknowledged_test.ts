@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { authorOf } from "../tree/mod.ts";
-import { meet } from "./_channel.ts";
-import { Copy } from "./_copy.ts";
+import { meet } from "./testing/channel.ts";
+import { Copy } from "./testing/copy.ts";
 import { acknowledged, type Numbers, type Statement } from "./mod.ts";
 
 const NOW = 1_000_000;

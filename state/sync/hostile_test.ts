@@ -1,12 +1,12 @@
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
 import { clockMax, packRecord, type Record, type SignedRecord } from "../record/mod.ts";
 import { authorOf, documentOf, packPuts, ROOT } from "../tree/mod.ts";
-import { Copy as TreeCopy } from "../tree/_fixture.ts";
-import { randomFrom } from "../tree/simulation.ts";
-import { carry, meet } from "./_channel.ts";
+import { Copy as TreeCopy } from "../tree/testing/fixture.ts";
+import { randomFrom } from "../tree/testing/simulation.ts";
+import { carry, meet } from "./testing/channel.ts";
 import { ChunkWalk } from "./chunks/chunk_walk.ts";
-import { Copy, keyOf } from "./_copy.ts";
-import { Chunked } from "./_chunked.ts";
+import { Copy, keyOf } from "./testing/copy.ts";
+import { Chunked } from "./testing/chunked.ts";
 import {
   type Hello,
   type Message,
@@ -17,7 +17,7 @@ import {
 } from "./protocol/messages.ts";
 import { MESSAGE_BYTES_MAX, type Piece, Session } from "./mod.ts";
 import { digestOf, sign, speakerOf } from "./protocol/statement.ts";
-import { seeds } from "../../tests/seeds.ts";
+import { seeds } from "../../tests/support/seeds.ts";
 
 const kinds = (sessions: readonly Session[]) => sessions.map(({ ending }) => ending?.kind);
 const DONE = ["done", "done"];

@@ -1,8 +1,8 @@
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
 import { NineError } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
-import { meet } from "./_channel.ts";
-import { Copy, keyOf } from "./_copy.ts";
+import { meet } from "./testing/channel.ts";
+import { Copy, keyOf } from "./testing/copy.ts";
 import { unpackMessage } from "./protocol/messages.ts";
 import type { Ending, Session } from "./mod.ts";
 

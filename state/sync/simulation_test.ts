@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { shrunk, simulateMany } from "./_simulation.ts";
-import { seeds } from "../../tests/seeds.ts";
+import { shrunk, simulateMany } from "./testing/simulation.ts";
+import { seeds } from "../../tests/support/seeds.ts";
 
 Deno.test("replicas converge over a faulty connection", async () => {
   for (const seed of seeds(30, 100)) await simulateMany(seed, 1);

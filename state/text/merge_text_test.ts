@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
-import { randomFrom } from "../tree/simulation.ts";
+import { randomFrom } from "../tree/testing/simulation.ts";
 import { linesOf } from "./line_changes.ts";
 import { mergeText } from "./merge_text.ts";
 

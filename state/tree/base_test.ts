@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { Copy } from "./_fixture.ts";
-import { compareWithDocuments } from "./simulation.ts";
+import { Copy } from "./testing/fixture.ts";
+import { compareWithDocuments } from "./testing/simulation.ts";
 
 function copies(count: number): Copy[] {
   const first = Copy.first(1);

@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { conflictName, versionId } from "../entries/mod.ts";
-import { Copy, linesOf } from "./_fixture.ts";
+import { Copy, linesOf } from "./testing/fixture.ts";
 
 /** Two replicas start equal, work concurrently and sync. */
 function meet(

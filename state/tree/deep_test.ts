@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { type NodeId, ROOT } from "../entries/mod.ts";
-import { Copy } from "./_fixture.ts";
+import { Copy } from "./testing/fixture.ts";
 
 const DEPTH = 10_000;
 const time = { sec: 1_700_000_000, nsec: 0 };

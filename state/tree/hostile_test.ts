@@ -20,10 +20,10 @@ import {
   ROOT,
   versionId,
 } from "../entries/mod.ts";
-import { Copy, linesOf } from "./_fixture.ts";
+import { Copy, linesOf } from "./testing/fixture.ts";
 import { indexTree } from "./index_tree.ts";
-import { randomFrom } from "./simulation.ts";
-import { seeds } from "../../tests/seeds.ts";
+import { randomFrom } from "./testing/simulation.ts";
+import { seeds } from "../../tests/support/seeds.ts";
 
 const time = { sec: 1_700_000_000, nsec: 0 };
 const liar = authorOf(new Uint8Array(8).fill(99));

@@ -1,9 +1,9 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { LoroDoc, type LoroTree, type TreeID } from "loro-crdt";
 import type { NodeId } from "../entries/mod.ts";
-import { Copy } from "./_fixture.ts";
+import { Copy } from "./testing/fixture.ts";
 import { indexTree } from "./index_tree.ts";
-import { randomFrom } from "./simulation.ts";
+import { randomFrom } from "./testing/simulation.ts";
 
 /**
  * Loro's movable tree is an independent implementation of Kleppmann's move operation: it orders all moves by

@@ -1,5 +1,5 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { Copy, linesOf } from "./_fixture.ts";
+import { Copy, linesOf } from "./testing/fixture.ts";
 
 /**
  * Operations on one file. The tree starts with a file `n` that contains `old`, a file `other`, and an empty

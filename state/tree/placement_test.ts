@@ -9,7 +9,7 @@ import {
   placeFor,
   ROOT,
 } from "../entries/mod.ts";
-import { Copy, linesOf } from "./_fixture.ts";
+import { Copy, linesOf } from "./testing/fixture.ts";
 
 Deno.test("placeFor goes down where documents are full, by the name alone", () => {
   const full = new Set<string>();

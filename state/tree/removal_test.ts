@@ -1,5 +1,5 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { Copy, linesOf } from "./_fixture.ts";
+import { Copy, linesOf } from "./testing/fixture.ts";
 
 /** Replicas that start equal. The last one wins ties. */
 function copies(count: number, before: (copy: Copy) => void): Copy[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { authorOf, Renaming, unpackPuts } from "../entries/mod.ts";
-import { Copy } from "./_fixture.ts";
+import { Copy } from "./testing/fixture.ts";
 
 Deno.test("Renaming: without earlier records, a node that was created and renamed at once still counts as new", () => {
   const copy = Copy.first();

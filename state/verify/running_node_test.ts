@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { S } from "../../9p/mod.ts";
 import { SimulatedDisk } from "../disk/mod.ts";
-import { fastest } from "../simulated/initial_volume.ts";
-import { PowerLossCopy } from "../simulated/power_loss_copy.ts";
-import { PowerLossDisk } from "../simulated/power_loss_disk.ts";
-import { SteppingClock } from "../simulated/stepping_clock.ts";
+import { fastest } from "../testing/initial_volume.ts";
+import { PowerLossCopy } from "../testing/power_loss_copy.ts";
+import { PowerLossDisk } from "../testing/power_loss_disk.ts";
+import { SteppingClock } from "../testing/stepping_clock.ts";
 import { verify } from "./verify.ts";
 
 Deno.test("the log keeps the writes of a file that is closed during verify, until a checkpoint has its version", async () => {

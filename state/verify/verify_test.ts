@@ -4,7 +4,7 @@ import { readingDisk } from "../disk/mod.ts";
 import { edgeSum, packNode, SqliteTreeIndex, unpackNode, xattrSum } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import { DATABASE, LOG } from "../volume/mod.ts";
-import { Volume } from "../simulated/volume_client.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone } from "../clone/clone.ts";
 import { verify, wrongRows } from "./verify.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { Errno, S } from "../../9p/mod.ts";
-import { flipStored } from "../simulated/damaged_pack.ts";
+import { flipStored } from "../testing/damaged_pack.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
 

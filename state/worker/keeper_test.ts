@@ -4,10 +4,10 @@ import { Errno, NineError, S } from "../../9p/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "../volume/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
-import { durableOf, takeBack } from "../simulated/rolled_back_database.ts";
+import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { Keeper } from "./keeper.ts";
 import { verify } from "./mod.ts";
-import { assertTook } from "../../tests/slowness.ts";
+import { assertTook } from "../../tests/support/slowness.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };

@@ -18,7 +18,7 @@ async function withOldVolume(act: (folder: string) => Promise<void>): Promise<vo
     for (const name of ["index.guard", "index.sqlite", "log/0000000001", "packs/000001"]) {
       if (name.includes("/")) Deno.mkdirSync(`${folder}/${name.split("/")[0]}`);
       const packed = Deno.readFileSync(
-        new URL(`_format_3/${name.replace("/", "_")}.gz`, import.meta.url),
+        new URL(`testdata/format_3/${name.replace("/", "_")}.gz`, import.meta.url),
       );
       Deno.writeFileSync(`${folder}/${name}`, gunzipSync(packed));
     }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { copyKey, newCopyKey } from "../record/mod.ts";
 import { sign } from "../sync/mod.ts";
 import { authorOf } from "../tree/mod.ts";
-import { World } from "../simulated/copies.ts";
+import { World } from "../testing/copies.ts";
 
 const DAY = 24 * 3600;
 

@@ -10,12 +10,12 @@ import { asObserver } from "../../services/advice/observer_session.ts";
 import { keep } from "../../services/http/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { type LiveNode, liveNode } from "../../services/_live_node.ts";
+import { type LiveNode, liveNode } from "../../services/testing/live_node.ts";
 import { advice } from "../../services/advice/service.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
-import { inFolder, LAUNCHER, lux9, ok, run } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { inFolder, LAUNCHER, lux9, ok, run } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { skipUnless } from "../support/skip.ts";
 import { follow, found, gone, idsOf } from "./remedies.ts";
 
 const HOUR_MS = 3_600_000;

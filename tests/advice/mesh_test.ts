@@ -1,9 +1,9 @@
 /** The findings of a mesh are caused, and then cured by their own commands. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { inFolder, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { follow, found, gone, idsOf } from "./remedies.ts";
 
 const ON_LOOPBACK = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';

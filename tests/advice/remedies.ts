@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import type { Tree } from "../../9p/mod.ts";
 import { type Finding, readAdvice } from "../../faces/client/advice/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { ok, run } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { ok, run } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 
 const WAIT_MS = 40_000;
 const LOOK_MS = 100;

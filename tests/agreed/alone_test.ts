@@ -8,10 +8,10 @@ import { CLAIMS_MAX } from "../../mesh/consensus/ledger/mod.ts";
 import { Journal } from "../../mesh/consensus/agreed/journal.ts";
 import { agreedJournal } from "../../mesh/home/mod.ts";
 import { ruledNode } from "../policies/ruled_node.ts";
-import { inFolder, lux9, run } from "../scenarios/lux9_command.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { inFolder, lux9, run } from "../support/lux9_command.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
 
 Deno.test("/agreed: files are final at once, refuse what does not fit, and outlast a restart", () =>

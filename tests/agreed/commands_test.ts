@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { ask } from "../../cli/agreed/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { inFolder, LAUNCHER, lux9 } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { inFolder, LAUNCHER, lux9 } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
 
 const WAIT_MS = 30_000;

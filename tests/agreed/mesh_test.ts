@@ -6,8 +6,8 @@ import { ask } from "../../cli/agreed/ask.ts";
 import { meshStatusOf, orderMesh } from "../../cli/mesh/order_mesh.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { mountOwn, rigMissing, sh } from "../interop/fuse/rig.ts";
-import { inFolder, lux9, ok, run } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
 
 const POLICY = "/agreed/policies/p.yaml";

@@ -4,7 +4,7 @@
  *     deno task finality-model [--long]      with --long three rounds instead of two, which takes minutes
  */
 import { mustRun, run } from "../interop/command.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 
 const rounds = Deno.args.includes("--long") ? 3 : 2;
 const FOUR = {

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { bundledCheckout } from "../../tools/test/bundled_checkout.ts";
 import { Lab } from "../mesh/lab.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { cpuName, median, publish, table } from "./report.ts";
 
 /** A node rests so long before its memory is read, so that idle Workers have exited. */

@@ -10,7 +10,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { cpuName, median, publish, table } from "./report.ts";
 import { LAUNCHER } from "./subjects.ts";
 

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { which } from "../interop/command.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { cpuName, median, publish, table } from "./report.ts";
 import { LAUNCHER } from "./subjects.ts";
 

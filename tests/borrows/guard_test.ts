@@ -1,11 +1,11 @@
 /** Borrows as 9P clients see them, on a node in this process. */
 import assert from "node:assert/strict";
 import { formatAddress, O, type RemoteFile, type Tree } from "../../9p/mod.ts";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { readErrors } from "../../faces/client/control/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { fill, outcome, type RuledNode, ruledNode, tempFolder } from "../policies/ruled_node.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 const utf8 = new TextEncoder();
 

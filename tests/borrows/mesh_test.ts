@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 interopTest("another node's change arrives after a borrow, by itself", await networkMissing(), async () => {
   await using lab = await Lab.meshed(["here", "there"]);

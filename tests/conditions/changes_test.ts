@@ -1,6 +1,6 @@
 /** A node on a machine whose disks and networks change, or have coarse times. The cases are in changes.sh. */
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { exists } from "../../os/mod.ts";
 import { mustPass, testMachine, whyNoMachine } from "./machine.ts";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { freshProgram, toolMissing, TOOLS } from "../install/fresh_program.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { mustPass, testMachine, whyNoMachine } from "./machine.ts";
 
 const AS_ANN = 'setpriv --reuid=2001 --regid=2001 --clear-groups env HOME="$PWD/ann"';

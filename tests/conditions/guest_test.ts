@@ -2,7 +2,7 @@
 import { debianDisk, whyNoDebianGuest } from "../install/debian_disk.ts";
 import { scriptShell } from "../install/script_shell.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { mustPass } from "./machine.ts";
 
 const SCRIPT = `

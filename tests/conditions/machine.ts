@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { type ScriptShell, scriptShell } from "../install/script_shell.ts";
 import { which } from "../interop/command.ts";
 import { exists } from "../../os/mod.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 /** Starts the machine of machine.sh. */
 export function testMachine(folder: string): ScriptShell {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { dial } from "./observe.ts";
 
 Deno.test("lux9 plan, apply, rollback and serve on a running node", async (t) => {

@@ -7,8 +7,8 @@ import { volumesIn } from "../../node/home/mod.ts";
 import { startNode } from "../../services/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { seeds } from "../seeds.ts";
+import { TestNode } from "../support/node.ts";
+import { seeds } from "../support/seeds.ts";
 import { dial, observe } from "./observe.ts";
 import { FOLDERS, type Keys, nextConfig, textOf } from "./random_config.ts";
 

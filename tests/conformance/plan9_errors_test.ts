@@ -1,6 +1,6 @@
 /** The texts that a session of 9P2000 gets. Go and APE on Plan 9 look for these phrases in exactly this case. */
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { Client, dial, type ErrnoName, type FileServer, NineError, O, reasonOf, Tree } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { LINUX_PHRASES } from "./phrases.ts";

@@ -2,7 +2,7 @@ import { type Dialect, DIALECTS } from "../../9p/wire/field.ts";
 import { type Rule, Skip, Trial } from "./rule.ts";
 import type { Started, Subject } from "./subject.ts";
 import { Wire } from "./wire.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 export interface Result {
   readonly id: string;

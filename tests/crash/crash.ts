@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import { verify } from "../../state/worker/mod.ts";
 import { anySeed, Random } from "../fuzz/random.ts";
 import { CrashWorker, doneBy } from "./worker.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 const START_MS_MAX = 20_000;

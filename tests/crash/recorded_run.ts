@@ -10,7 +10,7 @@ import { readTrace, type Step } from "./trace.ts";
 import { clientName, CLIENTS, SMALL } from "./volume_load.ts";
 import { startVolumeNode } from "./volume_node.ts";
 import { CrashWorker } from "./worker.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 /** A change is to be durable a second after it was answered; a machine with much else to do lets processes wait for longer. */
 const LATE_MS_MAX = 10_000;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type FileServer, NineError, O, S } from "../../9p/mod.ts";
-import { call } from "../../servers/volume/_fixture.ts";
+import { call } from "../../servers/volume/testing/fixture.ts";
 import { HISTORY_XATTR, snapshots, volume, withDifferences } from "../../servers/volume/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 

@@ -12,12 +12,12 @@ import { realDisk } from "../../state/disk/mod.ts";
 import { LogReader } from "../../state/log/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { call, now, put } from "../../servers/volume/_fixture.ts";
+import { call, now, put } from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { anySeed, Random } from "../fuzz/random.ts";
 import { type Answers, ask } from "./answers.ts";
 import { copy, type Left, makeVolume } from "./made.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 const STEP_MS_MAX = 60_000;
 /** Operations of the volume of a killed process that only its log has, and some more. */

@@ -1,12 +1,12 @@
 /** A disk that is full at whatever place of the store it comes to that: writes fail, what was answered is there, and it goes on. */
 import assert from "node:assert/strict";
 import { Errno, NineError, O } from "../../9p/mod.ts";
-import { call, file, get, now, type Place, type Server, walk } from "../../servers/volume/_fixture.ts";
+import { call, file, get, now, type Place, type Server, walk } from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 import { bytesOf } from "./made.ts";
 
 const DISK_BYTES = 32 * 1024 * 1024;

@@ -3,8 +3,8 @@ import { connect } from "../../sdk/mod.ts";
 import * as kv from "../../servers/kv/main.ts";
 import * as queue from "../../servers/queue/main.ts";
 import { mustRun } from "../interop/command.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 
 const valueOf = (i: number) => `${i}\n`.padStart(50_000, "x");
 

@@ -9,7 +9,7 @@ import {
   rewrite,
   type Server,
   walk,
-} from "../../servers/volume/_fixture.ts";
+} from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";
 

@@ -7,9 +7,9 @@ import { AuditLog } from "../../node/audit/mod.ts";
 import { ClonedPacks } from "../../state/clone/cloned_packs.ts";
 import { realDisk, roomAt } from "../../state/disk/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 import { MIB, SmallDisk } from "./small_disk.ts";
 
 const DISK_BYTES = 32 * MIB;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomFillSync } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
-import { call, file, now, type Place, type Server, walk } from "../../servers/volume/_fixture.ts";
+import { call, file, now, type Place, type Server, walk } from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";

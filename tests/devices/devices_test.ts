@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O, Tree } from "../../9p/mod.ts";
-import { Pty } from "../../servers/dev/_pty.ts";
+import { Pty } from "../../servers/dev/testing/pty.ts";
 import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { LAUNCHER } from "../interop/server.ts";

@@ -1,11 +1,11 @@
 /** A device of another node. */
 import assert from "node:assert/strict";
 import { Errno, O, READS_XATTR, Tree } from "../../9p/mod.ts";
-import { Pty } from "../../servers/dev/_pty.ts";
+import { Pty } from "../../servers/dev/testing/pty.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 const DATA = "/n/there/dev/line/data";
 

@@ -8,9 +8,9 @@ import { mountFuse, ninepfuseMissing } from "../interop/ninepfuse.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { browserTest, FOLDER } from "../page/tours.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { whyNot } from "../translators/computing_node.ts";
 
 const BLOG = fileURLToPath(new URL("../../docs/examples/blog", import.meta.url));

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { guard } from "../interop/guard.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { slowness } from "../slowness.ts";
+import { TestNode } from "../support/node.ts";
+import { slowness } from "../support/slowness.ts";
 import { ROOT } from "./page.ts";
 import { checkOutput, IS_RECORDING, readSessions } from "./check_output.ts";
 import { matches, SHOWN_INVITATION } from "./masks.ts";

@@ -1,6 +1,6 @@
 /** Runs the sessions of a page against a node with the demo, and compares what they print with what the page shows. */
 import assert from "node:assert/strict";
-import { skipUnless } from "../scenarios/skip.ts";
+import { skipUnless } from "../support/skip.ts";
 import { checkOutput, readSessions } from "./check_output.ts";
 import type { Step } from "./session.ts";
 

@@ -1,7 +1,7 @@
 /** The README's sessions, run with whichever `lux9` is first on a PATH. */
 import { join } from "node:path";
 import { findFusermount, fuseMissing } from "../../cli/mount/fuse_missing.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
 import { rigMissing } from "../interop/fuse/rig.ts";
 

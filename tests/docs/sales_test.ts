@@ -5,7 +5,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { mountFuse, ninepfuseMissing } from "../interop/ninepfuse.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { preparePython, pythonMissing } from "../translators/python_home.ts";
 import { ROOT } from "./page.ts";
 

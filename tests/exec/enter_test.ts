@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
+import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
 
 const SCRIPT = `
 exec 2>&1

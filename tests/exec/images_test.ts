@@ -1,9 +1,9 @@
 /** An image that umoci made, from its layout, from skopeo's archive, and from Debian's docker-registry. */
 import assert from "node:assert/strict";
 import { findTool } from "../../cli/system_tools.ts";
-import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER, ok } from "../scenarios/lux9_command.ts";
+import { inFolder, LAUNCHER, ok } from "../support/lux9_command.ts";
 
 const absent = ["umoci", "skopeo", "docker-registry", "busybox", "ip"].filter((name) => !findTool(name));
 const missing = sandboxMissing ?? (absent.length > 0 ? `needs ${absent.join(", ")}` : undefined);

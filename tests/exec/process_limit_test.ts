@@ -1,6 +1,6 @@
 /** In a guest with Debian's kernel: a test may not flood the machine that runs it, or change its cgroups. */
 import assert from "node:assert/strict";
-import { sandboxMissing } from "../../faces/sandbox/_sandboxed.ts";
+import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { guest, GUEST_PROJECT, guestMissing, guestProject, projectMissing } from "../interop/guest/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 

@@ -7,7 +7,7 @@ import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 const PHOTOS = Array.from({ length: 200 }, (_, i) => `album/${i}.jpg`);
 const PHOTO_BYTES = 300_000;

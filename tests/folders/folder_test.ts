@@ -6,9 +6,9 @@ import { order } from "../../faces/client/control/mod.ts";
 import { folders } from "../../services/folders/service.ts";
 import type { IncomingChange } from "../../services/folders/sync/mod.ts";
 import { exists } from "../../os/mod.ts";
-import { assertBytes } from "../assert_bytes.ts";
+import { assertBytes } from "../support/assert_bytes.ts";
 import { mustRun, which } from "../interop/command.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { filesIn, FolderNode, numbered, plain } from "./synced_folder.ts";
 import { BaseIndex } from "../../services/folders/sync/bases/base_index.ts";
 

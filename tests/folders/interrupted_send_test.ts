@@ -1,5 +1,5 @@
 import { TreeSide } from "../../services/folders/sync/tree/tree_side.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { FolderNode, type SyncedFolder } from "./synced_folder.ts";
 
 interface Interruption {

@@ -8,7 +8,7 @@ import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Machine } from "../nemesis/machine.ts";
 import { nemesisMissing } from "../nemesis/nemesis.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 const MIB = 1 << 20;
 const WAIT_MS = 120_000;

@@ -1,8 +1,8 @@
 import { exists } from "../../os/mod.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 
 Deno.test("a conflict file follows a renamed file in the folder, as it does in the volume", async () => {
   using scratch = tempFolder();

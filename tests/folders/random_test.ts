@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Random } from "../fuzz/random.ts";
-import { seeds } from "../seeds.ts";
-import { until } from "../slowness.ts";
+import { seeds } from "../support/seeds.ts";
+import { until } from "../support/slowness.ts";
 import { digestsIn, FolderUser } from "./folder_user.ts";
 import { listingOf, removeKept } from "./shared_folders.ts";
 import { FolderNode } from "./synced_folder.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { tempFolder } from "../policies/ruled_node.ts";
-import { lux9, ok, run } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
+import { lux9, ok, run } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
 import { filesIn, plain } from "./synced_folder.ts";
 
 Deno.test("a folder catches up after a restart, and a volume from a backup does not take it back in time", async () => {

@@ -8,7 +8,7 @@ import { statIfThere, unless } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import type { LabNode } from "../mesh/lab.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { digestOf, digestsIn, FolderUser } from "./folder_user.ts";
 
 const VOLUME = "docs";

@@ -5,7 +5,7 @@ import { folders } from "../../services/folders/service.ts";
 import { exists } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { add, Connection, crash, CREATE, rowsIn, sql } from "./sqlite_user.ts";
 import { FolderNode, numbered, settle, type SyncedFolder } from "./synced_folder.ts";
 

@@ -1,6 +1,6 @@
 /** Symlinks at names that a synced folder needs for something else. */
 import assert from "node:assert/strict";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { FolderNode, numbered } from "./synced_folder.ts";
 
 Deno.test("symlinks in a synced folder", async (t) => {

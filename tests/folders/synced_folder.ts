@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import type { FolderRow } from "../../services/folders/settings.ts";
-import { type LiveNode, liveNode } from "../../services/_live_node.ts";
+import { type LiveNode, liveNode } from "../../services/testing/live_node.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { O, S } from "../../9p/mod.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 export type Files = Record<string, string>;
 

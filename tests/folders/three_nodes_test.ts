@@ -1,11 +1,11 @@
 /** Users work in plain folders on three real nodes, while nodes and Workers are killed and disks fill. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { amount } from "../amount.ts";
+import { amount } from "../support/amount.ts";
 import { Random } from "../fuzz/random.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Machine } from "../nemesis/machine.ts";
 import { nemesisMissing } from "../nemesis/nemesis.ts";
-import { seeds } from "../seeds.ts";
+import { seeds } from "../support/seeds.ts";
 import { SharedFolders } from "./shared_folders.ts";
 
 const STEPS = { work: 60, rest: 6, kill: 2, killWorker: 2, start: 6, fill: 1, free: 3, isolate: 1, heal: 2 };

@@ -24,7 +24,7 @@ import { frameOf, Wire } from "../conformance/wire.ts";
 import { Frames } from "./mutate.ts";
 import { anySeed, Random } from "./random.ts";
 import { BARRIER_TAG, Replies } from "./replies.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 export interface FramesOptions {
   readonly seed: number;

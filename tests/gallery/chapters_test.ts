@@ -1,6 +1,6 @@
 /** md2html on the several files of a recipe. */
 import assert from "node:assert/strict";
-import { engineTest } from "../../translators/engine/_testing.ts";
+import { engineTest } from "../../translators/engine/testing/fixture.ts";
 import { openSubject } from "./suite.ts";
 
 engineTest({

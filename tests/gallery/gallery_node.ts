@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Ability } from "../scenarios/skip.ts";
+import type { Ability } from "../support/skip.ts";
 import { computingNode, names } from "../translators/computing_node.ts";
 
 const REFERENCES = fileURLToPath(new URL("references.py", import.meta.url));

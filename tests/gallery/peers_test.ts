@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Ability, skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { type Ability, skipUnless, WASMTIME } from "../support/skip.ts";
 import {
   type GalleryNode,
   galleryNode,

@@ -1,6 +1,6 @@
 /** What the runners of public suites share: a gallery module on the real engine, and the report. */
 import { join } from "node:path";
-import { LIMITS, source, testEngine } from "../../translators/engine/_testing.ts";
+import { LIMITS, source, testEngine } from "../../translators/engine/testing/fixture.ts";
 import type { RunRequest } from "../../translators/engine/mod.ts";
 import { galleryFolder, type GalleryName } from "../../translators/gallery/mod.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 import { ALICE, answerOf, expect, FILES, get, names, parts, put, raw } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { skipUnless } from "../scenarios/skip.ts";
-import { until, within } from "../slowness.ts";
+import { skipUnless } from "../support/skip.ts";
+import { until, within } from "../support/slowness.ts";
 import { answerOf, expect, FILES, get, names, parts, put, raw } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Tree } from "../../9p/mod.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 import { answerOf, expect, FILES, get, names, parts, put, raw } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

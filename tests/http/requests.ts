@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { type FileInfo, isPartName } from "../../faces/files/mod.ts";
-import { within } from "../slowness.ts";
+import { within } from "../support/slowness.ts";
 import type { HttpRig, RigRequest } from "./rig.ts";
 
 export const FILES = "/api/v1/files";

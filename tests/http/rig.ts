@@ -2,9 +2,9 @@
 import { parseScope, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { makeHome, type NodeOptions, TestNode } from "../scenarios/node.ts";
-import { slowness } from "../slowness.ts";
+import { ok } from "../support/lux9_command.ts";
+import { makeHome, type NodeOptions, TestNode } from "../support/node.ts";
+import { slowness } from "../support/slowness.ts";
 
 export interface RigOptions extends Omit<NodeOptions, "home"> {
   /** What follows the listener's address, as `,mesh-ca`. */

@@ -4,8 +4,8 @@ import type { Hits } from "../../faces/client/search/mod.ts";
 import { zipStream } from "../../faces/zip/zip_stream.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { ok } from "../support/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { ALICE, expect } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

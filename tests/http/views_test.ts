@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { expect, FILES, get, put } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 

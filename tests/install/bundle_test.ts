@@ -3,9 +3,9 @@ import { ROOT } from "../docs/page.ts";
 import { which } from "../interop/command.ts";
 import { sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 const SCRIPT = new URL("bundle.sh", import.meta.url).pathname;
 const lacking = ["npm", "unshare", "setpriv"].find((program) => !which(program));

@@ -6,7 +6,7 @@ import { listFiles } from "../../node/releases/manifest/mod.ts";
 import { editedSources } from "../../node/releases/program/mod.ts";
 import { LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun } from "../interop/command.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 
 const PROGRAM = {
   "cli/main.ts": `import { shared } from "./shared.ts";

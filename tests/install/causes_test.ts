@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { pinned } from "../../cli/pins.ts";
 import { run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { MOUNTS } from "../support/privileges.ts";
 import { BASIC_TOOLS, stubProgram } from "./stub_program.ts";
 
 const NO_DENO = { LUX9_DENO: "" };

@@ -3,8 +3,8 @@ import { ROOT } from "../docs/page.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { cacheFolder, exists, madeOnce } from "../interop/guest/cache.ts";
 import { guestMissing } from "../interop/guest/mod.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 const DISK_SCRIPT = `${ROOT}/tests/install/debian_disk.sh`;
 

@@ -5,9 +5,9 @@ import { matches } from "../docs/masks.ts";
 import { sessionsOf } from "../docs/session.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { scriptShell } from "./script_shell.ts";
 
 const lacking = ["sshd", "ssh", "ip", "ansible-playbook"].find((program) => !which(program));

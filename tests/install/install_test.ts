@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { VERSION } from "../../cli/version.ts";
 import { ROOT } from "../docs/page.ts";
 import { checkReadme } from "../docs/readme.ts";
-import { NOBODY } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { NOBODY } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 
 /** Nothing answers there: whoever asks a registry fails. */
 const NO_NETWORK = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mustRun, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
+import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
 
 const LONG = { timeoutMs: 900_000 };
 

@@ -4,8 +4,8 @@ import { gunzipSync } from "node:zlib";
 import { reach } from "../../cli/reach.ts";
 import { VERSION } from "../../cli/version.ts";
 import { startNode } from "../../services/mod.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
 
 const NAME = `a node on ${Deno.build.arch} keeps a file over a restart, and computes from it`;
 

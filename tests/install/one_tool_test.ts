@@ -1,7 +1,7 @@
 /** A real first start with each tool alone. It downloads from the registries. */
 import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { freshProgram, toolMissing, TOOLS } from "./fresh_program.ts";
 
 for (const [name, tool] of Object.entries(TOOLS)) {

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { run, which } from "../interop/command.ts";
 import { sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { copyLauncher, stubProgram } from "./stub_program.ts";
 
 const PROGRAM = `cd "$1"; mkdir package

@@ -3,8 +3,8 @@ import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { describeRelease } from "../../node/releases/manifest/mod.ts";
 import { isInDist, ownInstallation, ProgramFiles, programOf } from "../../node/releases/program/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 interopTest(
   "this checkout attests as the source of the copy that bundles, deploy, Debian packages and images take",

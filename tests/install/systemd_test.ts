@@ -1,7 +1,7 @@
 /** A node's life in an emulated Debian with real systemd. The steps are in systemd.sh. */
 import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { scriptShell } from "./script_shell.ts";
 import { debianDisk, whyNoDebianGuest } from "./debian_disk.ts";
 

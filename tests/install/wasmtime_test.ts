@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { pinned } from "../../cli/pins.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { type StubProgram, stubProgram } from "./stub_program.ts";
 
 const { arch } = Deno.build;

@@ -1,5 +1,5 @@
 /** Running other programs from a test: one call that waits, with a time limit, and says what came out. */
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 export interface CommandResult {
   code: number;

@@ -1,7 +1,7 @@
 /** A server on 9fans.net/go under a node's supervision: docs/examples/counter. */
 import assert from "node:assert/strict";
-import { hostingNode } from "../../services/hosting/_hosting.ts";
-import { until } from "../slowness.ts";
+import { hostingNode } from "../../services/hosting/testing/hosting.ts";
+import { until } from "../support/slowness.ts";
 import { mustRun, which } from "./command.ts";
 import { interopTest } from "./interop_test_case.ts";
 

@@ -1,7 +1,7 @@
 /** Mounting through 9pfuse, where this machine has it, and leaving nothing behind. */
 import { mustRun, run, which } from "./command.ts";
 import { guard } from "./guard.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 export interface FuseMount extends AsyncDisposable {
   directory: string;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { run } from "./command.ts";
 import { flowsHere, SHORT } from "./flows/flows.ts";
-import { serveHere } from "../scenarios/in_process.ts";
+import { serveHere } from "../support/in_process.ts";
 import { interopTest, mustPass } from "./interop_test_case.ts";
 import { mountFuse, ninepfuseMissing } from "./ninepfuse.ts";
 import { serverMissing, startNode, testServer } from "./server.ts";

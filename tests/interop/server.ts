@@ -12,7 +12,7 @@ import { install, whyNot } from "../translators/computing_node.ts";
 import { guard } from "./guard.ts";
 import { PROJECT_ROOT } from "./guest/cache.ts";
 import type { Version } from "./guest/mod.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 
 export interface TestServer extends AsyncDisposable {

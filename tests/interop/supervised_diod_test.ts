@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { hostingNode } from "../../services/hosting/_hosting.ts";
+import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { delegatedUname, machinePrincipals } from "../../node/users/mod.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { skipUnless } from "../support/skip.ts";
 
 const DIOD = "/usr/sbin/diod";
 

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { which } from "./command.ts";
 
 export const SWTPM_MISSING = which("swtpm") && which("tpm2_checkquote")

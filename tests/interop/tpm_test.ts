@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { EXPECTED, NODE } from "../../mesh/attestation/reports/_fixture.ts";
+import { EXPECTED, NODE } from "../../mesh/attestation/reports/testing/fixture.ts";
 import { type Evidence, evidenceFor, judge, shortfall } from "../../mesh/attestation/reports/mod.ts";
 import { quotedHash } from "../../mesh/attestation/reports/report.ts";
 import { publicKeyPem, quoteOf } from "../../mesh/attestation/tpm/mod.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { guest, GUEST_PROJECT, guestMissing, guestProject, projectMissing } from "../interop/guest/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, run } from "../scenarios/lux9_command.ts";
+import { inFolder, run } from "../support/lux9_command.ts";
 import { CC } from "./scene.ts";
 
 const testdata = `${import.meta.dirname}/testdata`;

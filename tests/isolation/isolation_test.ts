@@ -1,10 +1,10 @@
 /** Servers try each thing that they were not granted. The same attempts succeed where they are granted, or unconfined. */
 import assert from "node:assert/strict";
 import { startConfined } from "../../lib/supervisor/confine/mod.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { asUser, ROOT, UNPRIVILEGED } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { TestNode } from "../support/node.ts";
+import { asUser, ROOT, UNPRIVILEGED } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 import { CC, checkResults, ROLES, setScene, VARIABLE } from "./scene.ts";
 
 const ATTEMPTS = { native: 85, module: 40 };

@@ -4,9 +4,9 @@ import { fileURLToPath } from "node:url";
 import { Errno, exists } from "../../os/mod.ts";
 import type { Grants } from "../../lib/supervisor/confine/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
-import { run } from "../scenarios/lux9_command.ts";
-import type { Ability } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { run } from "../support/lux9_command.ts";
+import type { Ability } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 
 /** Each may do what those before it may. */
 export const ROLES = ["anybody", "granted", "unconfined"] as const;

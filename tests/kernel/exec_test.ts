@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sandboxTest } from "../../faces/sandbox/_sandboxed.ts";
+import { sandboxTest } from "../../faces/sandbox/testing/sandboxed.ts";
 import { Launch, Steps } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { restricted } from "./restricted.ts";
 

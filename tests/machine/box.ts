@@ -9,8 +9,8 @@ import { cacheFolder } from "../interop/guest/cache.ts";
 import { kernelMissing } from "../interop/guest/kernel.ts";
 import type { LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER, type Said } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { LAUNCHER, type Said } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { Console, STEP_MS } from "./console.ts";
 
 /** `needed` has programs, and absolute paths of firmware. */

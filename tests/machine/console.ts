@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import { guard } from "../interop/guard.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 export const STEP_MS = 400_000;
 

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { mustRun } from "../interop/command.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { STEP_MS } from "./console.ts";
 import { Box, boxMissing } from "./box.ts";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { VERSION } from "../../cli/version.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
 import { Box, boxMissing } from "./box.ts";
 
 /** The emulated machine receives, verifies, unpacks and compiles a whole release. */

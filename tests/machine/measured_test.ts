@@ -5,7 +5,7 @@ import { Lab } from "../mesh/lab.ts";
 import { Buffer } from "node:buffer";
 import { Measurer } from "../../machine/measure/measurer.ts";
 import { parseFirmwareLog, replay } from "../../mesh/attestation/tpm/mod.ts";
-import { writeRelease } from "../../node/releases/client/_releases.ts";
+import { writeRelease } from "../../node/releases/client/testing/releases.ts";
 import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { startSwtpm, SWTPM_MISSING } from "../interop/swtpm.ts";

@@ -4,7 +4,7 @@ import { adminSocketOf } from "../../node/home/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 interopTest(
   "only admins administer a node, and only with --remote-admin",

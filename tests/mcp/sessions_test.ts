@@ -5,8 +5,8 @@ import { Tree } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { HttpRig } from "../http/rig.ts";
 import { mustRun } from "../interop/command.ts";
-import { LAUNCHER, lux9, ok } from "../scenarios/lux9_command.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 const request = (method: string, params: object, id = 1) => ({ jsonrpc: "2.0", id, method, params });
 

@@ -4,7 +4,7 @@ import { isEvicted } from "../../faces/files/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { contentsOf, digestOf } from "../nemesis/contents.ts";
 import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 import { order } from "../../faces/client/control/mod.ts";

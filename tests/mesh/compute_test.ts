@@ -5,7 +5,7 @@ import { ABSENT_XATTR, O, type Tree } from "../../9p/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { install, whyNot } from "../translators/computing_node.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";

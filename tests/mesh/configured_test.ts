@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 

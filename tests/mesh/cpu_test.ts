@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type CommandResult, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 

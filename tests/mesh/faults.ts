@@ -1,7 +1,7 @@
 /** Nodes that are cut off, killed, away or somewhere else for a while, and have the same files afterwards. */
 import assert from "node:assert/strict";
 import { cpuMsOf } from "../../tools/test/surroundings.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { allEqual, eachOf, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import type { MeshCase } from "./mesh_case.ts";

@@ -3,7 +3,7 @@ import { Qt } from "../../9p/qid.ts";
 import { Errno } from "../../os/mod.ts";
 import type { Client } from "../conformance/client.ts";
 import { Refused } from "../conformance/wire.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import type { LabNode } from "./lab.ts";
 
 /** Requests under way at a time. */

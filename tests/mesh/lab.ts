@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { run } from "../interop/command.ts";
-import { LAUNCHER, type Said } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { LAUNCHER, type Said } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { Network } from "./network.ts";
 
 /** A command may wait for several stages that have stalled. */

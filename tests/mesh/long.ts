@@ -5,16 +5,16 @@
  *
  * Without a word it runs all, else those in whose name one of the words is. It ends with 1 when one failed.
  */
-import { AGREED } from "./agreed.ts";
-import { AGREED_AT_RANDOM } from "./agreed_at_random.ts";
+import { AGREED } from "./agreed/agreed.ts";
+import { AGREED_AT_RANDOM } from "./agreed/agreed_at_random.ts";
 import { FAULTS } from "./faults.ts";
-import { FORMING } from "./forming.ts";
-import { HOSTILE } from "./hostile.ts";
-import { LOST } from "./lost.ts";
-import { NEIGHBOURS } from "./neighbours.ts";
+import { FORMING } from "./membership/forming.ts";
+import { HOSTILE } from "./membership/hostile.ts";
+import { LOST } from "./membership/lost.ts";
+import { NEIGHBOURS } from "./links/neighbours.ts";
 import { networkMissing } from "./network.ts";
-import { REVOCATION } from "./revocation.ts";
-import { SPARSE_AGREED } from "./sparse_agreed.ts";
+import { REVOCATION } from "./membership/revocation.ts";
+import { SPARSE_AGREED } from "./agreed/sparse_agreed.ts";
 import { DOWNGRADE, UPGRADES } from "./upgrade.ts";
 
 const missing = await networkMissing({ delay: true });

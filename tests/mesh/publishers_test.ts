@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 

@@ -1,4 +1,4 @@
-import { MIB, openDescriptors, rssBytes } from "../scenarios/process.ts";
+import { MIB, openDescriptors, rssBytes } from "../support/process.ts";
 import type { LabNode } from "./lab.ts";
 
 /** What nodes take at one moment. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { MESH_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 

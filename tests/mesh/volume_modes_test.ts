@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 

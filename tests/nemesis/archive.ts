@@ -3,7 +3,7 @@ import { O, reasonOf, type Tree, writeAll } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { isEvicted } from "../../faces/files/mod.ts";
 import type { Random } from "../fuzz/random.ts";
-import { within } from "../slowness.ts";
+import { within } from "../support/slowness.ts";
 import type { Bucket } from "./bucket.ts";
 import { mustBecomeNone, mustBeNone } from "./checks.ts";
 import { contentsOf, digestOf } from "./contents.ts";

@@ -1,7 +1,7 @@
 /** The promises that the nemesis holds a mesh to. Users rest while these run. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Network } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { type Ledger, stateOf, type Tree } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 

@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { statIfThere } from "../../os/mod.ts";
 import type { Random } from "../fuzz/random.ts";
 import { type CommandResult, run } from "../interop/command.ts";
-import { within } from "../slowness.ts";
+import { within } from "../support/slowness.ts";
 import { Ledger, treeIn } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 

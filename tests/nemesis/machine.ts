@@ -11,8 +11,8 @@ import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { eachOf } from "../mesh/files.ts";
 import type { Lab, LabNode } from "../mesh/lab.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { until, within } from "../slowness.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { until, within } from "../support/slowness.ts";
 import type { Tree } from "./ledger.ts";
 import type { Answer, Call } from "./user_process.ts";
 

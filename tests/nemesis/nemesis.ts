@@ -6,7 +6,7 @@ import { Random } from "../fuzz/random.ts";
 import { run, which } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until, within } from "../slowness.ts";
+import { until, within } from "../support/slowness.ts";
 import { checkConverged, probeEqual } from "./checks.ts";
 import { Faults } from "./faults.ts";
 import { Ledger } from "./ledger.ts";

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Tree } from "../../9p/mod.ts";
 import { type FolderRow, foldersOf, orderFolder } from "../../cli/folders/folder_files.ts";
 import { Random } from "../fuzz/random.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { mustBecomeNone, mustBeNone } from "./checks.ts";
 import { Developer } from "./developer.ts";
 import { Ledger, treeIn } from "./ledger.ts";

@@ -1,8 +1,8 @@
 /** An isolated server on one machine. It counts writes in its state folder, and is killed and swapped among the other faults. */
 import { errnoName, errnoOf, O, Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { counterSource } from "../../services/hosting/swap/_counter.ts";
-import { until, within } from "../slowness.ts";
+import { counterSource } from "../../services/hosting/swap/testing/counter.ts";
+import { until, within } from "../support/slowness.ts";
 import type { Machine } from "./machine.ts";
 
 /** Longer than a request waits for a server that starts, and than a swap may take. */

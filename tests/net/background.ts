@@ -1,4 +1,4 @@
-import { within } from "../slowness.ts";
+import { within } from "../support/slowness.ts";
 
 /** A program that runs beside a test, until it is disposed of. */
 export class Background implements AsyncDisposable {

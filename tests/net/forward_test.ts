@@ -5,7 +5,7 @@ import { mustRun, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Background } from "./background.ts";
 import { startSshd } from "./sshd.ts";
 

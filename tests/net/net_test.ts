@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { Errno, O, type RemoteFile, Tree, type User } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 import { exported } from "../../services/exported/service.ts";
 import type { RunningServices } from "../../node/service/running_services.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
@@ -13,7 +13,7 @@ import { LIMITS } from "../../servers/net/conversations.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Background } from "./background.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -5,10 +5,10 @@ import type { Facts } from "../../services/overview/facts.ts";
 import { nodeMetrics } from "../../services/overview/metrics.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { ROOT } from "../docs/page.ts";
-import { inFolder, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { skipUnless } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { skipUnless } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 
 const PROGRAM = [`${ROOT}.lux9/prometheus/bin`, ...Deno.env.get("PATH")!.split(":")]
   .map((folder) => `${folder}/prometheus`).find(existsSync);

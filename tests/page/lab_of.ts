@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { urlPath } from "../../faces/http/mod.ts";
 import type { HttpRig } from "../http/rig.ts";
-import { ok } from "../scenarios/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
 import type { Lab } from "./lab.ts";
 
 /** Without a second node, the first stands for both. */

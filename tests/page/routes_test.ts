@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { Errno, O, Tree } from "../../9p/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { HttpRig, type RigRequest } from "../http/rig.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
-import { until, within } from "../slowness.ts";
+import { ok } from "../support/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
+import { until, within } from "../support/slowness.ts";
 
 async function start(yaml = "users: {alice: {uid: 2001}}") {
   const rig = await HttpRig.start({ yaml });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { findTool } from "../../cli/system_tools.ts";
 import { HttpRig } from "../http/rig.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
 import type { Tour } from "./lab.ts";
 import { labOf } from "./lab_of.ts";
 

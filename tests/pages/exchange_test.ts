@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import {
   Client,
   dial,
@@ -14,7 +14,7 @@ import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { POOL_PAGES } from "../../lib/supervisor/pages/layout.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { Instance, pattern, serve, socketPair } from "./rig.ts";
 
 const DATA = pattern(PAGE_BYTES);

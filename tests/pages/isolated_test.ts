@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { O, Tree } from "../../9p/mod.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { hostingNode } from "../../services/hosting/_hosting.ts";
-import { until } from "../slowness.ts";
+import { hostingNode } from "../../services/hosting/testing/hosting.ts";
+import { until } from "../support/slowness.ts";
 import { pattern } from "./rig.ts";
 
 const DATA = pattern(3 * PAGE_BYTES + 5);

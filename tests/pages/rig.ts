@@ -11,7 +11,7 @@ import {
 import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { AF_UNIX, c, F_DUPFD_CLOEXEC, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { mapPages, PagePools } from "../../lib/supervisor/pages/mod.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 export function socketPair(): [Duplex, Duplex] {
   const fds = new Int32Array(2);

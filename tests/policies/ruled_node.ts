@@ -1,10 +1,10 @@
-import { served } from "../../9p/client/_served.ts";
+import { served } from "../../9p/client/testing/served.ts";
 import { type Address, errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/remote_trees/exports/exports.ts";
 import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
-import { testUsers } from "../../node/users/_test_users.ts";
+import { testUsers } from "../../node/users/testing/test_users.ts";
 
 /** A node in this process, with the users ann and bob (staff), eve, none, and the peer node:beta. */
 export interface RuledNode extends AsyncDisposable {

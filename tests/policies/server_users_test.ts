@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { hostingNode } from "../../services/hosting/_hosting.ts";
+import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { tempFolder } from "./ruled_node.ts";
 
 Deno.test("a policy lets users into a supervised server, which tells them apart", async () => {

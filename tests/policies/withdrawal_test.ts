@@ -6,8 +6,8 @@ import { Grants } from "../../translators/library/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { run } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { run } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 
 const missing = Deno.uid() === 0 ? await networkMissing() : "mounting a small disk needs root";
 

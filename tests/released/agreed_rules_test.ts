@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
 import { MESH_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
 
 const missing = await releaseMissing(MESH_RELEASE) ?? await networkMissing();

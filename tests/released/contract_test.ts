@@ -5,9 +5,9 @@ import { packedBy } from "../../node/releases/program/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exists, LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { FORMAT } from "../../state/store/mod.ts";
-import { amount } from "../amount.ts";
+import { amount } from "../support/amount.ts";
 import { mustRun } from "../interop/command.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { BUCKET_RELEASE, launchCommandOf, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 
 const read = (path: string) => Deno.readTextFileSync(`${PROGRAM_ROOT}/${path}`);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { errorText } from "../../9p/error_text.ts";
 import { Errno } from "../../os/mod.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
 
 // The three releases before it have the same tables.

@@ -4,8 +4,8 @@ import { MeshFolder } from "../../mesh/runtime/mod.ts";
 import { VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { seeds } from "../seeds.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { seeds } from "../support/seeds.ts";
 import { MembershipWorld } from "./membership_world.ts";
 import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
 

@@ -1,6 +1,6 @@
 /** A simulated mesh of today's nodes and those of a release. A model records every right that somebody gives. */
 import assert from "node:assert/strict";
-import { PAPER, secretOf, signerNamed } from "../../mesh/membership/_fixture.ts";
+import { PAPER, secretOf, signerNamed } from "../../mesh/membership/testing/fixture.ts";
 import { signOperation } from "../../mesh/membership/encoding.ts";
 import * as today from "../../mesh/membership/mod.ts";
 import type { Body, Key, Member, SharedVolume } from "../../mesh/membership/mod.ts";

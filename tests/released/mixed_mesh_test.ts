@@ -1,12 +1,12 @@
 /** A node of today and nodes of two releases, each with its own commands. */
 import assert from "node:assert/strict";
-import { amount } from "../amount.ts";
+import { amount } from "../support/amount.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { BUCKET_RELEASE, MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 
 const WAIT_MS = 30_000;

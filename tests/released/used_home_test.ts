@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { withUsedHome } from "../../state/simulated/released_homes.ts";
+import { withUsedHome } from "../../state/testing/released_homes.ts";
 import { freePort } from "../../tools/test/free_port.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
+import { ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
 import { BUCKET_RELEASE, VAULT_RELEASE } from "./program.ts";
 
 const NUMBERS = Array.from({ length: 30_000 }, (_, i) => `${i + 1}\n`).join("");

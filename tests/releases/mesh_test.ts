@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { Tree } from "../../9p/mod.ts";
-import { writeRelease } from "../../node/releases/client/_releases.ts";
+import { writeRelease } from "../../node/releases/client/testing/releases.ts";
 import { meshReleases, type Releases } from "../../node/releases/client/mod.ts";
-import { inFolder, lux9, ok, run } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 
 const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';
 

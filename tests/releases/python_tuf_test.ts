@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exists } from "../../os/mod.ts";
-import { TestRepository } from "../../node/releases/client/_releases.ts";
+import { TestRepository } from "../../node/releases/client/testing/releases.ts";
 import { withdrawRelease } from "../../node/releases/client/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { skipUnless } from "../support/skip.ts";
 import { serveFolder } from "./serve_folder.ts";
 import { newSecret, signingKey } from "../../lib/signing/mod.ts";
 

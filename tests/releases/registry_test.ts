@@ -5,9 +5,9 @@ import { listFiles } from "../../node/releases/manifest/mod.ts";
 import { publishPackage } from "../../services/packages/registry/mod.ts";
 import { folderStore, Publisher } from "../../node/releases/repository/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { serveFolder } from "./serve_folder.ts";
 
 Deno.test("packages of a web server are pinned, updated, rolled back and restored", async ({ name }) => {

@@ -1,7 +1,7 @@
 /** What the cache must not keep, and how it ends. */
 import assert from "node:assert/strict";
 import { LEASES_MAX } from "../../9p/leases/mod.ts";
-import { call, owned } from "../../mesh/remote_trees/mounts/_nodes.ts";
+import { call, owned } from "../../mesh/remote_trees/mounts/testing/nodes.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import type { FileServer } from "../../9p/mod.ts";
 import { World } from "./world.ts";

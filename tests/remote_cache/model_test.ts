@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { O, type Tree } from "../../9p/mod.ts";
 import { errnoName, errnoOf } from "../../os/mod.ts";
 import { seeded } from "../../state/disk/random.ts";
-import { seeds } from "../seeds.ts";
+import { seeds } from "../support/seeds.ts";
 import { ROUND_TRIP_MS, World } from "./world.ts";
 
 const FOLDERS = ["/mem/a", "/mem/b", "/host/a"];

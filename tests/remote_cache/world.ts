@@ -11,7 +11,7 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
-import { call, owned, presence, users } from "../../mesh/remote_trees/mounts/_nodes.ts";
+import { call, owned, presence, users } from "../../mesh/remote_trees/mounts/testing/nodes.ts";
 import { PeerLeases } from "../../mesh/remote_trees/mounts/leases/peer_leases.ts";
 import { peerTrees } from "../../mesh/remote_trees/mounts/peer_trees.ts";
 import { parseConfig } from "../../node/config/mod.ts";

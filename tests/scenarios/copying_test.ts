@@ -1,8 +1,8 @@
 /** The commands that copy and move, between the tree and the machine whose folders it shows. */
 import assert from "node:assert/strict";
 import { rootCommand } from "../../cli/dispatch.ts";
-import { serveHere } from "./in_process.ts";
-import { LAUNCHER } from "./lux9_command.ts";
+import { serveHere } from "../support/in_process.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
 
 async function command(...args: string[]): Promise<void> {
   const program = await rootCommand(({ name }) => name === args[0]);

@@ -1,11 +1,11 @@
 /** A thousand clients that each want 8 MiB at once: the node's memory stays within its budget, and nobody waits. */
 import assert from "node:assert/strict";
-import { connect } from "./connect.ts";
-import { TestNode } from "./node.ts";
+import { connect } from "../support/connect.ts";
+import { TestNode } from "../support/node.ts";
 import { type Probe, startProbe } from "./probe.ts";
-import { MIB, peakBytes, resetPeak, sleep } from "./process.ts";
-import { RawClient } from "./raw_client.ts";
-import { assertTook, until, within } from "../slowness.ts";
+import { MIB, peakBytes, resetPeak, sleep } from "../support/process.ts";
+import { RawClient } from "../support/raw_client.ts";
+import { assertTook, until, within } from "../support/slowness.ts";
 
 const CLIENTS = 1000;
 const MSIZE = 8 * MIB + 24;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { until } from "../slowness.ts";
-import { inFolder, LAUNCHER } from "./lux9_command.ts";
+import { until } from "../support/slowness.ts";
+import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
 
 Deno.test("up --demo has its files before its first answer, and only their owner may change them", () =>
   inFolder(async (home) => {

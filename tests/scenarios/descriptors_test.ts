@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import type { Client } from "../conformance/client.ts";
 import { Errno } from "../../os/mod.ts";
 import { Refused } from "../conformance/wire.ts";
-import { refuses } from "./connect.ts";
-import { TestNode } from "./node.ts";
-import { MOUNTS } from "./privileges.ts";
-import { until, within } from "../slowness.ts";
+import { refuses } from "../support/connect.ts";
+import { TestNode } from "../support/node.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { until, within } from "../support/slowness.ts";
 
 const DESCRIPTORS_MAX = 100;
 

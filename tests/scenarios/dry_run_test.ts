@@ -4,14 +4,14 @@ import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { all } from "../../cli/command_line/_all_commands.ts";
+import { all } from "../../cli/command_line/testing/all_commands.ts";
 import { dispatch } from "../../cli/dispatch.ts";
 import { standardOutput } from "../../cli/output_streams.ts";
 import { lockHome } from "../../node/home/lock.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { LAUNCHER } from "./lux9_command.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 
 /** A command, and its output. `~` is the home. With `nope` in place of the word in brackets, the command must fail. */

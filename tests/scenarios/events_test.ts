@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { loadUsers } from "../../node/users/mod.ts";
 import type { Client } from "../conformance/client.ts";
-import { refuses } from "./connect.ts";
-import { type ErrorLine, jsonLines, TestNode } from "./node.ts";
-import { ROOT } from "./privileges.ts";
-import { sleep } from "./process.ts";
-import { skipUnless } from "./skip.ts";
-import { assertTook, within } from "../slowness.ts";
+import { refuses } from "../support/connect.ts";
+import { type ErrorLine, jsonLines, TestNode } from "../support/node.ts";
+import { ROOT } from "../support/privileges.ts";
+import { sleep } from "../support/process.ts";
+import { skipUnless } from "../support/skip.ts";
+import { assertTook, within } from "../support/slowness.ts";
 
 const ALICE = 4001;
 /** Who runs the tests, and so the nodes. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { computingNode, text, whyNot } from "../translators/computing_node.ts";
-import { LAUNCHER } from "./lux9_command.ts";
-import { TestNode } from "./node.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
 
 /** Runs a script in a new folder, with `lux9` for that node. It must succeed; both its outputs are returned. */
 async function shell({ home }: TestNode, script: string): Promise<string> {

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { MESSAGES } from "../../9p/wire/messages.ts";
 import type { Client } from "../conformance/client.ts";
 import { frameOf, isError, rawFrame, resized, Wire, withBytes } from "../conformance/wire.ts";
-import { connect } from "./connect.ts";
-import { TestNode } from "./node.ts";
-import { until } from "../slowness.ts";
+import { connect } from "../support/connect.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 
 const DIALECT = "9P2000.L";
 const MSIZE = 8192;

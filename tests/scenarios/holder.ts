@@ -5,7 +5,7 @@
 import type { Body } from "../../9p/wire/messages.ts";
 import { Dm } from "../../9p/wire/stat.ts";
 import type { Client } from "../conformance/client.ts";
-import { connect } from "./connect.ts";
+import { connect } from "../support/connect.ts";
 
 const ORCLOSE = 0x40;
 

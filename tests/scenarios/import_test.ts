@@ -1,10 +1,10 @@
 /** Another node's tree in this one: what comes through, and what happens when the other node is away. */
 import assert from "node:assert/strict";
 import type { Client } from "../conformance/client.ts";
-import { refuses } from "./connect.ts";
-import { TestNode } from "./node.ts";
-import { sleep } from "./process.ts";
-import { assertTook, until } from "../slowness.ts";
+import { refuses } from "../support/connect.ts";
+import { TestNode } from "../support/node.ts";
+import { sleep } from "../support/process.ts";
+import { assertTook, until } from "../support/slowness.ts";
 
 async function command(client: Client, line: string): Promise<void> {
   const fid = await client.walk(client.root, "ctl");

@@ -1,10 +1,10 @@
 /** Long reads of files are sent from where they lie in memory: the same bytes, whatever happens meanwhile. */
 import assert from "node:assert/strict";
 import type { FileServer } from "../../9p/mod.ts";
-import { connect } from "./connect.ts";
-import { type Served, serveHere } from "./in_process.ts";
-import { MIB } from "./process.ts";
-import { RawClient } from "./raw_client.ts";
+import { connect } from "../support/connect.ts";
+import { type Served, serveHere } from "../support/in_process.ts";
+import { MIB } from "../support/process.ts";
+import { RawClient } from "../support/raw_client.ts";
 
 const FILE_BYTES = 9 * MIB + 12_345;
 const COUNT = 64 * 1024;

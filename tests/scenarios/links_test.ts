@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { inFolder } from "./lux9_command.ts";
-import { TestNode } from "./node.ts";
-import { lux9 } from "./program.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { lux9 } from "../support/program.ts";
 
 Deno.test("a restart approves no change of a link, and forgets a link that was removed meanwhile", () =>
   inFolder(async (folder) => {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Client } from "../conformance/client.ts";
-import { refuses } from "./connect.ts";
-import { makeHome, TestNode } from "./node.ts";
+import { refuses } from "../support/connect.ts";
+import { makeHome, TestNode } from "../support/node.ts";
 
 /** Writes a line to /ctl. */
 async function command(client: Client, line: string): Promise<void> {

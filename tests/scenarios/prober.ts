@@ -2,7 +2,7 @@
  * A Worker: a client that behaves, asking for small things one after the other, and how long each took. In a thread of
  * its own, so that what the test does with a thousand clients does not delay it.
  */
-import { connect } from "./connect.ts";
+import { connect } from "../support/connect.ts";
 
 export interface Asked {
   readonly address: string;

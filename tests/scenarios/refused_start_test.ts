@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Client } from "../conformance/client.ts";
 import { Wire } from "../conformance/wire.ts";
-import { type Ended, makeHome, type NodeOptions, TestNode } from "./node.ts";
-import { asUser, UNPRIVILEGED } from "./privileges.ts";
-import { skipUnless } from "./skip.ts";
+import { type Ended, makeHome, type NodeOptions, TestNode } from "../support/node.ts";
+import { asUser, UNPRIVILEGED } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 
 /** The node gives up at once, and its message has all of that. */

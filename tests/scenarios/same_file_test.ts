@@ -1,7 +1,7 @@
 /** One file of the machine, by all ways that lead to it: two mounts, a bind, this node imported into itself, another node. */
 import assert from "node:assert/strict";
 import { IDENTITY_XATTR, isSameFile, parseIdentity, Tree } from "../../9p/mod.ts";
-import { serveHere } from "./in_process.ts";
+import { serveHere } from "../support/in_process.ts";
 
 /** The qid.path and the identity of a file. */
 async function identify(tree: Tree, path: string) {

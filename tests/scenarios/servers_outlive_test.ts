@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { isAlive, until } from "../../services/hosting/_hosting.ts";
-import { inFolder, lux9, ok } from "./lux9_command.ts";
+import { isAlive, until } from "../../services/hosting/testing/hosting.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 
 Deno.test("no server outlives a killed node, and the next node runs the code that was added", () =>
   inFolder(async (folder) => {

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Client } from "../conformance/client.ts";
-import { connect } from "./connect.ts";
-import { makeHome, TestNode } from "./node.ts";
-import { sleep } from "./process.ts";
-import { RawClient } from "./raw_client.ts";
-import { assertTook, until } from "../slowness.ts";
+import { connect } from "../support/connect.ts";
+import { makeHome, TestNode } from "../support/node.ts";
+import { sleep } from "../support/process.ts";
+import { RawClient } from "../support/raw_client.ts";
+import { assertTook, until } from "../support/slowness.ts";
 
 /** A node that stops finishes the requests under way, and does not wait for blocked reads, which have no end. */
 const STOP_MS = 3000;

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, statSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
 import { holderOf } from "../../node/home/mod.ts";
-import { amount } from "../amount.ts";
+import { amount } from "../support/amount.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
-import { until } from "../slowness.ts";
-import { inFolder, LAUNCHER, lux9, ok } from "./lux9_command.ts";
-import { openDescriptors } from "./process.ts";
+import { until } from "../support/slowness.ts";
+import { inFolder, LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { openDescriptors } from "../support/process.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 
 const WAIT_MS = 60_000;

@@ -1,13 +1,13 @@
 /** Many clients that read much at once: the event loop goes round between them, so that small requests are served. */
 import assert from "node:assert/strict";
 import type { Call, FileServer } from "../../9p/mod.ts";
-import { serveHere } from "./in_process.ts";
-import { connect } from "./connect.ts";
-import { TestNode } from "./node.ts";
+import { serveHere } from "../support/in_process.ts";
+import { connect } from "../support/connect.ts";
+import { TestNode } from "../support/node.ts";
 import { startProbe } from "./probe.ts";
-import { MIB, sleep } from "./process.ts";
-import { RawClient } from "./raw_client.ts";
-import { assertTook } from "../slowness.ts";
+import { MIB, sleep } from "../support/process.ts";
+import { RawClient } from "../support/raw_client.ts";
+import { assertTook } from "../support/slowness.ts";
 
 const CLIENTS = 40;
 const MSIZE = 8 * MIB + 24;

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { Dm } from "../../9p/wire/stat.ts";
 import { type Client, Setattr } from "../conformance/client.ts";
-import { refuses } from "./connect.ts";
-import { makeHome, TestNode } from "./node.ts";
-import { asUser, NOBODY, ROOT, UNPRIVILEGED } from "./privileges.ts";
-import { skipUnless } from "./skip.ts";
+import { refuses } from "../support/connect.ts";
+import { makeHome, TestNode } from "../support/node.ts";
+import { asUser, NOBODY, ROOT, UNPRIVILEGED } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 
 const ALICE = 4001;
 const BOB = 4002;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { runOnV8 } from "../../translators/gallery/v8_wasi_fixture.ts";
+import { runOnV8 } from "../../translators/gallery/testing/v8_wasi_fixture.ts";
 
 const MODULE = Deno.readFileSync(`${galleryFolder("js")}/module.wasm`);
 const decoder = new TextDecoder();

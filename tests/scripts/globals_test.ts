@@ -1,7 +1,7 @@
 /** The globals of the module js, against Node's. */
 import assert from "node:assert/strict";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { runOnV8 } from "../../translators/gallery/v8_wasi_fixture.ts";
+import { runOnV8 } from "../../translators/gallery/testing/v8_wasi_fixture.ts";
 import { run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 

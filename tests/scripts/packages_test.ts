@@ -4,7 +4,7 @@ import { PROGRAM_ROOT } from "../../os/mod.ts";
 import { buildScriptFile } from "../../translators/sdk/mod.ts";
 import { run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { computingNode, text } from "../translators/computing_node.ts";
 import { PACKAGES } from "./packages.ts";
 

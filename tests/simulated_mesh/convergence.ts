@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { PAPER, textOf } from "../../mesh/membership/_fixture.ts";
+import { PAPER, textOf } from "../../mesh/membership/testing/fixture.ts";
 import { type Key, type Membership, Operations } from "../../mesh/membership/mod.ts";
-import { linesOf } from "../../state/tree/_fixture.ts";
+import { linesOf } from "../../state/tree/testing/fixture.ts";
 import { indexTree } from "../../state/tree/mod.ts";
-import { checkShape } from "../../state/tree/simulation.ts";
+import { checkShape } from "../../state/tree/testing/simulation.ts";
 import type { Random } from "../fuzz/random.ts";
 import { remove, say } from "./deeds.ts";
 import { type SimulatedNode, VOLUME } from "./simulated_node.ts";

@@ -2,7 +2,7 @@ import { NineError } from "../../9p/mod.ts";
 import { type Body, type Operation, Operations, type Role, type Signer } from "../../mesh/membership/mod.ts";
 import { workOf } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import type { NodeId } from "../../state/tree/mod.ts";
-import { operate } from "../../state/tree/simulation.ts";
+import { operate } from "../../state/tree/testing/simulation.ts";
 import type { Random } from "../fuzz/random.ts";
 import type { SimulatedNode } from "./simulated_node.ts";
 import type { World } from "./world.ts";
@@ -97,7 +97,7 @@ export function forge(world: World, node: SimulatedNode, other: SimulatedNode, r
   const { author } = other.copy.self;
   const last = copy.authors().get(author);
   if (last === undefined || copy.journal.length > copy.durable) return;
-  // With the other one's key it would be a valid fork. Only real copies can give way to one: see tests/mesh/hostile.ts.
+  // With the other one's key it would be a valid fork. Only real copies can give way to one: see tests/mesh/membership/hostile.ts.
   const isInName = random.once(2) && other.key !== node.key;
   const inName = { author, number: last.number + 1, previous: last.hash, seen: [], key: undefined };
   copy.forge(copy.signed(isInName ? inName : { previous: new Uint8Array(32).fill(7) }));

@@ -1,7 +1,7 @@
-import { Node } from "../../mesh/membership/_fixture.ts";
+import { Node } from "../../mesh/membership/testing/fixture.ts";
 import type { Body, Role } from "../../mesh/membership/mod.ts";
 import { workOf } from "../../mesh/replication/anti_entropy/volume_rights.ts";
-import { shrunk } from "../../state/sync/_simulation.ts";
+import { shrunk } from "../../state/sync/testing/simulation.ts";
 import { Random } from "../fuzz/random.ts";
 import { allBecomeOne, changersBecomeOne, forgive, recover } from "./convergence.ts";
 import { flush, forge, join, leave, lie, remove, say, work } from "./deeds.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { Node } from "../../mesh/membership/_fixture.ts";
+import type { Node } from "../../mesh/membership/testing/fixture.ts";
 import {
   accessTo,
   type Body,
@@ -11,7 +11,7 @@ import {
 } from "../../mesh/membership/mod.ts";
 import { AntiEntropySchedule } from "../../mesh/replication/anti_entropy/schedule/anti_entropy_schedule.ts";
 import { type AuthorHere, volumeRights } from "../../mesh/replication/anti_entropy/volume_rights.ts";
-import { Copy, keyOf } from "../../state/sync/_copy.ts";
+import { Copy, keyOf } from "../../state/sync/testing/copy.ts";
 import type { Rights } from "../../state/volume/mod.ts";
 
 /** Seconds since 1970 when a schedule begins. */

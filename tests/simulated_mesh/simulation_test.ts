@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { seeds } from "../seeds.ts";
+import { seeds } from "../support/seeds.ts";
 import { Random } from "../fuzz/random.ts";
 import { flush, leave, remove } from "./deeds.ts";
 import { end, scheduleOf, simulate, simulateMany } from "./schedule.ts";

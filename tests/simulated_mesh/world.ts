@@ -1,8 +1,8 @@
-import { Node } from "../../mesh/membership/_fixture.ts";
+import { Node } from "../../mesh/membership/testing/fixture.ts";
 import type { Operation, Role } from "../../mesh/membership/mod.ts";
 import { takenWork } from "../../mesh/replication/anti_entropy/volume_rights.ts";
 import type { Author } from "../../state/tree/mod.ts";
-import { Tokens } from "../../state/tree/simulation.ts";
+import { Tokens } from "../../state/tree/testing/simulation.ts";
 import type { Random } from "../fuzz/random.ts";
 import { type Link, Network } from "./network.ts";
 import { OverlayStreams } from "./overlay_streams.ts";

@@ -5,7 +5,7 @@ import { lockHome } from "../../node/home/lock.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { idsOf } from "../advice/remedies.ts";
 import { FolderNode, numbered } from "../folders/synced_folder.ts";
-import { lux9, ok, run } from "../scenarios/lux9_command.ts";
+import { lux9, ok, run } from "../support/lux9_command.ts";
 
 Deno.test("from a folder to a vault", async (t) => {
   await using folders = await FolderNode.start();

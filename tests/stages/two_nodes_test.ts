@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 interopTest("from a folder to another node and its vault", await networkMissing(), async (t) => {
   await using lab = await Lab.meshed(["alpha", "beta"], { yaml: "mesh: {bytesPerSecond: 500000}\n" });

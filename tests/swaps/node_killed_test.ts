@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { counterSource } from "../../services/hosting/swap/_counter.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { counterSource } from "../../services/hosting/swap/testing/counter.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 
 Deno.test("a node that is killed in a swap starts the old version, and one killed in probation goes on with that", () =>
   inFolder(async (home) => {

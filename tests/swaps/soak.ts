@@ -4,9 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { reasonOf, Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { Random } from "../fuzz/random.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { anonymousBytes } from "../scenarios/process.ts";
-import { until } from "../slowness.ts";
+import { TestNode } from "../support/node.ts";
+import { anonymousBytes } from "../support/process.ts";
+import { until } from "../support/slowness.ts";
 import { type Workload, workloads } from "./workloads.ts";
 
 export interface SoakOptions {

@@ -1,4 +1,4 @@
-import { amount } from "../amount.ts";
+import { amount } from "../support/amount.ts";
 import { runSoak } from "./soak.ts";
 
 Deno.test("kills and swaps under load lose no write, and leak nothing; swaps give no error", async () => {

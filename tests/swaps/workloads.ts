@@ -1,7 +1,7 @@
 /** The servers of the soak, each with a client that works on it and knows what was acknowledged. */
 import assert from "node:assert/strict";
 import { O, type RemoteFile, type Tree, writeAll } from "../../9p/mod.ts";
-import { counterSource } from "../../services/hosting/swap/_counter.ts";
+import { counterSource } from "../../services/hosting/swap/testing/counter.ts";
 import { which } from "../interop/command.ts";
 
 export interface Workload {

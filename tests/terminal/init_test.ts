@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { renderUnicodeCompact } from "uqr";
-import { inFolder, LAUNCHER, lux9, ok } from "../scenarios/lux9_command.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { inFolder, LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { skipUnless } from "../support/skip.ts";
 import { Terminal, TMUX } from "./tmux.ts";
 
 const NAMESPACES = {

@@ -1,8 +1,8 @@
 /** A real terminal for tests: a shell in a tmux server of its own. */
 import assert from "node:assert/strict";
 import { findTool } from "../../cli/system_tools.ts";
-import type { Ability } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import type { Ability } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 
 export const TMUX: Ability = { reason: "tmux is not installed", isThere: () => !!findTool("tmux") };
 

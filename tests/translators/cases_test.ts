@@ -1,7 +1,7 @@
 /** The table of cases in the design, row by row, through a node that somebody started. */
 import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { O, Tree } from "../../9p/mod.ts";
-import { TestNode } from "../scenarios/node.ts";
+import { TestNode } from "../support/node.ts";
 import { computingNode, names, text, whyNot } from "./computing_node.ts";
 
 const CSV = "a,b\n1,2\n3,4\n";

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Tree } from "../../9p/mod.ts";
-import { makeHome, type NodeOptions, TestNode } from "../scenarios/node.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { makeHome, type NodeOptions, TestNode } from "../support/node.ts";
+import { WASMTIME } from "../support/skip.ts";
 
 const GALLERY = fileURLToPath(new URL("../../translators/gallery", import.meta.url));
 

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { runOnV8 } from "../../translators/gallery/v8_wasi_fixture.ts";
+import { runOnV8 } from "../../translators/gallery/testing/v8_wasi_fixture.ts";
 
 interface Outcome {
   readonly name: string;

@@ -2,11 +2,11 @@
 import { deepStrictEqual, notDeepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { Tree } from "../../9p/mod.ts";
-import { type Source, source, testEngine, wat } from "../../translators/engine/_testing.ts";
+import { type Source, source, testEngine, wat } from "../../translators/engine/testing/fixture.ts";
 import type { RunRequest } from "../../translators/engine/mod.ts";
 import { argumentsOf, GALLERY, galleryFolder, loadCases } from "../../translators/gallery/mod.ts";
 import { parseManifest, runLimits } from "../../translators/manifest/mod.ts";
-import { TestNode } from "../scenarios/node.ts";
+import { TestNode } from "../support/node.ts";
 import { computingNode, text, whyNot } from "./computing_node.ts";
 import { CHANCE, put, wasmOfText } from "./modules.ts";
 

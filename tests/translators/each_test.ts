@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
 import { computingNode, names, text, whyNot } from "./computing_node.ts";
 import { Qt } from "../../9p/mod.ts";
 

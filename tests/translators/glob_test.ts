@@ -2,8 +2,8 @@
 import { ok } from "node:assert/strict";
 import { startProbe } from "../scenarios/probe.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
-import { assertTook, slowness } from "../slowness.ts";
-import { amount } from "../amount.ts";
+import { assertTook, slowness } from "../support/slowness.ts";
+import { amount } from "../support/amount.ts";
 
 const FILES = amount(3000, 9000);
 /**

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { errnoOf, O, reasonOf, Tree } from "../../9p/mod.ts";
 import { computingNode, text, whyNot } from "./computing_node.ts";
 import { put, wasmOfText } from "./modules.ts";
-import { slowness, within } from "../slowness.ts";
+import { slowness, within } from "../support/slowness.ts";
 
 const HOSTILE = fileURLToPath(new URL("../../translators/engine/testdata/hostile", import.meta.url));
 const LIMITS = "limits: {time: 300ms, memory: 8MiB, output: 1MiB}";

@@ -1,6 +1,6 @@
 /** Modules of the tests, from their text form. */
 import { join } from "node:path";
-import { theLibrary } from "../../translators/engine/_testing.ts";
+import { theLibrary } from "../../translators/engine/testing/fixture.ts";
 import { wasmOf } from "../../translators/wasmtime/wat.ts";
 
 export const wasmOfText = (wat: string): Uint8Array => wasmOf(theLibrary().symbols, wat);

@@ -5,8 +5,8 @@ import { INVALIDATIONS_PATH, Tree, WATCHED_XATTR } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 
 /** Takes longer than a listing waits. */

@@ -3,7 +3,7 @@ import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { O, Tree } from "../../9p/mod.ts";
 import { computingNode, names, text, whyNot } from "./computing_node.ts";
-import { within } from "../slowness.ts";
+import { within } from "../support/slowness.ts";
 
 function test(name: string, body: () => Promise<void>): void {
   const reason = whyNot();

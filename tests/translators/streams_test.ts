@@ -3,7 +3,7 @@ import { ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { O } from "../../9p/mod.ts";
 import { computingNode, text, whyNot } from "./computing_node.ts";
-import { assertTook } from "../slowness.ts";
+import { assertTook } from "../support/slowness.ts";
 
 const MIB = 1024 * 1024;
 

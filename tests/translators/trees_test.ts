@@ -7,7 +7,7 @@ import { gzipSync, zstdCompressSync } from "node:zlib";
 import { O, S, type Tree } from "../../9p/mod.ts";
 import { EXPLAIN_XATTR, NOTES_XATTR } from "../../servers/computed/mod.ts";
 import { wasmOf } from "../../translators/wasmtime/wat.ts";
-import { theLibrary } from "../../translators/engine/_testing.ts";
+import { theLibrary } from "../../translators/engine/testing/fixture.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
 import { MTIME_SEC, tar, zip, zipParts } from "./archives.ts";
 import { names, text, whyNot } from "./computing_node.ts";

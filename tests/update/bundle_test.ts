@@ -5,8 +5,8 @@ import { VERSION } from "../../cli/version.ts";
 import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
-import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { underLoad } from "./under_load.ts";
 import { statusWhen } from "./updates.ts";
 

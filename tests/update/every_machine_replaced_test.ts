@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { unless } from "../../os/mod.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { writeTestRelease } from "./test_release.ts";
 import { statusWhen } from "./updates.ts";
 

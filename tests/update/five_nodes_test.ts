@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Lab } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 import { underLoad } from "./under_load.ts";
 import { FAULTS, type Patches, writeTestRelease } from "./test_release.ts";
 import { statusWhen } from "./updates.ts";

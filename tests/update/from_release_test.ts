@@ -12,7 +12,7 @@ import {
   unpackRelease,
   VAULT_RELEASE,
 } from "../released/program.ts";
-import { inFolder } from "../scenarios/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { statusWhen } from "./updates.ts";
 
 const timeoutMs = 400_000;

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { VERSION } from "../../cli/version.ts";
 import { DatabaseSync } from "node:sqlite";
 import { FORMAT, formatOf } from "../../state/store/mod.ts";
-import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { FAULTS, MIGRATION, type Patches, writeTestRelease } from "./test_release.ts";
 import { dial, statusWhen } from "./updates.ts";
 

@@ -1,8 +1,8 @@
 /** Clients that keep writing through mounts while their nodes update. */
 import { pause } from "../../lib/async/pause.ts";
 import type { Lab, LabNode } from "../mesh/lab.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { ok } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { dial } from "./updates.ts";
 
 const WRITE_PAUSE_MS = 100;

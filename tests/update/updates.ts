@@ -3,7 +3,7 @@ import { Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import type { UpdateStatus } from "../../services/update/roll/mod.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 export function dial(home: string): Promise<Tree> {
   return Tree.dial({ net: "unix", path: socketOf(home) }, {

@@ -1,9 +1,9 @@
 /** One real node with a server, a folder and listeners, under releases that break them or crash later. */
 import assert from "node:assert/strict";
 import { VERSION } from "../../cli/version.ts";
-import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { until } from "../slowness.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { until } from "../support/slowness.ts";
 import { type Patches, replaced, writeTestRelease } from "./test_release.ts";
 import { statusWhen } from "./updates.ts";
 

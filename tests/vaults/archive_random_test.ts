@@ -1,6 +1,6 @@
 /** Every state that a vault has confirmed restores within the retention. archive_years_test.ts runs the same for years. */
 import assert from "node:assert/strict";
-import { seeds } from "../seeds.ts";
+import { seeds } from "../support/seeds.ts";
 import { simulate } from "./archive_simulation.ts";
 
 for (const seed of seeds(1, 3)) {

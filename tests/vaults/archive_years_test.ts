@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { seeds } from "../seeds.ts";
+import { seeds } from "../support/seeds.ts";
 import { simulate } from "./archive_simulation.ts";
 
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value) / values.length;

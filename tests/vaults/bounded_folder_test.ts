@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { isEvicted } from "../../faces/files/mod.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { bytesIn, countFetches, MB } from "./cache_gauges.ts";
 import { startNode } from "./vault_node.ts";
 import { FolderStore } from "../../services/vaults/store/mod.ts";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { chooseContents } from "../../mesh/replication/anti_entropy/mod.ts";
-import { call } from "../../servers/volume/_fixture.ts";
+import { call } from "../../servers/volume/testing/fixture.ts";
 import { BucketStore } from "../../services/vaults/bucket/mod.ts";
-import { type Copy, FOLDER, World } from "../../services/vaults/exchange/_vaults.ts";
+import { type Copy, FOLDER, World } from "../../services/vaults/exchange/testing/vaults.ts";
 import { replicaOf } from "../../services/vaults/exchange/conversation.ts";
 import { serveReads, type UpdateJob } from "../../services/vaults/exchange/mod.ts";
 import { incarnationOf } from "../../services/vaults/job/mod.ts";

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { BucketStore, hasConditionalWrites, S3 } from "../../services/vaults/bucket/mod.ts";
-import { type Copy, World } from "../../services/vaults/exchange/_vaults.ts";
+import { type Copy, World } from "../../services/vaults/exchange/testing/vaults.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
 import { run } from "../interop/command.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
 import { pause } from "../../lib/async/pause.ts";
 

@@ -4,9 +4,9 @@ import type { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { readdirSync, renameSync, statSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
-import { lux9 } from "../scenarios/lux9_command.ts";
+import { lux9 } from "../support/lux9_command.ts";
 
 const MB = 1e6;
 

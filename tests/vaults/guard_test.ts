@@ -1,8 +1,8 @@
 /** Every way of cutting a copy on demand off from its last source shows the guard's warning first. */
 import assert from "node:assert/strict";
 import { HttpRig } from "../http/rig.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 
 const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}';
 const LOSS = /desk may have the only copy of contents of data, which become unreachable for laptop/;

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import type { VaultRow } from "../../services/vaults/mod.ts";
-import { lux9 } from "../scenarios/lux9_command.ts";
-import { until } from "../slowness.ts";
+import { lux9 } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
 
 /** Runs a command that must succeed, and returns its warnings. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, rmSync, statSync } from "node:fs";
-import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 import { randomBytes } from "node:crypto";
 

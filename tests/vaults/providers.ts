@@ -7,8 +7,8 @@ import { webFetch } from "../../lib/io/http_client.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { Background } from "../net/background.ts";
-import type { Ability } from "../scenarios/skip.ts";
-import { until } from "../slowness.ts";
+import type { Ability } from "../support/skip.ts";
+import { until } from "../support/slowness.ts";
 
 /** In the form that Garage demands. */
 export const KEYS = { id: `GK${"1a".repeat(12)}`, secret: "2b".repeat(32) };

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { S3 } from "../../services/vaults/bucket/mod.ts";
-import { withUsedHome } from "../../state/simulated/released_homes.ts";
-import { lux9 as tryLux9, ok } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { withUsedHome } from "../../state/testing/released_homes.ts";
+import { lux9 as tryLux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
 import { BUCKET_RELEASE } from "../released/program.ts";
 

@@ -10,7 +10,7 @@ import { webFetch } from "../../lib/io/http_client.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { which } from "../interop/command.ts";
 import { Background } from "../net/background.ts";
-import { until } from "../slowness.ts";
+import { until } from "../support/slowness.ts";
 
 const INSTALLED = fileURLToPath(new URL("../../.lux9/seaweedfs/bin/weed", import.meta.url));
 const WEED = existsSync(INSTALLED) ? INSTALLED : which("weed");

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { mustRun, run } from "../interop/command.ts";
-import { LAUNCHER } from "../scenarios/lux9_command.ts";
-import { TestNode } from "../scenarios/node.ts";
-import { MOUNTS } from "../scenarios/privileges.ts";
-import { skipUnless } from "../scenarios/skip.ts";
+import { LAUNCHER } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { MOUNTS } from "../support/privileges.ts";
+import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
 
 Deno.test("a volume of four times the disk", async (t) => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { lockHome } from "../../node/home/lock.ts";
-import { liveNode } from "../../services/_live_node.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
-import { lux9, ok } from "../scenarios/lux9_command.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
 
 export interface VaultNode extends Awaited<ReturnType<typeof liveNode>> {
   readonly usb: string;

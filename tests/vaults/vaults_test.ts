@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
-import { lux9 } from "../scenarios/lux9_command.ts";
+import { lux9 } from "../support/lux9_command.ts";
 import { startNode } from "./vault_node.ts";
 
 Deno.test("damaged contents fail a vault, and purged ones do not", async () => {

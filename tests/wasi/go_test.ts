@@ -1,9 +1,9 @@
 /** The program of translators/wasi/testdata in Go, built here: a Go module is too large to be kept, 2.9 MB. */
 import assert from "node:assert/strict";
 import { mem } from "../../servers/mem/mod.ts";
-import { checkProgram } from "../../translators/wasi/program_fixture.ts";
-import { skipUnless } from "../scenarios/skip.ts";
-import { missingTool } from "../../translators/sdk/_missing_tool.ts";
+import { checkProgram } from "../../translators/wasi/testing/program_fixture.ts";
+import { skipUnless } from "../support/skip.ts";
+import { missingTool } from "../../translators/sdk/testing/missing_tool.ts";
 
 const SOURCE = new URL("testdata/files.go", import.meta.url).pathname;
 

@@ -5,7 +5,7 @@
  * is over, with files from servers/mem and again from servers/host.
  */
 import type { Answer, Case, Task } from "./testsuite_worker.ts";
-import { slowness } from "../slowness.ts";
+import { slowness } from "../support/slowness.ts";
 
 /** The variable that names the suite's folder. */
 export const FOLDER_VARIABLE = "LUX9_WASI_TESTSUITE";

@@ -3,7 +3,7 @@
 import { Principals } from "../../9p/mod.ts";
 import { host } from "../../servers/host/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { call, preopen, runModule } from "../../translators/wasi/fixture.ts";
+import { call, preopen, runModule } from "../../translators/wasi/testing/fixture.ts";
 import type { Preopen } from "../../translators/wasi/mod.ts";
 import { loadTree } from "./load_tree.ts";
 

@@ -1,6 +1,6 @@
 import { which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { startScene } from "./scene.ts";
 import { commandsWay } from "./ways.ts";
 

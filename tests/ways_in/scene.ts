@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { Tree } from "../../9p/mod.ts";
 import { HttpRig } from "../http/rig.ts";
 import { sh } from "../interop/fuse/rig.ts";
-import { ok } from "../scenarios/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
 import { PROMISES } from "./promises.ts";
 import { type Client, mountedWay, type Way } from "./ways.ts";
 

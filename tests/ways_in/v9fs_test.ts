@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { which } from "../interop/command.ts";
 import { guest, guestMissing } from "../interop/guest/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { startScene } from "./scene.ts";
 import { mountedWay } from "./ways.ts";
 

@@ -4,7 +4,7 @@ import { O } from "../../9p/mod.ts";
 import { mountOwn, rigMissing } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { mountFuse, ninepfuseMissing } from "../interop/ninepfuse.ts";
-import { WASMTIME } from "../scenarios/skip.ts";
+import { WASMTIME } from "../support/skip.ts";
 import { borrow, holds } from "./promises.ts";
 import { replayed9pfuse } from "./replayed_9pfuse.ts";
 import { startScene } from "./scene.ts";

@@ -7,7 +7,7 @@ import { HttpRig } from "../http/rig.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { ok } from "../scenarios/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
 
 const FILES = Number(Deno.env.get("LUX9_DAV_FILES") ?? 40);
 const SECONDS_MAX = 120 + FILES / 5;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { inFolder } from "../../tests/scenarios/lux9_command.ts";
-import { until } from "../../tests/slowness.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
+import { until } from "../../tests/support/slowness.ts";
 import { type LaneOptions, runInLanes } from "./lanes.ts";
 import type { Job } from "./plan.ts";
 import { type Outcome, runJob, type Stop } from "./run_job.ts";

@@ -131,7 +131,7 @@ function checksOf(sources: readonly string[], tier: Tier, { commit }: History): 
 
 /** Not a test, a benchmark or their helper, nor the page, which has the types of a browser. */
 function isProduct(file: string): boolean {
-  return !/^(tests|faces\/page\/app)\/|\/(_[^/]*|simulated\/.*)$|(_test|_bench|fixture)\.ts$/.test(
+  return !/^(tests|faces\/page\/app)\/|\/testing\/|_test\.ts$/.test(
     file,
   );
 }

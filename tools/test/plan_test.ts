@@ -42,7 +42,7 @@ Deno.test("plan: the short tier keeps its size however many suites there are, an
 });
 
 Deno.test("plan: --all runs a feature's test from source and bundled", () => {
-  const jobs = planOf(ALL).jobs.filter(({ files }) => files.includes("tests/docs/http_test.ts"));
+  const jobs = planOf(ALL).jobs.filter(({ files }) => files.includes("tests/docs/reference/http_test.ts"));
   assert.deepEqual(jobs.map(({ isBundled }) => isBundled), [undefined, true]);
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { inFolder } from "../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 import { hasPassed, readResults, saveResult, standingOf } from "./results.ts";
 
 Deno.test("standingOf: only a job's newest result at this version counts, also after a line that was cut short", () =>

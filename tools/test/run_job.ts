@@ -33,7 +33,7 @@ export interface JobOptions {
   readonly mark: { readonly name: string; readonly value: string };
   /** Where the job's temporary files go. */
   readonly temporary: string;
-  /** Whether random tests try much: see tests/amount.ts. */
+  /** Whether random tests try much: see tests/support/amount.ts. */
   readonly many: boolean;
   /** Stops the job. Its reason is a `Stop`. */
   readonly signal: AbortSignal;

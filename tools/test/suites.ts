@@ -3,16 +3,40 @@ import { cpuSecOf } from "./times.ts";
 
 /** An end-to-end test of each feature. Most run the feature's page of the manual, which takes one node for all of its examples. */
 const FEATURES: readonly string[] = [
-  ...`advice agreed ask attestation borrow copies cpu devices dotfiles encryption exec guide hosting http kv_and_queue mcp monitoring net
-  policies releases search servers supervisor trees typescript views volumes`
-    .split(/\s+/).map((page) => `tests/docs/${page}_test.ts`),
+  "tests/docs/guide_test.ts",
+  "tests/docs/how_to/ask_test.ts",
+  "tests/docs/how_to/cpu_test.ts",
+  "tests/docs/how_to/dotfiles_test.ts",
+  "tests/docs/how_to/encryption_test.ts",
+  "tests/docs/how_to/exec_test.ts",
+  "tests/docs/how_to/mcp_test.ts",
+  "tests/docs/how_to/monitoring_test.ts",
+  "tests/docs/how_to/net_test.ts",
+  "tests/docs/how_to/releases_test.ts",
+  "tests/docs/how_to/search_test.ts",
+  "tests/docs/how_to/servers_test.ts",
+  "tests/docs/how_to/typescript_test.ts",
+  "tests/docs/reference/advice_test.ts",
+  "tests/docs/reference/agreed_test.ts",
+  "tests/docs/reference/attestation_test.ts",
+  "tests/docs/reference/borrow_test.ts",
+  "tests/docs/reference/copies_test.ts",
+  "tests/docs/reference/devices_test.ts",
+  "tests/docs/reference/hosting_test.ts",
+  "tests/docs/reference/http_test.ts",
+  "tests/docs/reference/kv_and_queue_test.ts",
+  "tests/docs/reference/policies_test.ts",
+  "tests/docs/reference/supervisor_test.ts",
+  "tests/docs/reference/trees_test.ts",
+  "tests/docs/reference/views_test.ts",
+  "tests/docs/reference/volumes_test.ts",
   "tests/configuration/commands_test.ts",
   "tests/exec/enter_test.ts",
   "tests/http/share_test.ts",
   "tests/machine/remote_admin_test.ts",
   "tests/page/node_views_test.ts",
   "tests/translators/each_test.ts",
-  "tests/scenarios/translator_commands_test.ts",
+  "tests/scenarios/translators/translator_commands_test.ts",
   "tests/stages/one_node_test.ts",
   "tests/terminal/",
   "tests/vaults/bucket_test.ts",
@@ -25,14 +49,14 @@ const FEATURES: readonly string[] = [
 /** `--bundled` runs these against the bundled program, and so does `--all`. */
 export const BUNDLED: readonly string[] = [
   ...FEATURES,
-  "tests/docs/mesh_test.ts",
-  "tests/docs/moving_vaults_test.ts",
+  "tests/docs/reference/mesh_test.ts",
+  "tests/docs/how_to/moving_vaults_test.ts",
   "tests/folders/folder_test.ts",
   "tests/http/tls_test.ts",
   "tests/interop/fuse/in_process_test.ts",
   "tests/mesh/nat/pairs_test.ts",
-  "tests/mesh/stock_peer_test.ts",
-  "tests/mesh/upnp_test.ts",
+  "tests/mesh/links/stock_peer_test.ts",
+  "tests/mesh/links/upnp_test.ts",
 ];
 
 /** These take their seed from the commit. The other random tests have fixed seeds. */
@@ -54,12 +78,12 @@ export const ALWAYS: readonly (
   // Homes, interfaces and nodes of the releases.
   { place: "tests/released/" },
   { place: "servers/volume/released_home_test.ts" },
-  { place: "tests/scenarios/released_mesh_home_test.ts" },
+  { place: "tests/scenarios/mesh/released_mesh_home_test.ts" },
   // Hostile peers.
   { place: "state/sync/hostile_test.ts" },
   { place: "state/copies/hostile_contents_test.ts" },
   { place: "mesh/replication/anti_entropy/bad_peers_test.ts" },
-  { place: "tests/scenarios/hostile_member_test.ts" },
+  { place: "tests/scenarios/mesh/hostile_member_test.ts" },
   { place: "tests/mesh/faults_test.ts", only: "a partition in which", cpuSec: 25 },
   { place: "tests/interop/kernel_mount_test.ts" },
   { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },

@@ -6,14 +6,14 @@ import { type Call, type FileServer, type NineError, O, S } from "../../9p/mod.t
 import { outputName, withOutputs } from "../../servers/computed/mod.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { WASMTIME } from "../../tests/scenarios/skip.ts";
+import { WASMTIME } from "../../tests/support/skip.ts";
 import { type CacheOptions, ResultCache } from "../cache/mod.ts";
-import { theLibrary } from "../engine/_testing.ts";
+import { theLibrary } from "../engine/testing/fixture.ts";
 import { WasmEngine } from "../engine/mod.ts";
 import { wasmOf } from "../wasmtime/wat.ts";
 import { Grants, Library } from "../library/mod.ts";
 import { Compute, type Opened, type Output, Outputs } from "./mod.ts";
-import { assertTook } from "../../tests/slowness.ts";
+import { assertTook } from "../../tests/support/slowness.ts";
 
 const GALLERY = fileURLToPath(new URL("../gallery", import.meta.url));
 const never = new AbortController().signal;

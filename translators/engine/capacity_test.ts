@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { command, engineTest, LIMITS, testEngine } from "./_testing.ts";
+import { command, engineTest, LIMITS, testEngine } from "./testing/fixture.ts";
 import { capacityOf } from "./capacity.ts";
 
 const MIB = 1024 ** 2;

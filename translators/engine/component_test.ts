@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { command, engineTest, LIMITS, testEngine, wat } from "./_testing.ts";
+import { command, engineTest, LIMITS, testEngine, wat } from "./testing/fixture.ts";
 import type { Limits, RunRequest } from "./run.ts";
 
 const PATIENT: Limits = { ...LIMITS, wallMs: 120_000 };

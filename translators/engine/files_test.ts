@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Call, type FileServer, O, S, type User } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { engineTest, LIMITS, testEngine, wat } from "./_testing.ts";
+import { engineTest, LIMITS, testEngine, wat } from "./testing/fixture.ts";
 import type { Preopen } from "./run.ts";
 
 const OWNER: User = { name: "owner", groups: new Set(["owner"]), standing: "owner" };

@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { WASI_FUNCTIONS } from "../wasi/mod.ts";
-import { CAT, command, engineTest, LIMITS, type Source, source, testEngine, wat } from "./_testing.ts";
+import { CAT, command, engineTest, LIMITS, type Source, source, testEngine, wat } from "./testing/fixture.ts";
 import type { Limits } from "./run.ts";
 
 const FOLDER = new URL("./testdata/hostile/", import.meta.url);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { engineTest, theLibrary } from "./_testing.ts";
+import { engineTest, theLibrary } from "./testing/fixture.ts";
 import { selfTest } from "../wasmtime/native_check.ts";
 import type { Native } from "../wasmtime/symbols.ts";
 
@@ -9,7 +9,7 @@ engineTest({
     selfTest(theLibrary().symbols);
     const url = (name: string) => JSON.stringify(new URL(name, import.meta.url).href);
     const program = `
-      import { command, CAT, testEngine, theLibrary } from ${url("./_testing.ts")};
+      import { command, CAT, testEngine, theLibrary } from ${url("./testing/fixture.ts")};
       import { selfTest } from ${url("../wasmtime/native_check.ts")};
       selfTest(theLibrary().symbols);
       await using test = testEngine();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Errno } from "../../os/mod.ts";
-import { CAT, command, engineTest, testEngine } from "./_testing.ts";
+import { CAT, command, engineTest, testEngine } from "./testing/fixture.ts";
 import type { CallerTerms } from "./run.ts";
 
 engineTest({

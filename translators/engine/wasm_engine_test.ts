@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { Errno, NineError } from "../../9p/mod.ts";
-import { CAT, command, engineTest, LIMITS, testEngine, wat } from "./_testing.ts";
+import { CAT, command, engineTest, LIMITS, testEngine, wat } from "./testing/fixture.ts";
 import { collectGarbage } from "../wasmtime/mod.ts";
 import type { RunResult } from "./run.ts";
-import { openDescriptors } from "../../tests/scenarios/process.ts";
-import { assertTook, until } from "../../tests/slowness.ts";
+import { openDescriptors } from "../../tests/support/process.ts";
+import { assertTook, until } from "../../tests/support/slowness.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -269,7 +269,7 @@ engineTest({
 engineTest({
   name: "WasmEngine replaces a Worker that dies, and its run is not lost",
   async fn() {
-    const program = new URL("./_flaky_worker.ts", import.meta.url);
+    const program = new URL("./testing/flaky_worker.ts", import.meta.url);
     await using test = testEngine({ workersMax: 2, workerProgram: program });
     const { engine, folder, request } = test;
     const cat = command(CAT);
@@ -291,7 +291,7 @@ engineTest({
 engineTest({
   name: "WasmEngine keeps no descriptor of Workers that died",
   async fn() {
-    await using test = testEngine({ workerProgram: new URL("./_flaky_worker.ts", import.meta.url) });
+    await using test = testEngine({ workerProgram: new URL("./testing/flaky_worker.ts", import.meta.url) });
     const die = () => test.engine.run(test.request(command(CAT), { args: ["die always"] }));
     await die();
     const before = openDescriptors(Deno.pid);
@@ -303,7 +303,7 @@ engineTest({
 engineTest({
   name: "WasmEngine gives up a Worker that does not come back",
   async fn() {
-    const program = new URL("./_flaky_worker.ts", import.meta.url);
+    const program = new URL("./testing/flaky_worker.ts", import.meta.url);
     await using test = testEngine({ workersMax: 1, workerProgram: program });
     const { engine, request } = test;
     const cat = command(CAT);

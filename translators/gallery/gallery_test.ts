@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { GALLERY, galleryFolder } from "./gallery.ts";
 import { checkCase, loadCases } from "./golden.ts";
-import { runOnV8 } from "./v8_wasi_fixture.ts";
+import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
 const BYTES_MAX = 24 * 1024 * 1024;
 

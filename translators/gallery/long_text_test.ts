@@ -3,7 +3,7 @@ import { equal, ok } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { galleryFolder } from "./gallery.ts";
-import { runOnV8 } from "./v8_wasi_fixture.ts";
+import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
 Deno.test("csv2json reads the same rows wherever a block ends", async () => {
   const module = await Deno.readFile(join(galleryFolder("csv2json"), "module.wasm"));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { galleryFolder, type GalleryName } from "./gallery.ts";
 import type { RunResult } from "./golden.ts";
-import { runOnV8 } from "./v8_wasi_fixture.ts";
+import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
 /** The same in every run, so that a change shows what it broke and no more; LUX9_SEED tries another. */
 const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);

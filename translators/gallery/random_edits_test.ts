@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { parse } from "yaml";
 import { INVERSE } from "../listing/mod.ts";
 import { galleryFolder } from "./gallery.ts";
-import { runOnV8 } from "./v8_wasi_fixture.ts";
+import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
 type Container = Record<string, unknown>;
 type Kind = typeof KINDS[number];

@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { parse } from "yaml";
 import { INVERSE } from "../listing/mod.ts";
 import { galleryFolder } from "./gallery.ts";
-import { runOnV8 } from "./v8_wasi_fixture.ts";
+import { runOnV8 } from "./testing/v8_wasi_fixture.ts";
 
 const SOURCE = `%YAML 1.2
 ---

@@ -4,12 +4,12 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { checkCase, loadCases, type ParameterDefault } from "../gallery/golden.ts";
-import { runOnV8 } from "../gallery/v8_wasi_fixture.ts";
+import { runOnV8 } from "../gallery/testing/v8_wasi_fixture.ts";
 import { buildTranslator } from "./build.ts";
 import { findTool } from "./find_tool.ts";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
 import { newTranslator } from "./new_translator.ts";
-import { missingTool } from "./_missing_tool.ts";
+import { missingTool } from "./testing/missing_tool.ts";
 
 // A script needs the engine: tests/translators/typescript_test.ts.
 for (const language of Object.keys(LANGUAGES).filter((name) => name !== "ts") as LanguageName[]) {

@@ -8,7 +8,7 @@ import { Random } from "../../tests/fuzz/random.ts";
 import assert from "node:assert/strict";
 import { DESCRIPTORS_MAX } from "./descriptors.ts";
 import { Errno } from "./errno.ts";
-import { Guest, preopen, surroundings } from "./fixture.ts";
+import { Guest, preopen, surroundings } from "./testing/fixture.ts";
 import { WASI_FUNCTIONS } from "./functions.ts";
 import type { GuestMemory } from "./memory.ts";
 import { WasiProcess } from "./process.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf } from "../../../os/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { DIALECTS } from "../../wire/field.ts";
-import { served } from "../_served.ts";
+import { served } from "../testing/served.ts";
 import { Tree } from "../tree.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";

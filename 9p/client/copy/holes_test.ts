@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Disk } from "../../../servers/dev/block/disk.ts";
 import { withData } from "../../../servers/dev/with_data.ts";
-import { withVolume } from "../../../servers/volume/_fixture.ts";
-import { served } from "../_served.ts";
+import { withVolume } from "../../../servers/volume/testing/fixture.ts";
+import { served } from "../testing/served.ts";
 import { Tree } from "../tree.ts";
-import { folders } from "./_folders.ts";
+import { folders } from "./testing/folders.ts";
 import { copyTree } from "./copy.ts";
 import { remoteSide } from "./remote_side.ts";
 

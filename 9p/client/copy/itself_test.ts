@@ -1,6 +1,6 @@
 /** What is copied or moved onto itself or into itself, by whatever names. */
 import assert from "node:assert/strict";
-import { folders, withoutIdentities } from "./_folders.ts";
+import { folders, withoutIdentities } from "./testing/folders.ts";
 import { errnoName, errnoOf, NineError } from "../../../os/mod.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";

@@ -1,7 +1,7 @@
 /** What a copy keeps of its source, held against `cp`, and what a move does where something cannot be kept. */
 import assert from "node:assert/strict";
 import { lstatSync, lutimesSync } from "node:fs";
-import { folders } from "./_folders.ts";
+import { folders } from "./testing/folders.ts";
 import { NineError } from "../../../os/mod.ts";
 import { copyTree } from "./copy.ts";
 import { moveTree } from "./move.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
-import { assertBytes } from "../../../tests/assert_bytes.ts";
+import { assertBytes } from "../../../tests/support/assert_bytes.ts";
 import type { FileServer } from "../../server/file_server.ts";
-import { served } from "../_served.ts";
+import { served } from "../testing/served.ts";
 import { Tree } from "../tree.ts";
-import { folders } from "./_folders.ts";
+import { folders } from "./testing/folders.ts";
 import { type CopyOptions, copyTree } from "./copy.ts";
 import { remoteSide } from "./remote_side.ts";
 

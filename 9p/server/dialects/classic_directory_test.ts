@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../os/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
-import { served } from "../../client/_served.ts";
+import { served } from "../../client/testing/served.ts";
 import { Tree } from "../../client/mod.ts";
 import { Qt } from "../../qid.ts";
 import type { FileServer } from "../file_server.ts";

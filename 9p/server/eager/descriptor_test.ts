@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { hammer, pair, TGETATTR } from "./_peers.ts";
+import { hammer, pair, TGETATTR } from "./testing/peers.ts";
 import { Descriptor } from "./descriptor.ts";
 
 const ignore = !Descriptor.isPossible;

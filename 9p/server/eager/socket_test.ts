@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { assertBytes } from "../../../tests/assert_bytes.ts";
-import { hammer, pair, TGETATTR } from "./_peers.ts";
+import { assertBytes } from "../../../tests/support/assert_bytes.ts";
+import { hammer, pair, TGETATTR } from "./testing/peers.ts";
 import { Attention } from "./attention.ts";
 import { EagerSocket } from "./socket.ts";
 import { Descriptor } from "./descriptor.ts";

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { zstdCompressSync } from "node:zlib";
 import { repositoryUrl } from "./registry.ts";
 import { exists } from "../../../os/mod.ts";
-import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { type TarKind, TarWriter } from "../../tar/mod.ts";
 import { type Image, parseReference, unpackedImage } from "./mod.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { galleryFolder } from "../../../translators/gallery/mod.ts";
 import { buildTranslator } from "../../../translators/sdk/mod.ts";
-import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { currentModule } from "./current_module.ts";
 
 function write(folder: string, files: Record<string, string>): void {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readdirSync } from "node:fs";
-import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { Mirror, type MirrorReport } from "./mirror.ts";
 import { addToJournal } from "./mirror_record.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { served } from "../../../9p/client/_served.ts";
+import { served } from "../../../9p/client/testing/served.ts";
 import { type FileServer, Principals, Tree } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";

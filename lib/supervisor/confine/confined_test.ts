@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { exists } from "../../../os/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { freePort } from "../../../tools/test/free_port.ts";
-import { place } from "./_place.ts";
+import { place } from "./testing/place.ts";
 import { startConfined } from "./confined.ts";
 
 const deno = (code: string) => [Deno.execPath(), "eval", "--no-config", code];

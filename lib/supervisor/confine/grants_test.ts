@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { place } from "./_place.ts";
+import { place } from "./testing/place.ts";
 import { checkGrants } from "./grants.ts";
 import { GRANTS, type Grants, LIMITS } from "./schema.ts";
 

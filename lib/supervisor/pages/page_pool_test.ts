@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { give, type Page, PAGE_BYTES } from "../../pages/page.ts";
 import { c, F_ADD_SEALS, F_DUPFD_CLOEXEC } from "../../../os/libc/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { POOL_BYTES, POOL_PAGES } from "./layout.ts";
 import { mapPages } from "./map_pages.ts";
 import { PagePools } from "./page_pools.ts";

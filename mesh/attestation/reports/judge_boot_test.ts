@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type BootLog, eventDigest, parseFirmwareLog, PCR_COUNT, replay } from "../tpm/mod.ts";
-import { hash } from "./_fixture.ts";
+import { hash } from "./testing/fixture.ts";
 import { judgeBoot } from "./judge_boot.ts";
 import type { SignedRelease } from "./signed_release.ts";
 

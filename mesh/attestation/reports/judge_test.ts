@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { EXPECTED, hash, MEASURED, NODE } from "./_fixture.ts";
+import { EXPECTED, hash, MEASURED, NODE } from "./testing/fixture.ts";
 import { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
 import { judge, shortfall } from "./judge.ts";
 import type { SignedRelease } from "./signed_release.ts";

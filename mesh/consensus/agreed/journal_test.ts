@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Entry } from "../protocol/mod.ts";
-import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { Journal } from "./journal.ts";
 
 const entry = (secret: string): Entry => ({ kind: "key", secret, beganEra: false });

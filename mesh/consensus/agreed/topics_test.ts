@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import type { Block } from "../dag/mod.ts";
 import type { Topic } from "../../network/connections/mod.ts";
 import type { Announcement } from "../protocol/mod.ts";

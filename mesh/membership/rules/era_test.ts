@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Node, PAPER } from "../_fixture.ts";
+import { Node, PAPER } from "../testing/fixture.ts";
 
 Deno.test("eras: admins and the recovery key begin them, one above the last; a removed admin's does not stand", () => {
   const founder = new Node("founder").found();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Node, secretOf, signerNamed } from "../_fixture.ts";
+import { Node, secretOf, signerNamed } from "../testing/fixture.ts";
 import { accessTo, invite } from "../mod.ts";
 
 const TERMS = { kind: "share", volume: "v", name: "album", isReadOnly: false } as const;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { meet, Node, PAPER, secretOf, signerNamed } from "../_fixture.ts";
+import { meet, Node, PAPER, secretOf, signerNamed } from "../testing/fixture.ts";
 import { signOperation } from "../encoding.ts";
 import { accessTo } from "./shared_volumes.ts";
 import { signerOf, volumeKeyStatement } from "../key.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { meet, Node, textOf } from "../_fixture.ts";
+import { meet, Node, textOf } from "../testing/fixture.ts";
 import { Operations } from "../operations.ts";
 import { BRANCHES_MAX } from "./scattered_keys.ts";
 

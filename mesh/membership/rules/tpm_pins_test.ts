@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { meet, Node, signerNamed } from "../_fixture.ts";
+import { meet, Node, signerNamed } from "../testing/fixture.ts";
 import { idOf, readOperation } from "../encoding.ts";
 import { pack } from "../fields.ts";
 import { admit, joinRequest } from "../invitation.ts";

@@ -1,7 +1,7 @@
 /** Members that find each other by multicast DNS alone. Nothing leaves the loopback. */
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
-import { testNet } from "./_nets.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { testNet } from "./testing/nets.ts";
 
 const mdns = { interface: "127.0.0.1", port: 45_353 };
 

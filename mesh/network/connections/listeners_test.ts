@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../9p/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import type { Listener } from "../tls/mod.ts";
-import { testNet } from "./_nets.ts";
+import { testNet } from "./testing/nets.ts";
 import { Listeners } from "./listeners.ts";
 import { addressesOf, isPublic, isYggdrasil } from "./own_addresses.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf } from "../../../9p/mod.ts";
-import { until } from "../../../tests/slowness.ts";
-import { echo, introduce, testNet } from "./_nets.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { echo, introduce, testNet } from "./testing/nets.ts";
 import type { PeerStream } from "./mod.ts";
 
 const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];

@@ -1,11 +1,11 @@
 /** Nodes with real libp2p on the loopback: who is there, and with whom each keeps a link. */
 import assert from "node:assert/strict";
 import { parseAddress } from "../../../9p/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { newSecretKey } from "../../membership/mod.ts";
 import { Identity } from "../tls/mod.ts";
-import { echo, introduce, type TestNet, testNet } from "./_nets.ts";
-import { Proxy } from "./_proxy.ts";
+import { echo, introduce, type TestNet, testNet } from "./testing/nets.ts";
+import { Proxy } from "./testing/proxy.ts";
 import type { Net, Peer } from "./mod.ts";
 
 const WAIT_MS = 20_000;

@@ -1,9 +1,9 @@
 /** Members that cannot reach each other, and a third one that both reach. */
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { newSecretKey } from "../../membership/mod.ts";
 import { dialDirect, Identity } from "../tls/mod.ts";
-import { echo, testNet } from "./_nets.ts";
+import { echo, testNet } from "./testing/nets.ts";
 import { tcpAddresses } from "./address_book.ts";
 
 /** Starting libp2p takes long on a busy machine. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../9p/mod.ts";
 import { jsonBytes } from "../../../lib/json.ts";
-import { amount } from "../../../tests/amount.ts";
-import { until } from "../../../tests/slowness.ts";
+import { amount } from "../../../tests/support/amount.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { PortStream } from "../libp2p/port_stream.ts";
 import { writeAll } from "../tls/mod.ts";
 import { Held, heldFrame, readHeldFrame } from "./held_frames.ts";

@@ -1,7 +1,7 @@
 /** Which held link with an old member stays, and when it ends. */
 import assert from "node:assert/strict";
 import { jsonBytes } from "../../../lib/json.ts";
-import { hear, ownClock, silent } from "../connections/presence/_streams.ts";
+import { hear, ownClock, silent } from "../connections/presence/testing/streams.ts";
 import { OpenStreams } from "../connections/presence/open_streams.ts";
 import { Held, heldFrame } from "./held_frames.ts";
 import { Pair } from "./pair.ts";

@@ -9,8 +9,8 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { until } from "../../../tests/slowness.ts";
-import { type TestPeer, testPeer } from "./_peers.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { type TestPeer, testPeer } from "./testing/peers.ts";
 import { GOSSIP_BYTES_MAX } from "./mod.ts";
 import { INVALID, MESSAGES } from "./worker/conduct.ts";
 

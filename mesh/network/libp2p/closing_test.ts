@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { allowAll, testPeer } from "./_peers.ts";
+import { allowAll, testPeer } from "./testing/peers.ts";
 
 const ROUNDS = 40;
 

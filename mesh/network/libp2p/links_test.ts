@@ -1,8 +1,8 @@
 /** Links that die without a word, that two processes claim, or that run on another stream. */
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { readExactly } from "../tls/mod.ts";
-import { allowAll, testPeer } from "./_peers.ts";
+import { allowAll, testPeer } from "./testing/peers.ts";
 import { PortStream } from "./port_stream.ts";
 
 Deno.test("P2p's links", async (t) => {

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type Duplex, Errno, parseAddress } from "../../../9p/mod.ts";
 import { children } from "../../../lib/supervisor/mod.ts";
-import { assertBytes } from "../../../tests/assert_bytes.ts";
-import { until } from "../../../tests/slowness.ts";
+import { assertBytes } from "../../../tests/support/assert_bytes.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { dialDirect, Listener, type TcpAddress, writeAll } from "../tls/mod.ts";
-import { allowAll, type TestPeer, testPeer } from "./_peers.ts";
+import { allowAll, type TestPeer, testPeer } from "./testing/peers.ts";
 import { WINDOW_BYTES } from "./messages.ts";
 
 async function readAll(stream: Duplex): Promise<Uint8Array> {

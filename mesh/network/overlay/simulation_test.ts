@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../tests/fuzz/random.ts";
-import { seeds } from "../../../tests/seeds.ts";
-import { simulate } from "./_simulation.ts";
+import { seeds } from "../../../tests/support/seeds.ts";
+import { simulate } from "./testing/simulation.ts";
 import { DEGREE } from "./neighbours.ts";
 
 const NODES = Number(Deno.env.get("LUX9_NODES") || 40);

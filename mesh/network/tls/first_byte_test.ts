@@ -1,7 +1,7 @@
 /** A port that TLS and libp2p share. This relies on how Deno treats an accepted socket, so it must pass with each new Deno. */
 import assert from "node:assert/strict";
 import { c, MSG_DONTWAIT, MSG_NOSIGNAL } from "../../../os/libc/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { newSecretKey } from "../../membership/mod.ts";
 import { dialDirect, Identity, Listener, Lobby, readExactly } from "./mod.ts";
 

@@ -1,7 +1,7 @@
 /** How a listener treats non-members and misbehaving clients. */
 import assert from "node:assert/strict";
-import { amount } from "../../../tests/amount.ts";
-import { assertTook, slowness, until } from "../../../tests/slowness.ts";
+import { amount } from "../../../tests/support/amount.ts";
+import { assertTook, slowness, until } from "../../../tests/support/slowness.ts";
 import { newSecretKey } from "../../membership/mod.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";
 import { dialDirect, type TcpAddress } from "./dial.ts";

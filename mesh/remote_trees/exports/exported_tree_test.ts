@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { served } from "../../../9p/client/_served.ts";
+import { served } from "../../../9p/client/testing/served.ts";
 import { Errno, errnoOf, type ErrorReport, O, S, Tree } from "../../../9p/mod.ts";
-import { skipUnless, WASMTIME } from "../../../tests/scenarios/skip.ts";
+import { skipUnless, WASMTIME } from "../../../tests/support/skip.ts";
 import { type ExportConfig, parseConfig } from "../../../node/config/mod.ts";
 import { buildTree } from "../../../services/tree.ts";
 import { loadUsers } from "../../../node/users/mod.ts";

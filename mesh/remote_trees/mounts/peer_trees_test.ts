@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { dial, Errno, errnoOf, type FileServer, NineError, O, S, Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { mem } from "../../../servers/mem/mod.ts";
-import { assertTook, until } from "../../../tests/slowness.ts";
-import { alpha, beta, call, owned, presence } from "./_nodes.ts";
+import { assertTook, until } from "../../../tests/support/slowness.ts";
+import { alpha, beta, call, owned, presence } from "./testing/nodes.ts";
 import { FollowedChanges } from "./followed_changes.ts";
 
 const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];

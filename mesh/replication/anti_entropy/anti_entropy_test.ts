@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
-import { flipStored } from "../../../state/simulated/damaged_pack.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { flipStored } from "../../../state/testing/damaged_pack.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./_volumes.ts";
+import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./testing/volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 
 Deno.test("two replicas converge after concurrent edits, and again after each further change", async () => {

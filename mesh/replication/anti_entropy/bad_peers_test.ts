@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { jsonBytes } from "../../../lib/json.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, noise, put, withNodes } from "./_volumes.ts";
+import { connect, get, keyOf, noise, put, withNodes } from "./testing/volumes.ts";
 import { packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
 
 const bytesOf = (...frames: PeerFrame[]) => frames.map(packPeerFrame);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { flipStored } from "../../../state/simulated/damaged_pack.ts";
-import { until } from "../../../tests/slowness.ts";
+import { flipStored } from "../../../state/testing/damaged_pack.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { overlayOf } from "../../network/overlay/mod.ts";
-import { get, keyOf, names, type Node, noise, openNode, put, withNodes } from "./_volumes.ts";
+import { get, keyOf, names, type Node, noise, openNode, put, withNodes } from "./testing/volumes.ts";
 import type { AntiEntropyOptions } from "./anti_entropy.ts";
 import { chooseContents } from "./choose_contents.ts";
 import { writeUnconfirmed } from "./unconfirmed.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../../../state/simulated/meetings.ts";
-import { copyFolder } from "../../../state/simulated/folder_exchange.ts";
-import { Volume } from "../../../state/simulated/volume_client.ts";
-import { until } from "../../../tests/slowness.ts";
-import { connect, get, openNode } from "./_volumes.ts";
+import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../../../state/testing/meetings.ts";
+import { copyFolder } from "../../../state/testing/folder_exchange.ts";
+import { Volume } from "../../../state/testing/volume_client.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { connect, get, openNode } from "./testing/volumes.ts";
 
 const LOST = ["lost 1", "lost 2"];
 const NEW = ["new 1", "new 2", "new 3"];

@@ -3,8 +3,8 @@ import { Buffer } from "node:buffer";
 import { Errno, errnoOf } from "../../../9p/mod.ts";
 import { copyKey } from "../../../state/record/mod.ts";
 import type { Rights, VolumeStore } from "../../../state/volume/mod.ts";
-import { until } from "../../../tests/slowness.ts";
-import { connect, get, keyOf, names, type Node, openNode, put, withNodes } from "./_volumes.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { connect, get, keyOf, names, type Node, openNode, put, withNodes } from "./testing/volumes.ts";
 
 const keyIn = ({ index }: VolumeStore) =>
   Buffer.from(copyKey(index.meta("secret") as Uint8Array).publicKey).toString("hex");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
-import { connect, get, put, withNodes } from "./_volumes.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { connect, get, put, withNodes } from "./testing/volumes.ts";
 
 Deno.test("an exchange whose store never gets ready is reported, and goes on over the next connection", async () => {
   await withNodes(

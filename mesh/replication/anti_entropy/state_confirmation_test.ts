@@ -4,9 +4,9 @@ import { realDisk } from "../../../state/disk/mod.ts";
 import { DatabaseGuard } from "../../../state/guard/mod.ts";
 import { xattrSum } from "../../../state/store/mod.ts";
 import { DATABASE } from "../../../state/volume/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, openNode, put, withNodes } from "./_volumes.ts";
+import { connect, get, keyOf, openNode, put, withNodes } from "./testing/volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 
 /** Alters the state as a dishonest member would, leaving records and signatures intact. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinedAt, twoMembers } from "../../runtime/_members.ts";
+import { joinedAt, twoMembers } from "../../runtime/testing/members.ts";
 import type { LocalSettings } from "../../runtime/mod.ts";
 import type { Share } from "./declared_share_step.ts";
 import { DeclaredShares } from "./declared_shares.ts";

@@ -4,7 +4,7 @@ import { exists, NineError } from "../../../os/mod.ts";
 import { newSecret, signingKey } from "../../../lib/signing/mod.ts";
 import { differences, parseManifest, sha256 } from "../manifest/mod.ts";
 import { folderStore, Publisher, type RepositoryStore } from "../repository/mod.ts";
-import { TestRepository } from "./_releases.ts";
+import { TestRepository } from "./testing/releases.ts";
 import { publishRelease, withdrawRelease } from "./publish.ts";
 
 const DAY_MS = 86_400_000;

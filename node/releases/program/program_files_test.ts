@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeRelease } from "../client/_releases.ts";
+import { writeRelease } from "../client/testing/releases.ts";
 import { describeRelease, MANIFEST_FILE } from "../manifest/mod.ts";
 import { ProgramFiles, programOf } from "./program_files.ts";
 

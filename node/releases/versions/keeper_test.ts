@@ -7,7 +7,7 @@ import { Keeper } from "./keeper.ts";
 import type { VersionsState } from "./state.ts";
 import { VersionsFolder } from "./versions_folder.ts";
 
-const [FAKE_NODE, CONFIG] = ["./_fake_node.ts", "../../../deno.json"].map((path) =>
+const [FAKE_NODE, CONFIG] = ["./testing/fake_node.ts", "../../../deno.json"].map((path) =>
   fileURLToPath(import.meta.resolve(path))
 );
 

@@ -3,8 +3,8 @@ import { Buffer } from "node:buffer";
 import type { AddressInfo, Socket } from "node:net";
 import { connect } from "lux9";
 import { Meter } from "../../../docs/examples/meter.ts";
-import { until } from "../../../tests/slowness.ts";
-import { Pty } from "../_pty.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { Pty } from "../testing/pty.ts";
 import modbus, { type ModbusOptions, stop } from "./main.ts";
 import { RoundRobin, WAITING_MAX } from "./round_robin.ts";
 

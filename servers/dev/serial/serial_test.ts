@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { connect, O, type RemoteFile } from "lux9";
-import { until } from "../../../tests/slowness.ts";
-import { Pty } from "../_pty.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { Pty } from "../testing/pty.ts";
 import serial, { stop } from "./main.ts";
 import { Reader, UNREAD_BYTES_MAX } from "./reader.ts";
 

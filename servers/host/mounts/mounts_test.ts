@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
-import { Fixture, owner, run } from "../fixture.ts";
+import { Fixture, owner, run } from "../testing/fixture.ts";
 
 /** Set where this file runs in a namespace of its own, whose mounts nobody else sees and which go with it. */
 const INSIDE = "LUX9_OWN_NAMESPACE";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type FileServer, NineError } from "../../../9p/mod.ts";
-import { fails, Fixture, owner } from "../fixture.ts";
+import { fails, Fixture, owner } from "../testing/fixture.ts";
 import { type Mounted, parseMountinfo } from "./mount_table.ts";
 import { MountWatch } from "./mount_watch.ts";
 import { OwnMounts } from "./own_mounts.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Attr, Qt, S } from "../../../9p/mod.ts";
-import { callOf, fails, Fixture, isRoot, owner } from "../fixture.ts";
+import { callOf, fails, Fixture, isRoot, owner } from "../testing/fixture.ts";
 import type { Place } from "../place.ts";
 
 function look(f: Fixture, place: Place): Attr {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type Entry, O, Qt, S } from "../../../9p/mod.ts";
-import { DEVICES, MOUNTS } from "../../../tests/scenarios/privileges.ts";
-import { skipUnless } from "../../../tests/scenarios/skip.ts";
-import { callOf, fails, Fixture, owner, run, sleep } from "../fixture.ts";
+import { DEVICES, MOUNTS } from "../../../tests/support/privileges.ts";
+import { skipUnless } from "../../../tests/support/skip.ts";
+import { callOf, fails, Fixture, owner, run, sleep } from "../testing/fixture.ts";
 import type { Place } from "../place.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Entry, Qt, type U64 } from "../../../9p/mod.ts";
-import { skipUnless } from "../../../tests/scenarios/skip.ts";
-import { fails, Fixture, isRoot, owner, run, sleep } from "../fixture.ts";
+import { skipUnless } from "../../../tests/support/skip.ts";
+import { fails, Fixture, isRoot, owner, run, sleep } from "../testing/fixture.ts";
 import type { Handle } from "../handle.ts";
 import type { Place } from "../place.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { served } from "../../../9p/client/_served.ts";
+import { served } from "../../../9p/client/testing/served.ts";
 import { Client, dial, type FileServer, NineError, O, Qt, Tree } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { mem } from "../../mem/mod.ts";
 import { remote } from "../mod.ts";
 import { Handover } from "./mod.ts";

@@ -15,9 +15,9 @@ import {
   type Server,
   walk,
   withVolume,
-} from "../_fixture.ts";
+} from "../testing/fixture.ts";
 import { snapshots, withDifferences } from "../mod.ts";
-import { amount } from "../../../tests/amount.ts";
+import { amount } from "../../../tests/support/amount.ts";
 
 const owned = { uid: "me", gid: "us" };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { VolumeStore } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
-import { call, now, numbers, type Place, type Server } from "../_fixture.ts";
+import { call, now, numbers, type Place, type Server } from "../testing/fixture.ts";
 import {
   checkRestored,
   exactly,
@@ -10,10 +10,10 @@ import {
   sharing,
   type Shot,
   withoutNumbers,
-} from "./_expected_tree.ts";
-import { RandomClient } from "./_random_client.ts";
+} from "./testing/expected_tree.ts";
+import { RandomClient } from "./testing/random_client.ts";
 import { snapshots, volume } from "../mod.ts";
-import { amount } from "../../../tests/amount.ts";
+import { amount } from "../../../tests/support/amount.ts";
 
 /** The first seed and how many; `LUX9_SEED=7` alone tries that one. */
 const FIRST = Number(Deno.env.get("LUX9_SEED") ?? 1);

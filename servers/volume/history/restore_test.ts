@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import {
   call,
   dump,
@@ -14,7 +14,7 @@ import {
   type Server,
   walk,
   withVolume,
-} from "../_fixture.ts";
+} from "../testing/fixture.ts";
 
 Deno.test("restore: the tree is reset, open files keep working, and the restore can be undone", async () => {
   let [then, later]: string[][] = [[], []];

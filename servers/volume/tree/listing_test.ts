@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
-import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "../_fixture.ts";
+import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "../testing/fixture.ts";
 import { volume } from "../mod.ts";
 
 const NAMES = Array.from({ length: 30 }, (_, i) => `f${i}`);

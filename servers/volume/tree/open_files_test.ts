@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { O, OTHERS_CHANGE_XATTR } from "../../../9p/mod.ts";
-import { call, dump, file, get, mkdir, now, type Place, put, rewrite, walk } from "../_fixture.ts";
-import { type Pair, type Side, withPair } from "../_pair.ts";
+import { call, dump, file, get, mkdir, now, type Place, put, rewrite, walk } from "../testing/fixture.ts";
+import { type Pair, type Side, withPair } from "../testing/pair.ts";
 import type { Handle } from "../volume.ts";
 
 /** Enough of SQLite's headers to be taken for its files. */

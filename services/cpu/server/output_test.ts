@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Poller } from "../../../faces/fuse/mod.ts";
 import { c, OPEN } from "../../../os/libc/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { Input } from "./input.ts";
 import { KEPT_BYTES_MAX, Output } from "./output.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import type { RemoteFile } from "../../../9p/mod.ts";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { KEYS, startingConfig } from "../../../node/config/mod.ts";
-import { type HostingNode, hostingNode } from "../_hosting.ts";
-import { counterSource } from "./_counter.ts";
+import { type HostingNode, hostingNode } from "../testing/hosting.ts";
+import { counterSource } from "./testing/counter.ts";
 import { StateCopy } from "./state_copy.ts";
 
 const yamlOf = (node: HostingNode) => Deno.readTextFileSync(`${node.home}/lux9.yaml`);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "../../../tests/slowness.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { hasChanged } from "./state_folder.ts";
 
 Deno.test("hasChanged sees a write in the same second as the time that it is asked about", async () => {

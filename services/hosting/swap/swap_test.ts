@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
 import { STOP_MS } from "../../../lib/supervisor/mod.ts";
 import { which } from "../../../tests/interop/command.ts";
-import { until } from "../../../tests/slowness.ts";
-import { type HostingNode, hostingNode } from "../_hosting.ts";
-import { counterSource } from "./_counter.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { type HostingNode, hostingNode } from "../testing/hosting.ts";
+import { counterSource } from "./testing/counter.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const yamlOf = (node: HostingNode) => Deno.readTextFileSync(`${node.home}/lux9.yaml`);

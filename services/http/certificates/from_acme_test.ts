@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { issue, newAuthority } from "../../../faces/certificates/mod.ts";
-import { inFolder } from "../../../tests/scenarios/lux9_command.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { fromAcme } from "./from_acme.ts";
 
 /** An authority that answers orders with `refusals`, and then issues. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { simulate } from "./_simulation.ts";
+import { simulate } from "./testing/simulation.ts";
 import { nextStep, type Step, type View } from "./next_step.ts";
 
 /** LUX9_ROLL_SEEDS=10000 runs more. */

@@ -3,13 +3,13 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { NineError } from "../../../os/mod.ts";
-import { call, mkdir, put } from "../../../servers/volume/_fixture.ts";
+import { call, mkdir, put } from "../../../servers/volume/testing/fixture.ts";
 import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod.ts";
 import { volumeFacts } from "../job/mod.ts";
 import { OBJECT, type VaultStore } from "../store/mod.ts";
-import { type Copy, World } from "./_vaults.ts";
+import { type Copy, World } from "./testing/vaults.ts";
 import { Objects, OpenVault } from "../objects/mod.ts";
-import { textsOf } from "../points/_points.ts";
+import { textsOf } from "../points/testing/points.ts";
 import { refsOf } from "../head/mod.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { Errno } from "../../../os/mod.ts";
-import { World } from "../exchange/_vaults.ts";
+import { World } from "../exchange/testing/vaults.ts";
 import { REF } from "../head/fields.ts";
 import { Objects } from "./objects.ts";
 

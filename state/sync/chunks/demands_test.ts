@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals, ok as assert, throws } from "node:assert/strict";
-import { meet } from "../_channel.ts";
-import { Copy } from "../_copy.ts";
-import { nameOf } from "../_chunked.ts";
+import { meet } from "../testing/channel.ts";
+import { Copy } from "../testing/copy.ts";
+import { nameOf } from "../testing/chunked.ts";
 import {
   type Demand,
   Demands,

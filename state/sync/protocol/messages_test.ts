@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals, throws as assertThrows } from "node:assert/strict";
 import { authorOf, Malformed, Packer } from "../../tree/mod.ts";
-import { keyOf } from "../_copy.ts";
+import { keyOf } from "../testing/copy.ts";
 import {
   CHUNK_BYTES_MAX,
   type Message,

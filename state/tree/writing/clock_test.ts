@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { Copy } from "../_fixture.ts";
-import { compareWithDocuments } from "../simulation.ts";
+import { Copy } from "../testing/fixture.ts";
+import { compareWithDocuments } from "../testing/simulation.ts";
 
 Deno.test("a write after receiving a file that one record created and changed gets a later stamp", () => {
   const a = Copy.first(1);

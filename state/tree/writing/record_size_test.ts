@@ -1,5 +1,5 @@
 import { ok as assert } from "node:assert/strict";
-import { Copy } from "../_fixture.ts";
+import { Copy } from "../testing/fixture.ts";
 
 Deno.test("a record keeps its size limit when each put is in a different document", () => {
   const copy = Copy.first();

@@ -1,9 +1,9 @@
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
 import { Random } from "../../../tests/fuzz/random.ts";
-import { seeds } from "../../../tests/seeds.ts";
-import { Copy, linesOf } from "../_fixture.ts";
+import { seeds } from "../../../tests/support/seeds.ts";
+import { Copy, linesOf } from "../testing/fixture.ts";
 import { indexTree } from "../index_tree.ts";
-import { workApart } from "../simulation.ts";
+import { workApart } from "../testing/simulation.ts";
 
 const lines = (copy: Copy) => linesOf(indexTree(copy.index), true);
 const sizeOf = (copy: Copy) =>

@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { seeds } from "../../../tests/seeds.ts";
-import { Copy, linesOf } from "../_fixture.ts";
-import { randomFrom } from "../simulation.ts";
+import { seeds } from "../../../tests/support/seeds.ts";
+import { Copy, linesOf } from "../testing/fixture.ts";
+import { randomFrom } from "../testing/simulation.ts";
 
 /** Few names, so that most operations look like part of a save. */
 const PATHS = ["f", "f~", "g", "d/f", "d/f~", "e/f"];

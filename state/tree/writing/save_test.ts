@@ -1,5 +1,5 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { Copy, linesOf } from "../_fixture.ts";
+import { Copy, linesOf } from "../testing/fixture.ts";
 
 const OLD = "one\ntwo\nthree\n";
 const NEW = "one\ntwo\nTHREE\n";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
 import { S } from "../../../9p/mod.ts";
-import { amount } from "../../../tests/amount.ts";
-import { until } from "../../../tests/slowness.ts";
+import { amount } from "../../../tests/support/amount.ts";
+import { until } from "../../../tests/support/slowness.ts";
 import { verify } from "../../worker/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD, VolumeStore, type VolumeStoreOptions } from "../mod.ts";
 

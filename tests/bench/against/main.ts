@@ -5,7 +5,7 @@ import { sh } from "../../interop/fuse/rig.ts";
 import { Lab } from "../../mesh/lab.ts";
 import { networkMissing } from "../../mesh/network.ts";
 import { releaseMissing, unpackRelease } from "../../released/program.ts";
-import { inFolder, LAUNCHER } from "../../scenarios/lux9_command.ts";
+import { inFolder, LAUNCHER } from "../../support/lux9_command.ts";
 import { untilIdle } from "../idle.ts";
 import { buildLoad9p, load9p } from "../load9p.ts";
 import { cpuName, median, table } from "../report.ts";

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { createConnection } from "node:net";
 import type { Network } from "../../mesh/network.ts";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 
 /** Starts etcd with its defaults and TLS between members. Returns each member's socket. It ends with the network. */
 export async function startEtcd(network: Network, hosts: readonly string[]): Promise<string[]> {

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { O, type Tree } from "../../../9p/mod.ts";
 import { treeOf } from "../../agreed/local_node.ts";
 import { which } from "../../interop/command.ts";
-import { formVoters } from "../../mesh/agreed.ts";
+import { formVoters } from "../../mesh/agreed/agreed.ts";
 import { Lab } from "../../mesh/lab.ts";
 import { networkMissing } from "../../mesh/network.ts";
 import { EtcdClient, startEtcd } from "./etcd.ts";

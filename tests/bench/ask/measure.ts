@@ -4,7 +4,7 @@ import { INTENTS } from "../../../faces/ask/intents/catalogue.ts";
 import { nameOf } from "../../../faces/ask/intents/intent.ts";
 import { survey } from "../../../faces/ask/names/surroundings.ts";
 import type { Answer, Model, Plan } from "../../../faces/ask/mod.ts";
-import { liveNode } from "../../../services/_live_node.ts";
+import { liveNode } from "../../../services/testing/live_node.ts";
 
 /** A request and the commands that would serve it, such as `rm /data/old.log`. It has none if it must be asked back. */
 export interface Labelled {

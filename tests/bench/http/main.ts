@@ -3,9 +3,9 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { HttpRig } from "../../http/rig.ts";
-import { inFolder, run } from "../../scenarios/lux9_command.ts";
-import { TestNode } from "../../scenarios/node.ts";
-import { until } from "../../slowness.ts";
+import { inFolder, run } from "../../support/lux9_command.ts";
+import { TestNode } from "../../support/node.ts";
+import { until } from "../../support/slowness.ts";
 import { freePort } from "../../../tools/test/free_port.ts";
 import { cpuName, median, publish, table } from "../report.ts";
 

@@ -2,7 +2,7 @@
 import { run } from "../../interop/command.ts";
 import { Background } from "../../net/background.ts";
 import { startSshd } from "../../net/sshd.ts";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import { median } from "../report.ts";
 import type { Row } from "../servers/row.ts";
 import { outputOf, type Pair } from "./pair.ts";

@@ -5,7 +5,7 @@ import { Tree } from "../../../9p/mod.ts";
 import { STABLE_MS } from "../../../lib/supervisor/step.ts";
 import { which } from "../../interop/command.ts";
 import { median } from "../report.ts";
-import { startCounters } from "./_counters.ts";
+import { startCounters } from "./counters.ts";
 import type { Row } from "./row.ts";
 
 const SPARE_MS_MAX = 20;

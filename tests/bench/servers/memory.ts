@@ -1,8 +1,8 @@
 /** The memory of an idle server that it shares with no other process: its resident pages but those of files, such as Deno's code. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { askServers } from "../../../faces/client/control/mod.ts";
-import { anonymousBytes, rssBytes } from "../../scenarios/process.ts";
-import { startCounters } from "./_counters.ts";
+import { anonymousBytes, rssBytes } from "../../support/process.ts";
+import { startCounters } from "./counters.ts";
 import type { Row } from "./row.ts";
 
 const MEGABYTES_MAX = 30;

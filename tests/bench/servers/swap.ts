@@ -2,7 +2,7 @@
 import { O } from "../../../9p/mod.ts";
 import { askServers } from "../../../faces/client/control/mod.ts";
 import { median } from "../report.ts";
-import { type Counters, startCounters } from "./_counters.ts";
+import { type Counters, startCounters } from "./counters.ts";
 import type { Row } from "./row.ts";
 
 const PAUSE_MS_MAX = 5;

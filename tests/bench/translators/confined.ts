@@ -8,7 +8,7 @@ import {
   source,
   type TestEngine,
   testEngine,
-} from "../../../translators/engine/_testing.ts";
+} from "../../../translators/engine/testing/fixture.ts";
 import { buildTranslator, newTranslator } from "../../../translators/sdk/mod.ts";
 import { median, table } from "../report.ts";
 

@@ -9,7 +9,7 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
-import { testEngine } from "../../../translators/engine/_testing.ts";
+import { testEngine } from "../../../translators/engine/testing/fixture.ts";
 import { buildLoad9p } from "../load9p.ts";
 import { publish } from "../report.ts";
 import { startLux9 } from "../subjects.ts";

@@ -2,7 +2,7 @@
 import { O, Tree } from "../../../9p/mod.ts";
 import { slope } from "../load/slope.ts";
 import { residentMegabytes, type Verdict } from "../load/verdict.ts";
-import { CAT, command } from "../../../translators/engine/_testing.ts";
+import { CAT, command } from "../../../translators/engine/testing/fixture.ts";
 
 /** Reads in flight. */
 const IN_FLIGHT = 8;

@@ -5,7 +5,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { ABSENT_XATTR } from "../../../9p/mod.ts";
 import { sh } from "../../interop/fuse/rig.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import { untilIdle } from "../idle.ts";
 import { median } from "../report.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Source, source } from "../../../translators/engine/_testing.ts";
+import { type Source, source } from "../../../translators/engine/testing/fixture.ts";
 
 /** A program in Rust, as a module and for this machine. */
 export interface Program {

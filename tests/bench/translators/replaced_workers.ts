@@ -1,8 +1,8 @@
 /** Runs on an engine whose Workers die and hang, watched. */
 import { join } from "node:path";
-import { CAT, command, LIMITS, testEngine } from "../../../translators/engine/_testing.ts";
+import { CAT, command, LIMITS, testEngine } from "../../../translators/engine/testing/fixture.ts";
 import { collectGarbage } from "../../../lib/collect_garbage.ts";
-import { MIB, openDescriptors, sleep } from "../../scenarios/process.ts";
+import { MIB, openDescriptors, sleep } from "../../support/process.ts";
 import type { Verdict } from "../load/verdict.ts";
 
 const IN_FLIGHT = 8;
@@ -13,7 +13,7 @@ const HANGS = 2;
 const GROWTH_MAX = { megabytes: 32, descriptors: 8 };
 /** Dead and extra Workers have ended after it. */
 const REST_MS = 3000;
-const PROGRAM = new URL("../../../translators/engine/_flaky_worker.ts", import.meta.url);
+const PROGRAM = new URL("../../../translators/engine/testing/flaky_worker.ts", import.meta.url);
 
 /** Every run whose Worker dies is run again by another one, so that none is lost; one that hangs is a deadline. */
 export async function replacedWorkers(runs: number): Promise<Verdict> {

@@ -1,8 +1,8 @@
 /** The same modules by our engine, by Python's wasmtime, by V8, and as programs of this machine. */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { LIMITS, type TestEngine } from "../../../translators/engine/_testing.ts";
-import { inputOf, runModule } from "../../../translators/wasi/fixture.ts";
+import { LIMITS, type TestEngine } from "../../../translators/engine/testing/fixture.ts";
+import { inputOf, runModule } from "../../../translators/wasi/testing/fixture.ts";
 import { WASMTIME_VERSION } from "../../../translators/engine/mod.ts";
 import { median } from "../report.ts";
 import type { Program } from "./programs.ts";

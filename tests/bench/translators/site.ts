@@ -8,8 +8,8 @@ import { parseArgs } from "node:util";
 import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { mustRun } from "../../interop/command.ts";
-import { inFolder, LAUNCHER, ok } from "../../scenarios/lux9_command.ts";
-import { TestNode } from "../../scenarios/node.ts";
+import { inFolder, LAUNCHER, ok } from "../../support/lux9_command.ts";
+import { TestNode } from "../../support/node.ts";
 import { cpuName, median, table } from "../report.ts";
 
 const VERSION = "3.1.8";

@@ -4,7 +4,7 @@ import { FULL_BYTES, Objects } from "../../../services/vaults/objects/objects.ts
 import { findHead, OpenVault } from "../../../services/vaults/objects/open_vault.ts";
 import { identityOf, packCatalog, seal } from "../../../services/vaults/format/mod.ts";
 import { FolderStore, GROUPS } from "../../../services/vaults/store/mod.ts";
-import { TestNode } from "../../scenarios/node.ts";
+import { TestNode } from "../../support/node.ts";
 import { peakMegabytesOf } from "../cost.ts";
 import { timed } from "./shell.ts";
 

@@ -1,7 +1,7 @@
 /** A year of daily restore points of 100,000 small files, in a folder vault and in a repository of restic. */
 import { randomBytes } from "node:crypto";
-import { call, mkdir, put, rewrite } from "../../../servers/volume/_fixture.ts";
-import { World } from "../../../services/vaults/exchange/_vaults.ts";
+import { call, mkdir, put, rewrite } from "../../../servers/volume/testing/fixture.ts";
+import { World } from "../../../services/vaults/exchange/testing/vaults.ts";
 import { median, table } from "../report.ts";
 import { timed } from "./shell.ts";
 

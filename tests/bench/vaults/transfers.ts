@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { freePort } from "../../../tools/test/free_port.ts";
-import { TestNode } from "../../scenarios/node.ts";
+import { TestNode } from "../../support/node.ts";
 import { KEYS, S3Server } from "../../vaults/s3_server.ts";
 import { median, table } from "../report.ts";
 import { timed } from "./shell.ts";

@@ -1,6 +1,6 @@
 /** R26 and R27: reading and writing. */
 import assert from "node:assert/strict";
-import { assertBytes } from "../../assert_bytes.ts";
+import { assertBytes } from "../../support/assert_bytes.ts";
 import { IOHDRSZ } from "../../../9p/wire/codec.ts";
 import { ALL, refused, type Rule, rule } from "../rule.ts";
 import { frameOf, isError, with64 } from "../wire.ts";

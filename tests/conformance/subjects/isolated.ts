@@ -1,4 +1,4 @@
-import { hostingNode } from "../../../services/hosting/_hosting.ts";
+import { hostingNode } from "../../../services/hosting/testing/hosting.ts";
 import { serve } from "../in_process.ts";
 import { ALL } from "../rule.ts";
 import type { Started } from "../subject.ts";

@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { IgnoreRules } from "../../../services/folders/sync/ignore/ignore_rules.ts";
 import { which } from "../../interop/command.ts";
 import { interopTest } from "../../interop/interop_test_case.ts";
-import { inFolder } from "../../scenarios/lux9_command.ts";
+import { inFolder } from "../../support/lux9_command.ts";
 import { Random } from "../random.ts";
 import { SEED, TIMES } from "./inputs.ts";
 import { runModule } from "./modules.ts";

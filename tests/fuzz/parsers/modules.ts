@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import { galleryFolder, type GalleryName } from "../../../translators/gallery/gallery.ts";
 import { loadCases } from "../../../translators/gallery/golden.ts";
-import { runOnV8 } from "../../../translators/gallery/v8_wasi_fixture.ts";
+import { runOnV8 } from "../../../translators/gallery/testing/v8_wasi_fixture.ts";
 import { type Environment, INVERSE, LIST } from "../../../translators/listing/mod.ts";
 import type { Parser } from "./parsers.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Conduct } from "../../../mesh/network/libp2p/worker/conduct.ts";
 import { AuditLog } from "../../../node/audit/audit_log.ts";
-import { inFolder } from "../../scenarios/lux9_command.ts";
+import { inFolder } from "../../support/lux9_command.ts";
 
 const GOSSIP: Record<
   string,

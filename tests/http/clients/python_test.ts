@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { skipUnless } from "../../scenarios/skip.ts";
+import { skipUnless } from "../../support/skip.ts";
 import { expect } from "../requests.ts";
 import { HttpRig } from "../rig.ts";
 

@@ -1,7 +1,7 @@
 /** The life of a mount that the node serves itself. */
 import assert from "node:assert/strict";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
-import { assertTook } from "../../slowness.ts";
+import { assertTook } from "../../support/slowness.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { LAUNCHER } from "../server.ts";

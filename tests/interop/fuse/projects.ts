@@ -1,5 +1,5 @@
 /** What developers do in a mount, at full size. */
-import { asUser, NOBODY } from "../../scenarios/privileges.ts";
+import { asUser, NOBODY } from "../../support/privileges.ts";
 import { run } from "../command.ts";
 import { writeSourceTar } from "../flows/source.ts";
 import { sh } from "./rig.ts";

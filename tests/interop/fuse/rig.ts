@@ -1,7 +1,7 @@
 /** A node that can be killed and started again, and mounts by Lux9's own daemon. Nothing of them outlives a test. */
 import { fuseMissing } from "../../../cli/mount/fuse_missing.ts";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
-import { slowness } from "../../slowness.ts";
+import { slowness } from "../../support/slowness.ts";
 import { mustRun, run, which } from "../command.ts";
 import { guard } from "../guard.ts";
 import { LAUNCHER } from "../server.ts";

@@ -1,4 +1,4 @@
-import { asUser, DEVICES, MOUNTS, UNPRIVILEGED } from "../../scenarios/privileges.ts";
+import { asUser, DEVICES, MOUNTS, UNPRIVILEGED } from "../../support/privileges.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { LAUNCHER } from "../server.ts";
 import { rigMissing, sh } from "./rig.ts";

@@ -1,5 +1,5 @@
 /** Runs a shell script in a Linux guest that has mounted a 9P server of this machine with the kernel's client. */
-import { slowness } from "../../slowness.ts";
+import { slowness } from "../../support/slowness.ts";
 import { mustRun, which } from "../command.ts";
 import { guard } from "../guard.ts";
 import { cpio, type CpioEntry, parentDirectories } from "../../../cli/machine/cpio.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { served } from "../../../9p/client/_served.ts";
+import { served } from "../../../9p/client/testing/served.ts";
 import { formatAddress } from "../../../9p/mod.ts";
 import { clearDeadMount } from "../../../cli/mount/dead_mount.ts";
 import { mem } from "../../../servers/mem/mod.ts";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import { mountFuse, ninepfuseMissing } from "../ninepfuse.ts";
 
 Deno.test("a mount of 9pfuse is cleared only after its server has gone", {

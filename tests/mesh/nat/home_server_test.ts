@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { releaseMissing, unpackRelease } from "../../released/program.ts";
-import { LAUNCHER } from "../../scenarios/lux9_command.ts";
-import { until } from "../../slowness.ts";
+import { LAUNCHER } from "../../support/lux9_command.ts";
+import { until } from "../../support/slowness.ts";
 import { shellOn } from "../daemons.ts";
 import { Lab } from "../lab.ts";
 import { networkMissing } from "../network.ts";

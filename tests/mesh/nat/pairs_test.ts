@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { interopTest } from "../../interop/interop_test_case.ts";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import { Lab } from "../lab.ts";
 import { networkMissing } from "../network.ts";
 import { addIPv6, makePublic, moveBehind, route } from "./internet.ts";

@@ -1,7 +1,7 @@
 /** The five things that people do on the page. Each step starts where the one before ended. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
 const PICTURE = Deno.readFileSync(new URL("../../../faces/page/app/icon.png", import.meta.url));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
 export async function overview(me: Person): Promise<void> {

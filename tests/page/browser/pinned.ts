@@ -1,7 +1,7 @@
 /** A pinned folder without its node. Each step starts where the one before ended. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
 const TRIP = "/data/trip";

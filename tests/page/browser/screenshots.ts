@@ -2,7 +2,7 @@
 import { userInfo } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Page } from "playwright-core";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import type { Lab } from "../lab.ts";
 import { photoName, tripPlan, writeDemoData } from "./demo_data.ts";
 import { Person } from "./person.ts";

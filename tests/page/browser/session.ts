@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { until } from "../../slowness.ts";
+import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
 const SCRIPT_BYTES_MAX = 80_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import type { BrowserContext, BrowserType } from "playwright-core";
-import { slowness, within } from "../../slowness.ts";
+import { slowness, within } from "../../support/slowness.ts";
 import type { Lab, Tour } from "../lab.ts";
 import { compute, conflicts, editing, files, inviting, revoking, time } from "./activities.ts";
 import { anotherSite, hostileFiles } from "./bad_input.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { findLibrary } from "../../wasmtime/mod.ts";
-import { command, engineTest } from "../_testing.ts";
+import { command, engineTest } from "../testing/fixture.ts";
 import type { CompileOrder } from "./compile_process.ts";
 
 engineTest({

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { pause } from "../../../lib/async/pause.ts";
 import { whyUnconfinable } from "../../../lib/supervisor/confine/mod.ts";
 import { children } from "../../../lib/supervisor/mod.ts";
-import { CAT, command, engineTest, LIMITS, testEngine } from "../_testing.ts";
+import { CAT, command, engineTest, LIMITS, testEngine } from "../testing/fixture.ts";
 import type { RunResult } from "../run.ts";
 
 const CONFINED = { workersMax: 1, trusts: () => false };
-const MOCK = { ...CONFINED, processProgram: new URL("./_mock.ts", import.meta.url) };
+const MOCK = { ...CONFINED, processProgram: new URL("./testing/mock.ts", import.meta.url) };
 
 function textOf({ failure, output }: RunResult): string {
   assert.equal(failure, undefined, failure?.error.message);

@@ -3,7 +3,7 @@ import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Fdflag, Filetype, Fstflag, Oflag } from "../abi.ts";
 import { DESCRIPTORS_MAX } from "../descriptors.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { DIRECTORY_RIGHTS, FILE_RIGHTS, INPUT_RIGHTS, OUTPUT_RIGHTS, Right, TREE_RIGHTS } from "../rights.ts";
 
 const CREATE = { oflags: Oflag.CREAT };

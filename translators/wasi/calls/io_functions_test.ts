@@ -3,7 +3,7 @@ import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Fdflag, Oflag } from "../abi.ts";
 import { IO_BYTES_MAX } from "../descriptor.ts";
-import { Guest, inputOf, preopen } from "../fixture.ts";
+import { Guest, inputOf, preopen } from "../testing/fixture.ts";
 import { IOVECS_MAX } from "./iovecs.ts";
 import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right } from "../rights.ts";
 import { WasiStop } from "../stop.ts";

@@ -1,7 +1,7 @@
 import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Filetype, Fstflag, Oflag } from "../abi.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { DIRECTORY_RIGHTS, Right, TREE_RIGHTS } from "../rights.ts";
 
 const withTree = () => new Guest({ preopens: [preopen(mem())] });

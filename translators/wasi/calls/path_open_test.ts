@@ -2,7 +2,7 @@ import { canRead, canWrite, O } from "../../../9p/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Fdflag, Oflag } from "../abi.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, TREE_RIGHTS } from "../rights.ts";
 
 const { CREAT, DIRECTORY, EXCL, TRUNC } = Oflag;

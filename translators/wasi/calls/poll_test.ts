@@ -2,7 +2,7 @@ import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Eventtype, Oflag } from "../abi.ts";
 import { RunClock } from "../clock.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { SUBSCRIPTIONS_MAX } from "./poll.ts";
 import { Right } from "../rights.ts";
 import { WasiStop } from "../stop.ts";

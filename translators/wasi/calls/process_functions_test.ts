@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Guest } from "../fixture.ts";
+import { Guest } from "../testing/fixture.ts";
 import { WasiExit, WasiStop } from "../stop.ts";
 
 Deno.test("clock_time_get and clock_res_get: four clocks, of which three move", () => {

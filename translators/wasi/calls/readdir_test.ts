@@ -2,7 +2,7 @@ import { NineError } from "../../../9p/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Filetype, Oflag } from "../abi.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { DIRECTORY_RIGHTS, Right } from "../rights.ts";
 
 interface Dirent {

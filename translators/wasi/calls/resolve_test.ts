@@ -1,7 +1,7 @@
 import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
 import { Oflag } from "../abi.ts";
-import { Guest, preopen } from "../fixture.ts";
+import { Guest, preopen } from "../testing/fixture.ts";
 import { Right } from "../rights.ts";
 
 /** A guest whose tree lies in `granted`, beside `secret`; symlinks in it as a host could have made them. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Guest } from "../fixture.ts";
+import { Guest } from "../testing/fixture.ts";
 
 Deno.test("sock_*: no descriptor is a socket", () => {
   using guest = new Guest();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Guest } from "../fixture.ts";
+import { Guest } from "../testing/fixture.ts";
 
 const options = { args: ["program", "", "größer"], env: [["HOME", "/"], ["EMPTY", ""]] as const };
 

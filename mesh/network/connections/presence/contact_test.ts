@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../../../os/mod.ts";
 import type { Link } from "../../libp2p/mod.ts";
-import { hear, ownClock, silent } from "./_streams.ts";
+import { hear, ownClock, silent } from "./testing/streams.ts";
 import { Contact } from "./contact.ts";
 
 const BEAT_MS = 60_000;

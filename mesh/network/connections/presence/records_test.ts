@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno } from "../../../../os/mod.ts";
 import { newSecretKey, type Signer, signerOf } from "../../../membership/mod.ts";
-import { ownClock } from "./_streams.ts";
+import { ownClock } from "./testing/streams.ts";
 import { type OwnFields, Records } from "./records.ts";
 
 const FIELDS: OwnFields = { addresses: [], links: [], relays: true, through: [], twins: [], old: [] };

@@ -3,9 +3,9 @@ import { secretIn } from "../../../../state/identity/mod.ts";
 import { copyKey } from "../../../../state/record/mod.ts";
 import { VolumeStore } from "../../../../state/volume/mod.ts";
 import { verify } from "../../../../state/worker/mod.ts";
-import { until } from "../../../../tests/slowness.ts";
+import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, names, noise, put, withNodes } from "../_volumes.ts";
+import { connect, get, keyOf, names, noise, put, withNodes } from "../testing/volumes.ts";
 import { refuseAsPaused } from "../wire/refuse_as_paused.ts";
 import { firstCopy } from "./first_copy.ts";
 

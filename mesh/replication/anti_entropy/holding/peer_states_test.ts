@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { until } from "../../../../tests/slowness.ts";
+import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
-import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../_volumes.ts";
+import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../testing/volumes.ts";
 import { firstCopy } from "../first_copy/first_copy.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import { type PeerFacts, peerStates } from "./peer_states.ts";

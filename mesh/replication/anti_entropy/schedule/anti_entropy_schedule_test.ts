@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { randomFrom } from "../../../../state/tree/simulation.ts";
-import { amount } from "../../../../tests/amount.ts";
+import { randomFrom } from "../../../../state/tree/testing/simulation.ts";
+import { amount } from "../../../../tests/support/amount.ts";
 import { AntiEntropySchedule } from "./anti_entropy_schedule.ts";
-import { ScheduleWorld } from "./_schedule_world.ts";
+import { ScheduleWorld } from "./testing/schedule_world.ts";
 
 /** From 0 to 1. */
 function random(seed: number): () => number {

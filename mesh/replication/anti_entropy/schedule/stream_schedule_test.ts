@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { randomFrom } from "../../../../state/tree/simulation.ts";
-import { amount } from "../../../../tests/amount.ts";
-import { ScheduleWorld, type WorldOptions } from "./_schedule_world.ts";
+import { randomFrom } from "../../../../state/tree/testing/simulation.ts";
+import { amount } from "../../../../tests/support/amount.ts";
+import { ScheduleWorld, type WorldOptions } from "./testing/schedule_world.ts";
 
 function worldOf(count: number, seed = count, options: WorldOptions = {}): ScheduleWorld {
   const below = randomFrom(seed);

@@ -1,0 +1,14 @@
+import { checkPage, ROOT } from "../page.ts";
+
+const page = "docs/reference/volumes.md";
+
+Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
+  const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
+  try {
+    const env = { XDG_DATA_HOME: `${folder}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
+    await Deno.mkdir(`${folder}/work`);
+    await checkPage(t, { page, cwd: `${folder}/work`, env, needs: [] });
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});

@@ -1,0 +1,4 @@
+import { AGREED } from "./agreed.ts";
+import { testShort } from "../mesh_case.ts";
+
+await testShort(AGREED);

@@ -1,4 +1,0 @@
-import { HOSTILE } from "./hostile.ts";
-import { testShort } from "./mesh_case.ts";
-
-await testShort(HOSTILE);

@@ -1,0 +1,4 @@
+import { LOST } from "./lost.ts";
+import { testShort } from "../mesh_case.ts";
+
+await testShort(LOST);

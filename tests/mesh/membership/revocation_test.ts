@@ -1,0 +1,4 @@
+import { testShort } from "../mesh_case.ts";
+import { REVOCATION } from "./revocation.ts";
+
+await testShort(REVOCATION);
