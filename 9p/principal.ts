@@ -21,7 +21,8 @@ export class Principals {
 
   /** From now on it has the names and numbers of `other`. */
   replaceBy(other: Principals): void {
-    [this.#users, this.#groups] = [other.#users, other.#groups];
+    this.#users = other.#users;
+    this.#groups = other.#groups;
   }
 
   uid(user: Principal): number {

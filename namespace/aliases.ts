@@ -65,11 +65,15 @@ export class Aliases {
 
   /** All paths of the file at this path, which need not exist. No server is asked, so every member of a union counts. */
   ofPath(names: Names, followsMirrors = true): Names[] {
-    let [point, depth] = [this.tree.root, 0];
+    let point = this.tree.root;
+    let depth = 0;
     let at = point;
     for (let i = 0; at.children.has(names[i]); i++) {
       at = at.children.get(names[i])!;
-      if (at.members.length > 0) [point, depth] = [at, i + 1];
+      if (at.members.length > 0) {
+        point = at;
+        depth = i + 1;
+      }
     }
     const paths = point.members.flatMap((mount) => {
       const inner = [...namesIn(mount.server, mount.root), ...names.slice(depth)];

@@ -323,7 +323,8 @@ export class Namespace {
     for (const change of changes) {
       if (!this.events.isWatched) return;
       const { path, from, user } = change;
-      const [to, before] = [await above(path), from === undefined ? undefined : await above(from)];
+      const to = await above(path);
+      const before = from === undefined ? undefined : await above(from);
       this.#invalidate(
         to,
         path,

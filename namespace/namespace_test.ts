@@ -92,7 +92,8 @@ Deno.test("Namespace: a rename from one server to another is EXDEV, and a mount 
   await mkdir(ns, "/one/dir");
   await ns.mount(tree(), "/one/dir/deep", call(), { label: "deep" });
   await touch(ns, "/one/file");
-  const [one, two] = [await ns.walkPath("/one", call()), await ns.walkPath("/two", call())];
+  const one = await ns.walkPath("/one", call());
+  const two = await ns.walkPath("/two", call());
   const rename = async (path: string) =>
     ns.server.rename!(await ns.walkPath(path, call()), two, "x", false, call());
   await assert.rejects(() => rename("/one/file"), fails(18));
@@ -292,7 +293,8 @@ Deno.test("Namespace: of changes in a union those hear who may list the member w
   const seen: (string | undefined)[] = [];
   const stop = ns.events.listen((_event, view) => seen.push(view(bob)?.path));
   await mkdir(ns, "/u/dir");
-  const [kept, shut] = [await ns.walkPath("/u/of-kept", call()), await ns.walkPath("/u/of-shut", call())];
+  const kept = await ns.walkPath("/u/of-kept", call());
+  const shut = await ns.walkPath("/u/of-shut", call());
   for (const node of [kept, shut]) {
     await ns.server.setattr!(node, { mode: 0o640 }, undefined, call());
     await ns.server.rename!(
@@ -323,7 +325,8 @@ Deno.test("Namespace: a file that is moved out of what was bound has a path, and
   await touch(ns, "/data/x/f");
   await ns.bind("/data/x", "/z", call(), { label: "/data/x" });
   const node = await ns.walkPath("/z/f", call());
-  const [from, to] = [await ns.walkPath("/data/x/f", call()), await ns.walkPath("/data", call())];
+  const from = await ns.walkPath("/data/x/f", call());
+  const to = await ns.walkPath("/data", call());
   await ns.server.rename!(from, to, "f", false, call());
   let at = node;
   for (let depth = 0; depth < 4; depth++) at = ns.server.parent(at);
@@ -439,14 +442,16 @@ Deno.test("Namespace: no link is made where something is mounted", async () => {
   await ns.mount(tree(), "/d", call(), { label: "d" });
   await touch(ns, "/d/f");
   await ns.mount(tree(), "/d/m", call(), { label: "m" });
-  const [file, dir] = [await ns.walkPath("/d/f", call()), await ns.walkPath("/d", call())];
+  const file = await ns.walkPath("/d/f", call());
+  const dir = await ns.walkPath("/d", call());
   await assert.rejects(async () => await ns.server.link!(file, dir, "m", call()), fails(17));
   await ns.server.link!(file, dir, "g", call());
 });
 
 Deno.test("Namespace: a union of which a member cannot be opened leaves nothing open, and what is open is held", async () => {
   const ns = new Namespace({ uid: "owner", gid: "owner" });
-  let [open, held] = [0, 0];
+  let open = 0;
+  let held = 0;
   const server = tree();
   const counted: Server = {
     ...server,

@@ -7,7 +7,8 @@
  *
  * With its first listener, Deno also catches SIGHUP and then ends. So this module ignores it again under nohup.
  */
-const [SIGHUP, SIGUSR1] = [1, 10];
+const SIGHUP = 1;
+const SIGUSR1 = 10;
 const SIG_IGN = Deno.UnsafePointer.create(1n);
 
 // Deno installs its handler once, for the first listener of a signal (`register` in ext/signals/lib.rs). That must be now, or it

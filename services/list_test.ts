@@ -15,7 +15,8 @@ Deno.test("services start after their needs, and all apply and stop although one
   const calls: string[] = [];
   const service = (name: string, needs = {}) =>
     declareService({
-      ...{ name, needs },
+      name,
+      needs,
       start() {
         const call = (verb: string) => () => {
           calls.push(`${verb} ${name}`);
@@ -112,7 +113,8 @@ export: [{path: /policies, to: [beta]}, {path: /agreed, to: [beta]}, {path: /pro
 });
 
 Deno.test("listeners, users, groups, exports and audit change while clients stay attached", async () => {
-  const [port, httpPort] = [freePort(), freePort()];
+  const port = freePort();
+  const httpPort = freePort();
   const tcp = `tcp!127.0.0.1!${port}`;
   const team = `
 listen: ["${tcp},users=trust"]

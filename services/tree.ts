@@ -57,13 +57,23 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const started = { version: options.launch?.version, pid: Deno.pid, startedAt: new Date().toISOString() };
   const context: ServiceContext = {
     ...options,
-    ...{ users, paths, owned, call, namespace, servers, policies, audit, services, configuration },
+    users,
+    paths,
+    owned,
+    call,
+    namespace,
+    servers,
+    policies,
+    audit,
+    services,
+    configuration,
     declared: DECLARED,
     get config() {
       return services.config;
     },
     status: () => ({
-      ...{ ...started, home: options.home },
+      ...started,
+      home: options.home,
       ...Object.assign({}, ...services.all.map((service) => service.status?.())),
       rssBytes: Deno.memoryUsage().rss,
     }),

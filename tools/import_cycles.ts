@@ -16,7 +16,8 @@ export function cyclesBetweenFolders(imports: readonly Import[]): Import[][] {
   const routes = new Map(folders.map((folder) => [folder, routesFrom(folder, graph)]));
   const cycles = folders.flatMap((one, i) =>
     folders.slice(i + 1).flatMap((other) => {
-      const [there, back] = [routes.get(one)!.get(other), routes.get(other)!.get(one)];
+      const there = routes.get(one)!.get(other);
+      const back = routes.get(other)!.get(one);
       return there && back ? [[...there, ...back]] : [];
     })
   );

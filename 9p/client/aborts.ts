@@ -9,7 +9,10 @@ export class Aborts {
 
   add(signal: AbortSignal, callback: () => void): void {
     const known = this.#bySignal.get(signal);
-    if (known) return void known.callbacks.add(callback);
+    if (known) {
+      known.callbacks.add(callback);
+      return;
+    }
     const callbacks = new Set<() => void>().add(callback);
     const listener = () => callbacks.forEach((one) => one());
     this.#bySignal.set(signal, { callbacks, listener });

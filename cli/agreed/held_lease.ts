@@ -44,11 +44,13 @@ export class HeldLease {
    */
   async release(patienceMs: number, code?: number): Promise<void> {
     this.#stop.abort();
-    const [end, endMs] = [{ ...this.lease, code }, uptimeMs() + patienceMs];
+    const end = { ...this.lease, code };
+    const endMs = uptimeMs() + patienceMs;
     const what = `The end of ${end.name.replace(/^once\//, "job ").replace(/^lock\//, "lock ")}`;
     for (let isFirst = true;; isFirst = false) {
       try {
-        return void await askAnew(this.where, { kind: "release", ...end });
+        await askAnew(this.where, { kind: "release", ...end });
+        return;
       } catch (thrown) {
         const reason = reasonOf(thrown);
         // The first try may have arrived.

@@ -13,7 +13,8 @@ import { note, print, printJson, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
-const [KEEP, TTL] = ["30d", "1m"];
+const KEEP = "30d";
+const TTL = "1m";
 
 interface Options extends Where {
   readonly keep?: number;
@@ -87,7 +88,9 @@ async function once(given: string | undefined, words: string[], options: Options
 
 async function claim(tree: Tree, title: string, job: Job, options: Options): Promise<void> {
   const { keep = secondsOf(KEEP), ttl = secondsOf(TTL), retry, quiet } = options;
-  const [name, ttlMs, keepMs] = [`once/${title}`, ttl * 1000, Math.round(keep * 1000)];
+  const name = `once/${title}`;
+  const ttlMs = ttl * 1000;
+  const keepMs = Math.round(keep * 1000);
   // If several nodes ask at once, only the first may rerun the job.
   for (let mayRerun = options.rerun;; mayRerun = false) {
     const sentMs = uptimeMs();

@@ -27,7 +27,7 @@ export async function putAgreed(
   const path = belowAgreed(target, fence ? "--fence" : final ? "--final" : "--if-version");
   const { bytes, mode } = await readSource(source);
   if (ifVersion !== undefined || fence) {
-    return void await ask(tree, {
+    await ask(tree, {
       kind: "write",
       path,
       data: bytes.toBase64(),
@@ -35,6 +35,7 @@ export async function putAgreed(
       ifVersion,
       ifHeld: fence,
     });
+    return;
   }
   const remarks = await nodeRemarks(tree, target);
   try {

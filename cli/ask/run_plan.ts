@@ -120,7 +120,8 @@ async function wayBack(
 ): Promise<Pick<Run, "steps" | "places">> {
   const wasThere = async ({ volume, inside }: Place) =>
     await unless(["ENOENT", "ENOTDIR"], tree.stat(`/snap/${volume}/${id}${inside}`)) !== undefined;
-  const [restored, removed]: Place[][] = [[], []];
+  const restored: Place[] = [];
+  const removed: Place[] = [];
   for (let place of places) {
     if (await wasThere(place)) restored.push(place);
     else {

@@ -62,7 +62,8 @@ export function usualArguments(args: readonly string[], program: CommandShape): 
 
 /** Moves options that stand before the command behind it, and behind a command of a command: `lux9 --home DIR volume ls`. */
 function commandFirst(args: readonly string[], program: CommandShape): readonly string[] {
-  const [names, where]: string[][] = [[], []];
+  const names: string[] = [];
+  const where: string[] = [];
   let command = program;
   let rest = args;
   for (;;) {

@@ -54,7 +54,16 @@ export function streamSide(
   const now = { sec: Math.floor(Date.now() / 1000), nsec: 0 };
   const mode = (identity ? S.IFREG : S.IFIFO) | 0o666;
   const attr = {
-    ...{ mode, uid: "", gid: "", size: 0, atime: now, mtime: now, rdev: 0, nlink: 1, id: 0, version: 0 },
+    mode,
+    uid: "",
+    gid: "",
+    size: 0,
+    atime: now,
+    mtime: now,
+    rdev: 0,
+    nlink: 1,
+    id: 0,
+    version: 0,
     isSparse: false,
   };
   return {

@@ -44,7 +44,8 @@ export async function streamTree(
   let begun;
   try {
     if (await target.side.stat(target.path) || await isInside(target, source)) return undefined;
-    const [from, to] = [await open(source, source.path), await open(target, posix.dirname(target.path))];
+    const from = await open(source, source.path);
+    const to = await open(target, posix.dirname(target.path));
     if (!from || !to) return undefined;
     // Closing the node's stream also ends a request that waits there.
     const remote = source.side === ends.machine ? to : from;

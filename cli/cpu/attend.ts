@@ -137,7 +137,8 @@ async function sendInput(
     if (batch === undefined) {
       const parts: Uint8Array[] = batch = [];
       sent = sent.then(() => {
-        [batch, waiting] = [undefined, 0];
+        batch = undefined;
+        waiting = 0;
         return writeAll(file, concatenate(parts));
       });
       sent.catch(() => {});

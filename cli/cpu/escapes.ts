@@ -1,4 +1,6 @@
-const [TILDE, CR, LF] = [0x7e, 0x0d, 0x0a];
+const TILDE = 0x7e;
+const CR = 0x0d;
+const LF = 0x0a;
 const ESCAPES: Readonly<Record<string, Escape>> = { ".": "hang up", d: "detach" };
 
 export type Escape = "hang up" | "detach";

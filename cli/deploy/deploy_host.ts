@@ -86,7 +86,8 @@ async function takeSteps(
         );
       }
       if (host.yaml) steps.push("Apply the configuration");
-      return void steps.push(`Join the mesh as ${name}`, "Start the node");
+      steps.push(`Join the mesh as ${name}`, "Start the node");
+      return;
     }
   }
   let report = await init(ssh, { name, yaml: host.yaml }, false);
@@ -105,7 +106,8 @@ async function takeSteps(
   }
   if (dryRun) {
     notes.push(...report.notes);
-    return void steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
+    steps.push(...member ? [] : [`Join the mesh as ${name}`], ...report.pending);
+    return;
   }
   if (member) await fleet?.save(host);
   if (!member || report.pending.length > 0) {
@@ -188,7 +190,8 @@ function isPromotion(actual: string, declared: string | undefined, isRemoved: bo
 async function awaitAnswer(tree: Tree, name: string): Promise<void> {
   for (const untilMs = performance.now() + ANSWER_MS;; await pause(LOOK_MS)) {
     try {
-      return void await readMesh(tree, `peers/${name}/latency`);
+      await readMesh(tree, `peers/${name}/latency`);
+      return;
     } catch (thrown) {
       if (performance.now() < untilMs) continue;
       throw new Error(

@@ -77,7 +77,8 @@ async function add(
   const entry = {
     driver,
     ...device && (isAddress ? { address: device } : { device: resolvePath(device) }),
-    ...{ line: line?.trim().split(/[\s,]+/).join(" "), write },
+    line: line?.trim().split(/[\s,]+/).join(" "),
+    write,
     timeoutMs: timeout,
     ...map && await readMap(map),
     ...id !== undefined && { id },

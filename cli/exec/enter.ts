@@ -66,13 +66,11 @@ async function enter(words: string[], options: Options): Promise<void> {
   const image = settings.image && await unpackedImage(settings.image, folder, home);
   const hasBash = exists(`${image?.root ?? ""}/usr/bin/bash`);
   await runSandboxed({
-    ...{
-      home,
-      treeBinds: settings.binds,
-      hasNetwork: settings.net,
-      limits: settings.limits,
-      image: image?.root,
-    },
+    home,
+    treeBinds: settings.binds,
+    hasNetwork: settings.net,
+    limits: settings.limits,
+    image: image?.root,
     command: words.length > 0 ? lastWords(words.length) : [hasBash ? "bash" : "sh"],
     machineBinds: [{ source: folder, target: PROJECT }],
     cwd: joinPath(PROJECT, Deno.cwd().slice(folder.length)),

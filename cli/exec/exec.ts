@@ -66,7 +66,12 @@ async function exec(words: string[], options: Options): Promise<void> {
     return value === undefined ? [] : [[name, value]];
   });
   await runSandboxed({
-    ...{ home, user, treeBinds, limits: limits.data, hasNetwork: options.net, image: image?.root },
+    home,
+    user,
+    treeBinds,
+    limits: limits.data,
+    hasNetwork: options.net,
+    image: image?.root,
     command: lastWords(words.length),
     env: { ...image?.env, ...Object.fromEntries(env) },
     cwd: options.chdir,

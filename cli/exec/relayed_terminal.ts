@@ -5,7 +5,9 @@ import { writeOutput } from "../output.ts";
 
 const POLLOUT = 4;
 /** Of ioctl_tty(2). */
-const [TCGETS, TCSETS, TIOCGWINSZ] = [0x5401, 0x5402, 0x5413];
+const TCGETS = 0x5401;
+const TCSETS = 0x5402;
+const TIOCGWINSZ = 0x5413;
 
 /** A terminal of the program's own, which is copied to and from the user's. The user's stays out of the program's reach. */
 export class RelayedTerminal {

@@ -53,7 +53,10 @@ async function runToEnd(run: Run): Promise<Ending> {
   await using tree = remote((signal) => dialPolled(address, poller, signal), {
     name: formatAddress(address),
     uname: delegatedUname({ user, scopes: scopesOf(treeBinds) }),
-    ...{ principals, sendsBytes: false, msize: IO_BYTES_MAX + IOHDRSZ, waitMs: WAIT_MS },
+    principals,
+    sendsBytes: false,
+    msize: IO_BYTES_MAX + IOHDRSZ,
+    waitMs: WAIT_MS,
   });
   const server = tree.server as FileServer<object>;
   const inherited = Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED.test(name));

@@ -241,7 +241,10 @@ function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) 
       .action(async (given: string, where: Where) => {
         await using tree = await reach(where);
         const folder = await folderOf(tree, given);
-        if (!where.dryRun) return void await act(tree, folder);
+        if (!where.dryRun) {
+          await act(tree, folder);
+          return;
+        }
         const row = (await foldersOf(tree)).find((one) => one.folder === folder) ??
           refuse(`${folder} is not synced: see lux9 folder ls`);
         would([

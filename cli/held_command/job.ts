@@ -55,7 +55,8 @@ export class Job implements Disposable {
   /** Says why, where the command cannot be started. */
   async run(variables: Readonly<Record<string, string>>, lease?: Plan["lease"]): Promise<Outcome> {
     progress.end();
-    const [caller, sharesTerminal] = [this.#caller, isForeground()];
+    const caller = this.#caller;
+    const sharesTerminal = isForeground();
     const environment = caller.environment.filter((entry) =>
       !Object.hasOwn(variables, entry.split("=", 1)[0])
     )

@@ -11,12 +11,16 @@ import { uptimeMs } from "./uptime.ts";
 
 const NAME = "lux9-keeper";
 /** Parts of the ttl, at which the processes get SIGTERM and SIGKILL. */
-const [TERM_AGE, KILL_AGE] = [0.6, 2 / 3];
+const TERM_AGE = 0.6;
+const KILL_AGE = 2 / 3;
 const LOOK_MS = 50;
 const LINGER_MS = 5000;
 const NAMED_MAX = 8;
 const PR_SET_NAME = 15;
-const [P_ALL, WNOHANG, WEXITED, WNOWAIT] = [0, 1, 4, 0x1000000];
+const P_ALL = 0;
+const WNOHANG = 1;
+const WEXITED = 4;
+const WNOWAIT = 0x1000000;
 const SIGINFO_BYTES = 128;
 const { SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM, SIGCHLD, SIGCONT, SIGWINCH } = SIGNALS;
 

@@ -5,7 +5,9 @@ import { type Caller, hasSignal } from "./caller.ts";
 import { SIGNALS } from "./libc.ts";
 
 /** Of spawn.h. */
-const [SETSIGDEF, SETSIGMASK, SETSID] = [0x04, 0x08, 0x80];
+const SETSIGDEF = 0x04;
+const SETSIGMASK = 0x08;
+const SETSID = 0x80;
 /** More than `posix_spawnattr_t` has. */
 const ATTRIBUTES_BYTES = 512;
 const { ENOENT, EACCES, ENOTDIR } = Errno;
@@ -31,7 +33,8 @@ export function spawn(
   c.posix_spawnattr_setsigmask(attributes, signalSet(BigInt(`0x${blocked}`)));
   c.posix_spawnattr_setflags(attributes, SETSIGDEF | SETSIGMASK | (hasOwnSession ? SETSID : 0));
 
-  const [pid, envp] = [new Int32Array(1), stringArray(environment)];
+  const pid = new Int32Array(1);
+  const envp = stringArray(environment);
   const start = (path: string, argv: readonly string[]) =>
     c.posix_spawn(pid, Buffer.from(`${path}\0`, "latin1"), null, attributes, stringArray(argv), envp);
   const limit = new BigUint64Array(2);

@@ -64,7 +64,11 @@ export async function configIn(file: string): Promise<string> {
 export function declaredWishes(found: Survey, declaration: Declaration, report: Report): Wishes {
   const { yaml } = declaration;
   return {
-    ...{ serve: [], sync: [], page: false, phone: false, login: wishesOf(found, () => "").login },
+    serve: [],
+    sync: [],
+    page: false,
+    phone: false,
+    login: wishesOf(found, () => "").login,
     mesh: meshWish(found, declaration, report),
     config: yaml !== found.yaml || found.isEdited ? yaml : undefined,
   };

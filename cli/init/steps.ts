@@ -42,7 +42,8 @@ export interface Report {
   startsAt?: "boot" | "login";
 }
 
-const [PAGE_PORT, PHONE_PORT] = [8090, 8443];
+const PAGE_PORT = 8090;
+const PHONE_PORT = 8443;
 const RETRY_MS = 2000;
 /** Waiting for the inviter does not mend these. */
 const FINAL_ERRORS = ["EACCES", "EBUSY", "EEXIST", "EINVAL", "ENOSPC", "EROFS"];

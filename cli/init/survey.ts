@@ -65,7 +65,12 @@ export async function survey(home: string, next?: string): Promise<Survey> {
   let above = home;
   while (!exists(above)) above = dirname(above);
   return {
-    ...{ home, yaml, knownFolders, isRunning: tree !== undefined, standing, unit },
+    home,
+    yaml,
+    knownFolders,
+    isRunning: tree !== undefined,
+    standing,
+    unit,
     isInMesh: standing?.isExpelled === false,
     isEdited: Boolean(trouble),
     freeBytes: roomAt(above).available,

@@ -65,13 +65,20 @@ export async function writeDisk(path: string, parts: DiskParts, work: string): P
     [relative(DISK, CLOCK_FILE)]: "",
   });
   await runTool("mke2fs", [
-    ...["-q", "-F", "-t", "ext4", "-L", DISK_LABEL, "-m", "0", "-d", data],
-    ...[
-      "-E",
-      `offset=${DATA_START},root_owner=0:0,nodiscard,lazy_journal_init=1`,
-      path,
-      `${dataBytes / 1024}k`,
-    ],
+    "-q",
+    "-F",
+    "-t",
+    "ext4",
+    "-L",
+    DISK_LABEL,
+    "-m",
+    "0",
+    "-d",
+    data,
+    "-E",
+    `offset=${DATA_START},root_owner=0:0,nodiscard,lazy_journal_init=1`,
+    path,
+    `${dataBytes / 1024}k`,
   ]);
 }
 

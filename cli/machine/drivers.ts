@@ -79,7 +79,8 @@ function nameOf(text: string): string {
 function moduleInfo(module: Uint8Array): (key: string) => string[] {
   const elf = Buffer.from(module.buffer, module.byteOffset, module.length);
   const u64 = (at: number) => Number(elf.readBigUInt64LE(at));
-  const [e_shoff, e_shentsize] = [u64(0x28), elf.readUInt16LE(0x3a)];
+  const e_shoff = u64(0x28);
+  const e_shentsize = elf.readUInt16LE(0x3a);
   const sections = Array.from({ length: elf.readUInt16LE(0x3c) }, (_, i) => {
     const at = e_shoff + i * e_shentsize;
     return { name: elf.readUInt32LE(at), start: u64(at + 0x18), end: u64(at + 0x18) + u64(at + 0x20) };

@@ -2,7 +2,11 @@ import type { DrawnBlock } from "../../mesh/consensus/agreed/mod.ts";
 
 const COLOURS = { blue: "#2563eb", red: "#dc2626" } as const;
 /** Pixels. */
-const [COLUMN, LANE, RADIUS, TOP, LETTER] = [40, 64, 13, 100, 8];
+const COLUMN = 40;
+const LANE = 64;
+const RADIUS = 13;
+const TOP = 100;
+const LETTER = 8;
 const LEGEND =
   "Order from left to right. Blue: well connected. Red: came late. Filled: final. Hollow: provisional.";
 
@@ -10,10 +14,8 @@ const LEGEND =
 export function dagSvg(blocks: readonly DrawnBlock[]): string {
   const authors = [...new Set(blocks.map(({ author }) => author))].sort();
   const left = 50 + LETTER * Math.max(6, ...authors.map(({ length }) => length));
-  const [width, height] = [
-    Math.max(700, left + COLUMN * blocks.length),
-    TOP + LANE * authors.length - LANE / 2,
-  ];
+  const width = Math.max(700, left + COLUMN * blocks.length);
+  const height = TOP + LANE * authors.length - LANE / 2;
   const laneOf = (author: string) => TOP + LANE * authors.indexOf(author);
   const points = new Map(
     blocks.map(({ id, author }, at) => [id, { x: left + COLUMN * at, y: laneOf(author) }]),
@@ -21,7 +23,8 @@ export function dagSvg(blocks: readonly DrawnBlock[]): string {
 
   const lines = blocks.flatMap(({ id, parents }) =>
     parents.flatMap((parent) => {
-      const [from, to] = [points.get(parent), points.get(id)!];
+      const from = points.get(parent);
+      const to = points.get(id)!;
       return from ? `<path d="M${from.x} ${from.y}L${to.x} ${to.y}" stroke="#94a3b8"/>` : [];
     })
   );

@@ -161,7 +161,8 @@ async function isSame(a: Place, own: Attr, b: Place, other: Attr): Promise<boole
   await using one = await a.side.source(a.path, own.size);
   await using another = await b.side.source(b.path, other.size);
   const bytes = Math.min(own.size + 1, PIECE_BYTES);
-  const [left, right] = [new Uint8Array(bytes), new Uint8Array(bytes)];
+  const left = new Uint8Array(bytes);
+  const right = new Uint8Array(bytes);
   for (;;) {
     const [piece, otherPiece] = await Promise.all([readWhole(one, left), readWhole(another, right)]);
     if (Buffer.compare(piece, otherPiece) !== 0) return false;

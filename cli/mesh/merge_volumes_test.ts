@@ -101,7 +101,8 @@ async function gained(own: Record<string, string>, shared: Record<string, string
 }
 
 Deno.test("mergeInto: an SQLite log or journal stays with its own database", async () => {
-  const [mine, ours] = ["SQLite format 3\0mine", "SQLite format 3\0ours"];
+  const mine = "SQLite format 3\0mine";
+  const ours = "SQLite format 3\0ours";
   for (const log of ["-wal", "-journal"]) {
     const own = { db: mine, [`db${log}`]: "commit", "db-shm": "index" };
     const beside = { "db.before": mine, [`db.before${log}`]: "commit" };
@@ -119,8 +120,13 @@ Deno.test("mergeInto: a shared git repository keeps its branches and its state",
   const packed = "# pack-refs\nnew refs/heads/main\nnew refs/heads/fix/one\n";
   const shared = { "HEAD": "main", "objects/new": "", "refs/heads/other": "", "packed-refs": packed };
   const own = {
-    ...{ "HEAD": "main", "MERGE_HEAD": "old", "rebase-merge/onto": "old", "objects/old": "commit" },
-    ...{ "refs/heads/main": "old", "refs/heads/fix/one": "old", "refs/heads/mine": "old" },
+    "HEAD": "main",
+    "MERGE_HEAD": "old",
+    "rebase-merge/onto": "old",
+    "objects/old": "commit",
+    "refs/heads/main": "old",
+    "refs/heads/fix/one": "old",
+    "refs/heads/mine": "old",
   };
   assert.deepEqual(await gained(own, shared), {
     "MERGE_HEAD.before": "old",

@@ -70,7 +70,8 @@ async function forward(port: string | undefined, to: string | undefined, options
 
 function parsed(text: string, usualHost?: string): HostAndPort {
   const [, name, ipv6, digits] = /^(?:(?:([\w.-]+)|\[([\da-f:.]+)\]):)?(\d{1,5})$/i.exec(text) ?? [];
-  const [host, port] = [name ?? ipv6 ?? usualHost, Number(digits)];
+  const host = name ?? ipv6 ?? usualHost;
+  const port = Number(digits);
   if (host !== undefined && port <= 65535 && (port > 0 || usualHost)) return { host, port };
   const form = usualHost ? "PORT or ADDRESS:PORT" : "HOST:PORT";
   throw new Exit("usage", `${JSON.stringify(text)} is no ${form}, as 127.0.0.1:5432 or [::1]:5432`);

@@ -45,8 +45,10 @@ export class Forwarder {
   /** The other node's `/net`, by this node's current connection. */
   net(): Promise<RemoteNet> {
     const next = this.#net.then(async (net) => {
-      if (this.#tree.client.end) [this.#tree, this.#carrier] = [await this.reach(), undefined];
-      else if (net) return net;
+      if (this.#tree.client.end) {
+        this.#tree = await this.reach();
+        this.#carrier = undefined;
+      } else if (net) return net;
       net = await RemoteNet.of(this.#tree, this.node);
       // An older node has a lower limit, and hands over no sockets.
       const handsOver = await net.limit().catch(() => 0) > CONNECTIONS_MAX;

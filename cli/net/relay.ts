@@ -8,9 +8,11 @@ import type { Conversation } from "./remote_net.ts";
 const READ_BYTES = 256 * 1024;
 const WRITE_BYTES = 256 * 1024;
 /** After a read of so many bytes, one more read is kept under way; after a short one, one fewer. */
-const [LONG_BYTES, SHORT_BYTES] = [32 * 1024, 4 * 1024];
+const LONG_BYTES = 32 * 1024;
+const SHORT_BYTES = 4 * 1024;
 /** The requests of one direction that may be under way. The bytes of one round trip bound the throughput. */
-const [READS_MAX, WRITES_MAX] = [32, 8];
+const READS_MAX = 32;
+const WRITES_MAX = 8;
 /**
  * Requests beyond the first of each direction, for all connections together. The two nodes have one session for all their
  * requests, and it takes 1,024.

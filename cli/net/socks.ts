@@ -3,9 +3,12 @@ import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import type { HostAndPort } from "./remote_net.ts";
 
 const VERSION = 5;
-const [NO_AUTHENTICATION, NO_METHOD] = [0, 0xff];
+const NO_AUTHENTICATION = 0;
+const NO_METHOD = 0xff;
 const CONNECT = 1;
-const [IPV4, NAME, IPV6] = [1, 3, 4];
+const IPV4 = 1;
+const NAME = 3;
+const IPV6 = 4;
 const Reply = { SUCCEEDED: 0, FAILURE: 1, BAD_COMMAND: 7, BAD_ADDRESS_TYPE: 8 };
 const REPLIES: Readonly<Record<number, number>> = {
   [Errno.EACCES]: 2,
@@ -29,7 +32,8 @@ export async function readSocksRequest(socket: Socket): Promise<HostAndPort> {
   const length = type === NAME ? (await take(1))[0] : { [IPV4]: 4, [IPV6]: 16 }[type];
   const refuse = async (code: number, why: string) => (await reply(socket, code), wrong(why));
   if (length === undefined) throw await refuse(Reply.BAD_ADDRESS_TYPE, `has the address type ${type}`);
-  const [address, [high, low]] = [await take(length), await take(2)];
+  const address = await take(length);
+  const [high, low] = await take(2);
   if (command !== CONNECT) {
     throw await refuse(Reply.BAD_COMMAND, `has the command ${command}, and not CONNECT`);
   }

@@ -45,7 +45,8 @@ export async function runKept(home: string, up: () => Promise<void>): Promise<vo
 
 /** The keeper of 16372cea exits with its node and writes nothing then, so the service manager's next start finds this retreat. */
 async function countOwnStart(home: string): Promise<void> {
-  const [starts, versions] = [new Starts(home), new VersionsFolder(home)];
+  const starts = new Starts(home);
+  const versions = new VersionsFolder(home);
   const state = starts.isCrashLoop ? await versions.read() : {};
   const { folder } = await wayBack(versions, state);
   if (folder === undefined || state.trial) return starts.add();

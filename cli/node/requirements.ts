@@ -107,7 +107,8 @@ export const REQUIREMENTS: readonly Requirement[] = [
     probe() {
       const fd = c.socket(AF_INET6, SOCK_STREAM | OPEN.CLOEXEC, 0);
       if (fd < 0) throw failure(errno(), "Cannot make an IPv6 socket");
-      return void c.close(fd);
+      c.close(fd);
+      return;
     },
   },
 ];

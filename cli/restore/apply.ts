@@ -33,7 +33,8 @@ export async function applyChanges(
   };
   if (source.moment === undefined) {
     await files.mkdir(joinPath(past.path, ".."), { parents: true });
-    return void await onPath(past.path, () => restore(files, { path: past.path, source: source.path }));
+    await onPath(past.path, () => restore(files, { path: past.path, source: source.path }));
+    return;
   }
   const isRemoval = action === "remove" && below === "";
   if (isExact && !isRemoval) return await restoreInNode(source.moment, "");

@@ -186,7 +186,8 @@ export async function changesTo(
 ): Promise<Change[]> {
   // The live folder may also show mounts and local folders, which have no history and must stay.
   const base = pathAt(past, past.moments[0]);
-  const [from, to] = [await lstat(files, source.path), await lstat(files, base)];
+  const from = await lstat(files, source.path);
+  const to = await lstat(files, base);
   if (!from && !(to && isExact)) {
     throw new Exit(
       "failed",
@@ -320,7 +321,8 @@ async function warnIfNameIsTaken(files: Files, path: string, earlier: string): P
 export async function databaseOf(files: Files, root: string, below: string): Promise<string | undefined> {
   const { database, suffix } = splitCompanion(below);
   if (suffix === "") return undefined;
-  const [head, journal] = [await headOf(files, root + database), await headOf(files, root + below)];
+  const head = await headOf(files, root + database);
+  const journal = await headOf(files, root + below);
   return head && (journalModeOf(head) || journal && isHot(journal)) ? database : undefined;
 }
 

@@ -52,7 +52,8 @@ async function run(words: readonly string[], options: Options): Promise<void> {
   if (options.forget) {
     await using ctl = await tree.open("/search/ctl", O.WRONLY);
     if (options.dryRun) return would(["delete the search index"], options.json);
-    return void await ctl.write(0, new TextEncoder().encode("forget\n"));
+    await ctl.write(0, new TextEncoder().encode("forget\n"));
+    return;
   }
   if (options.status) {
     return print((await tree.readText(`/search/status${options.json ? ".json" : ""}`)).trimEnd());

@@ -98,7 +98,8 @@ Examples:
 async function subscribe(volume: string, options: Options): Promise<void> {
   const { inPlace } = options;
   if (inPlace === undefined) return await withMesh(options, (tree) => subscribeOn(tree, volume, options));
-  const [home, folder] = [homeForPlacement(options), realFolder(inPlace)];
+  const home = homeForPlacement(options);
+  const folder = realFolder(inPlace);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });

@@ -113,7 +113,8 @@ async function homeSide(home: string, signal: AbortSignal, advice?: string): Pro
   const open = async (volume: string) => {
     const { VolumeStore } = await import("../../state/volume/mod.ts");
     const config = await checkedConfig(home);
-    const [{ copies, merge }, retention] = [config, retentionOf(config, volume)];
+    const { copies, merge } = config;
+    const retention = retentionOf(config, volume);
     const folder = volumeFolder(home, volume);
     if (!existsSync(folder)) throw new NineError("ENOENT", `${home} has no volume ${volume}`);
     return await VolumeStore.open(folder, { copies, merge, retention, keyFile: keyFileOf(home) });

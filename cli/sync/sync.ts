@@ -245,7 +245,8 @@ async function carriedThrough(
 ): Promise<Carried> {
   // With --watch, settling would make a version each second of a file that is written continuously.
   const common = { isDry: dryRun ?? false, settles: !dryRun && !watch, heals: heal ?? false };
-  const [own, other] = [{ ...common, contents, name: nameOf(mine) }, { ...common, name: nameOf(theirs) }];
+  const own = { ...common, contents, name: nameOf(mine) };
+  const other = { ...common, name: nameOf(theirs) };
   for (let steps = 0;; steps++) {
     const carried = await exchanged(
       pair,

@@ -194,9 +194,14 @@ export class TarReader implements Source {
     return {
       // Before there was a type for directories, a slash said so.
       kind: kind === "file" && path.endsWith("/") ? "directory" : kind,
-      ...{ path, target, size: this.#left, xattrs: xattrsOf(pax, isPlain) },
+      path,
+      target,
+      size: this.#left,
+      xattrs: xattrsOf(pax, isPlain),
       ...(sparse && { sparse }),
-      ...{ mode: header.mode, major: header.major, minor: header.minor },
+      mode: header.mode,
+      major: header.major,
+      minor: header.minor,
       uid: number("uid", header.uid),
       gid: number("gid", header.gid),
       uname: text("uname") ?? header.uname,

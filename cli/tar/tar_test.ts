@@ -54,15 +54,20 @@ async function written(members: readonly { entry: TarEntry; contents: Uint8Array
 }
 
 const plain: TarEntry = {
-  ...{ kind: "file", path: "file", mode: 0o640, uid: 1000, gid: 50, uname: "alice", gname: "staff", size: 0 },
-  ...{
-    mtime: { sec: 1_700_000_000, nsec: 0 },
-    atime: undefined,
-    target: "",
-    major: 0,
-    minor: 0,
-    xattrs: new Map(),
-  },
+  kind: "file",
+  path: "file",
+  mode: 0o640,
+  uid: 1000,
+  gid: 50,
+  uname: "alice",
+  gname: "staff",
+  size: 0,
+  mtime: { sec: 1_700_000_000, nsec: 0 },
+  atime: undefined,
+  target: "",
+  major: 0,
+  minor: 0,
+  xattrs: new Map(),
 };
 
 const members = ([

@@ -10,7 +10,8 @@ export async function unpackBundle(archive: string, folder: string, signal?: Abo
   using file = await Deno.open(archive);
   const reader = new TarReader(await decompressed(file));
   const buffer = new Uint8Array(PIECE_BYTES);
-  let [members, bytes] = [0, 0];
+  let members = 0;
+  let bytes = 0;
   for (let member; (member = await reader.next());) {
     if ("refused" in member) throw refused(member.path, member.refused);
     const { kind, path, mode, size, target, sparse } = member;

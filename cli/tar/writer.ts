@@ -61,8 +61,18 @@ export class TarWriter {
     if (pax.size > 0) {
       const records = encodePax(pax);
       await this.#write(encodeHeader({
-        ...{ type: "x", path: PAX_PATH, target: new Uint8Array(), mode: 0o644, uid: 0, gid: 0 },
-        ...{ size: records.length, mtime: header.mtime, uname: "", gname: "", major: 0, minor: 0 },
+        type: "x",
+        path: PAX_PATH,
+        target: new Uint8Array(),
+        mode: 0o644,
+        uid: 0,
+        gid: 0,
+        size: records.length,
+        mtime: header.mtime,
+        uname: "",
+        gname: "",
+        major: 0,
+        minor: 0,
       }));
       await this.#write(records);
       await this.#zeros(-records.length & BLOCK - 1);

@@ -1,11 +1,15 @@
 import { c } from "../../os/libc/mod.ts";
 
 /** Of ioctl_tty(2) and asm-generic/termbits.h; the same on both architectures. */
-const [TCGETS, TCSETSW] = [0x5401, 0x5403];
+const TCGETS = 0x5401;
+const TCSETSW = 0x5403;
 const TERMIOS_BYTES = 36;
-const [VTIME_AT, VMIN_AT] = [17 + 5, 17 + 6];
+const VTIME_AT = 17 + 5;
+const VMIN_AT = 17 + 6;
 /** The bits that cfmakeraw(3) clears in c_iflag, c_oflag and c_lflag. */
-const [INPUT, OUTPUT, LOCAL] = [0o2753, 0o1, 0o100113];
+const INPUT = 0o2753;
+const OUTPUT = 0o1;
+const LOCAL = 0o100113;
 
 /**
  * Puts the terminal of the standard input into raw mode until the result is disposed of. `Deno.stdin.setRaw` leaves output

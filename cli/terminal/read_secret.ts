@@ -1,7 +1,10 @@
 import { Exit } from "../exit.ts";
 import { progress } from "./progress.ts";
 
-const [INTERRUPT, END_OF_INPUT, BACKSPACE, DELETE] = ["\x03", "\x04", "\b", "\x7f"];
+const INTERRUPT = "\x03";
+const END_OF_INPUT = "\x04";
+const BACKSPACE = "\b";
+const DELETE = "\x7f";
 
 export interface SecretQuestion {
   readonly prompt: string;

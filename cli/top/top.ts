@@ -9,7 +9,8 @@ import { screenOf, type View } from "./screen.ts";
 import { type Readings, readOnce, watch } from "./watch.ts";
 
 /** The alternate screen, without a cursor and without wrapping; and back. */
-const [ENTER, LEAVE] = ["\x1b[?1049h\x1b[?25l\x1b[?7l", "\x1b[?7h\x1b[?25h\x1b[?1049l"];
+const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
+const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 /** A burst of events is drawn at most once in this time, ms. */
 const DRAW_MS = 200;
 
@@ -53,7 +54,8 @@ async function showLive(tree: Tree, where: Where): Promise<void> {
     try {
       const { lines, view: bounded } = screenOf(readings, view, terminalSize());
       write(lines.map((line, i) => line === shown[i] ? "" : `\x1b[${i + 1}H\x1b[2K${line}`).join(""));
-      [shown, view] = [lines, bounded];
+      shown = lines;
+      view = bounded;
     } catch (thrown) {
       done.reject(thrown);
     }

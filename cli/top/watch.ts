@@ -117,7 +117,8 @@ async function readMesh(tree: Tree, { health, troubles }: Readings): Promise<Mes
 
 async function followEvents(tree: Tree, readings: Readings, onChange: () => void): Promise<void> {
   await using file = await tree.open("/log/events", O.RDONLY);
-  const [buffer, decoder] = [new Uint8Array(EVENT_BYTES_MAX), new TextDecoder()];
+  const buffer = new Uint8Array(EVENT_BYTES_MAX);
+  const decoder = new TextDecoder();
   let rest = "";
   for (let offset = 0;;) {
     const count = await file.read(offset, buffer);

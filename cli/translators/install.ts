@@ -73,7 +73,8 @@ export async function installAll(
   // Check all modules first, so that one bad module installs none.
   const checked = [];
   for (const [i, one] of wanted.entries()) {
-    const [isByAll, mayBeOwn] = [all === true && i >= what.length, !FIRST_NAMES.includes(one)];
+    const isByAll = all === true && i >= what.length;
+    const mayBeOwn = !FIRST_NAMES.includes(one);
     const isOwnFolder = mayBeOwn && !isByAll && existsSync(join(one, WASM));
     const isBuiltIn = isGalleryName(one) && !isOwnFolder;
     const files = await currentModule(isBuiltIn ? galleryFolder(one) : one, engine);

@@ -72,7 +72,8 @@ test("lux9 run takes modules of the gallery, of the home and by path", async ({ 
 test("lux9 run stops an endless module at its manifest's time, and waits for slow input", async ({ module, run, spawn }) => {
   module("manifest.yaml", new TextEncoder().encode("name: one\nlimits: {time: 1s}"));
   const cat = spawn([module("module.wasm", command(CAT).bytes)]);
-  const [writer, reader] = [cat.stdin.getWriter(), cat.stdout.getReader()];
+  const writer = cat.stdin.getWriter();
+  const reader = cat.stdout.getReader();
   await writer.write(Uint8Array.of(1));
   await reader.read();
   // The first command waits all this time.

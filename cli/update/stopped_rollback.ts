@@ -31,7 +31,8 @@ export async function rollBackStopped(home: string, { dryRun, json }: WhereAndJs
   }
   const { folder, refusal } = await wayBack(versions, state);
   if (folder === undefined) throw new Exit("failed", `This node cannot go back: ${refusal}`);
-  const [from, version] = [current!.version, previous!.version];
+  const from = current!.version;
+  const version = previous!.version;
   if (compareVersions(VERSION, from) > 0) {
     throw new Exit("failed", `The installed ${VERSION} is newer than ${from}, and runs at the next start`);
   }

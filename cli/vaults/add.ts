@@ -71,7 +71,8 @@ async function add(
     );
   }
   const given = key === undefined ? undefined : await readPaperKey(key);
-  const [vault, withSettings] = [vaultArgument(name), vaultWithSettings(name, where)];
+  const vault = vaultArgument(name);
+  const withSettings = vaultWithSettings(name, where);
   await withNode(where, async (tree) => {
     const tryVault = (volume: string) =>
       askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings, isNewKey: newKey });

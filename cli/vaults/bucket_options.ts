@@ -28,18 +28,17 @@ export function vaultWithSettings(
       "--endpoint, --region, --virtual-host and --single-writer are for a vault named s3://BUCKET/PREFIX",
     );
   }
-  const [id, secret] = [Deno.env.get("AWS_ACCESS_KEY_ID"), Deno.env.get("AWS_SECRET_ACCESS_KEY")];
+  const id = Deno.env.get("AWS_ACCESS_KEY_ID");
+  const secret = Deno.env.get("AWS_SECRET_ACCESS_KEY");
   if (!id !== !secret) {
     throw new Exit("usage", "Only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set: set both");
   }
   const settings = {
     endpoint: endpoint && (URL.parse(endpoint)?.href.replace(/\/$/, "") ?? endpoint),
-    ...{
-      region,
-      isVirtualHost: virtualHost,
-      isSingleWriter: singleWriter,
-      keys: id ? { id, secret } : undefined,
-    },
+    region,
+    isVirtualHost: virtualHost,
+    isSingleWriter: singleWriter,
+    keys: id ? { id, secret } : undefined,
   };
   return { ...vaultArgument(name), settings };
 }

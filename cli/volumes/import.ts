@@ -54,7 +54,8 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   const names = encoding === undefined ? undefined : decoderOf(encoding);
   await using tree = await reach(where);
   // Progress counts the archive's bytes, since only their total is known.
-  const [pace, bytesAll] = [new Pace(), fstatSync(0).size];
+  const pace = new Pace();
+  const bytesAll = fstatSync(0).size;
   let bytesRead = 0;
   const input = {
     async read(into: Uint8Array) {

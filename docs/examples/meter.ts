@@ -6,7 +6,8 @@ import { Buffer } from "node:buffer";
 import { createServer, type Server } from "node:net";
 
 const ADDRESSES = 256;
-const [ILLEGAL_FUNCTION, ILLEGAL_ADDRESS] = [1, 2];
+const ILLEGAL_FUNCTION = 1;
+const ILLEGAL_ADDRESS = 2;
 
 export class Meter {
   /** Two bytes for each register, the high one first. */

@@ -4,7 +4,11 @@ import { type Api, FileInfoSchema, json, TreePath } from "./schemas.ts";
 
 const { path, name, type, size, modified } = FileInfoSchema.shape;
 const Hit = z.object({
-  ...{ path, name, type, size, modified },
+  path,
+  name,
+  type,
+  size,
+  modified,
   excerpt: z.string().describe("A line of the text around the words. Empty if they are only in the name"),
   marks: z.array(z.array(z.int()).length(2)).describe("Start and end of each match in it, in UTF-16 units"),
 }).openapi("Hit");

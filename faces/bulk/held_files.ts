@@ -112,7 +112,10 @@ export class HeldFiles {
 
   /** Asks for one byte more than the size, to notice a file that has grown. */
   async #contents(node: object, { size, qid }: Attr): Promise<Uint8Array | undefined> {
-    if (this.#skips > 0) return void this.#skips--;
+    if (this.#skips > 0) {
+      this.#skips--;
+      return undefined;
+    }
     if (this.#slab.byteLength <= size) this.#slab = new Uint8Array(SLAB_BYTES);
     const into = this.#slab.subarray(0, size + 1);
     try {
@@ -148,7 +151,8 @@ export class HeldFiles {
       );
     }
     const { dir: above, name } = split(path);
-    const [dir, uid] = [await this.directory(above), call.user.name];
+    const dir = await this.directory(above);
+    const uid = call.user.name;
     if (type !== S.IFREG) {
       await server.make!(dir, name, { mode, uid, target }, call);
       if (entry.atime || entry.mtime) await this.change(path, entry);
@@ -170,7 +174,10 @@ export class HeldFiles {
     try {
       try {
         // An empty write gives watchers their event.
-        if (isStored) return void await server.write!(node, handle, 0, bytes!.subarray(0, 0), call);
+        if (isStored) {
+          await server.write!(node, handle, 0, bytes!.subarray(0, 0), call);
+          return;
+        }
         for (let done = 0; bytes && done < bytes.byteLength;) {
           const count = await server.write!(node, handle, done, bytes.subarray(done), call);
           if (count === 0) throw new NineError("EIO", "The file server wrote nothing and gave no reason");

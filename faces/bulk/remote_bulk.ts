@@ -36,7 +36,10 @@ export async function openBulk(dir: RemoteFile): Promise<RemoteBulk | undefined>
   if (client.dialect !== "9P2000.L" || !dir.isDirectory) return undefined;
   const newfid = client.fids.take();
   const walked = await client.rpc("Txattrwalk", { fid: dir.fid, newfid, name: BULK_XATTR }).catch(() => {});
-  if (!walked) return void client.fids.give(newfid);
+  if (!walked) {
+    client.fids.give(newfid);
+    return undefined;
+  }
   const stream = new RemoteFile(client, newfid, dir.qid);
   // A stored attribute of that name has a size, or else nothing to read.
   const first = walked.size === 0 && await stream.readBytes(0, GREETING.length + 1).catch(() => {});

@@ -56,7 +56,8 @@ export async function* listTree(
     for (let at = 0;; at++) {
       if (bytes >= PAGE_BYTES) {
         yield page;
-        [page, bytes] = [[], 0];
+        page = [];
+        bytes = 0;
       }
       if (at === paths.length) break;
       await breathe();

@@ -10,8 +10,16 @@ export interface Authority extends CertifiedKey {
 }
 
 const PRIVATE = [
-  ...["localhost", "local", "lan", "internal", "home.arpa"],
-  ...["10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"],
+  "localhost",
+  "local",
+  "lan",
+  "internal",
+  "home.arpa",
+  "10.0.0.0/8",
+  "100.64.0.0/10",
+  "127.0.0.0/8",
+  "172.16.0.0/12",
+  "192.168.0.0/16",
 ];
 const ROOT_DAYS = 20 * 365;
 /** Apple's systems refuse more than 825. */

@@ -75,7 +75,8 @@ export class Borrowers {
     while (isWaitingWrite && find() === request) {
       await new Promise((wake) => Deno.unrefTimer(+setTimeout(wake, LOOK_MS)));
       if (find() === request && await isHolderStuck(inodes.get(nodeid)) && find() === request) {
-        return void await send({ tag, keys, waits: false });
+        await send({ tag, keys, waits: false });
+        return;
       }
     }
   }

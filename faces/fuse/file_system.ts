@@ -111,13 +111,15 @@ export class FileSystem {
 
   /** A getattr behind the walk would be a second round trip there, so a known file is asked for at the same time. */
   async #walkFar(dir: Inode, name: string, request: Request): Promise<object> {
-    const [known, call] = [dir.children?.get(name), { user: request.user, signal: request.signal }];
+    const known = dir.children?.get(name);
+    const call = { user: request.user, signal: request.signal };
     const asking = known && !isMadeUp(known.attr)
       ? Promise.try(() => this.server.getattr(known.node, undefined, call)).catch(() => undefined)
       : undefined;
     const node = await this.server.walk(dir.node, name, call);
     if (request.header.opcode === Opcode.READDIRPLUS) this.attributeNames.ask(node);
-    const [attr, { path, version }] = [await asking, this.server.qid(node)];
+    const attr = await asking;
+    const { path, version } = this.server.qid(node);
     if (node === known?.node && attr?.qid.path === path && attr.qid.version === version) {
       request.seen?.set(node, attr);
     }

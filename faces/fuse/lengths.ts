@@ -119,7 +119,10 @@ export class Lengths {
 
   /** Call it for each request: it shows that the thread's last reply has taken effect. */
   heardFrom(pid: number, about: Inode, isRead: boolean): void {
-    if (about.lastCut?.pid === pid) [about.lengthMax, about.lastCut] = [about.lastCut.size, undefined];
+    if (about.lastCut?.pid === pid) {
+      about.lengthMax = about.lastCut.size;
+      about.lastCut = undefined;
+    }
     if (isRead || this.#quiet.size === 0) return;
     for (const [inode, quiet] of this.#quiet) {
       if (quiet.readers.delete(pid) && quiet.readers.size === 0) this.#end(inode, quiet);

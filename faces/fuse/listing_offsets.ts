@@ -32,7 +32,8 @@ export function sortByOffset(entries: Listed[]): Listed[] {
 
 /** The index of the first entry after an offset, whose own entry may be gone. */
 export function indexAfter(sorted: readonly Listed[], offset: number): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (sorted[middle].offset <= offset) low = middle + 1;

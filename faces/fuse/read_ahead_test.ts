@@ -49,7 +49,8 @@ Deno.test("scattered or quick reads ask for nothing more, and a write drops what
 Deno.test("over a slow link, little is read twice, also if its answers are short", async () => {
   for (const answerBytesMax of [Infinity, 25_000]) {
     const size = 200 * PIECE;
-    let [nowMs, sentBytes] = [0, 0];
+    let nowMs = 0;
+    let sentBytes = 0;
     let link: Promise<unknown> = Promise.resolve();
     // 100 kB a second, one answer after the other.
     const read = (_offset: number, count: number) => {

@@ -1,8 +1,10 @@
 const BYTES_MAX = 4096;
-const [QUOTE, BACKSLASH] = [0x22, 0x5c];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 /** `[` and `{`, `]` and `}` differ in this bit alone. */
 const CURLY = 0x20;
-const [OPEN, CLOSE] = [0x7b, 0x7d];
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
 
 /** The top level of a JSON message that is too long to keep. Clients write the id before or behind the parameters. */
 export class Outline {

@@ -33,10 +33,8 @@ export async function read(files: Files, wanted: Wanted, signal: AbortSignal): P
   const from = Math.max(0, offset - offset % CHARACTER_BYTES_MAX - CHARACTER_BYTES_MAX);
   const count = offset - from + length + CHARACTER_BYTES_MAX;
   const bytes = await readUpTo(file, from, etag && from === 0 ? Math.max(count, HEAD_BYTES) : count, signal);
-  const [first, last] = [
-    Math.min(offset - from, bytes.length),
-    Math.min(offset - from + length, bytes.length),
-  ];
+  const first = Math.min(offset - from, bytes.length);
+  const last = Math.min(offset - from + length, bytes.length);
   const page = (text: string, end: number, about: object): Content[] => [
     { type: "text", text },
     json({ etag, ...about, next: end < bytes.length ? from + end : undefined }),

@@ -132,11 +132,15 @@ async function putBack({ files, journal }: Agent, found: Found, { number, before
   if (before === "absent") return await files.remove(path, unchanged(found));
   if (before === "directory") {
     if (found.info) await files.remove(path, unchanged(found));
-    return void await files.mkdir(path);
+    await files.mkdir(path);
+    return;
   }
   const { bytes, mode, owner, group, xattrs } = journal.backup(number);
   // A file keeps its attributes when it is written. Its time is now, so that make and rsync see the change.
-  if (found.bytes) return void await files.write(path, bytes, unchanged(found));
+  if (found.bytes) {
+    await files.write(path, bytes, unchanged(found));
+    return;
+  }
   if (found.state === "directory") await files.remove(path);
   // A private file must not be readable for a moment.
   await files.write(path, bytes, { ifNoneMatch: "*", mode: 0o600 });

@@ -57,7 +57,9 @@ export async function compareEntries(
   async function descend(above: string, ...folders: (FileInfo | undefined)[]): Promise<void> {
     const [before, after] = await Promise.all(folders.map(entriesOf));
     for (const name of [...new Set([...before.keys(), ...after.keys()])].sort()) {
-      const [path, from, to] = [`${above}/${name}`, before.get(name), after.get(name)];
+      const path = `${above}/${name}`;
+      const from = before.get(name);
+      const to = after.get(name);
       if (!from || !to || !await isEqual(files, from, to, signal)) differences.push({ path, from, to });
       await descend(path, from, to);
     }

@@ -104,7 +104,8 @@ async function start(
 /** A body may come in tiny pieces, and each write waits for its answer. */
 async function pour(input: AsyncIterable<Uint8Array>, file: RemoteFile): Promise<void> {
   const buffer = new Uint8Array(PIECE_BYTES);
-  let [written, filled] = [0, 0];
+  let written = 0;
+  let filled = 0;
   for await (let piece of input) {
     while (piece.length > 0) {
       const part = piece.subarray(0, PIECE_BYTES - filled);
@@ -112,7 +113,8 @@ async function pour(input: AsyncIterable<Uint8Array>, file: RemoteFile): Promise
       piece = piece.subarray(part.length);
       if ((filled += part.length) < PIECE_BYTES) continue;
       await writeAll(file, written, buffer);
-      [written, filled] = [written + filled, 0];
+      written = written + filled;
+      filled = 0;
     }
   }
   await writeAll(file, written, buffer.subarray(0, filled));

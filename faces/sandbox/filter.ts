@@ -21,7 +21,10 @@ const REFUSED: readonly Call[] = [
 
 /** `struct sock_filter`: code, jump if true, jump if false, operand. */
 type Instruction = readonly [number, number, number, number];
-const [LOAD, IF_EQUAL, IF_ANY_BIT, RETURN] = [0x20, 0x15, 0x45, 0x06];
+const LOAD = 0x20;
+const IF_EQUAL = 0x15;
+const IF_ANY_BIT = 0x45;
+const RETURN = 0x06;
 const ALLOW: Instruction = [RETURN, 0, 0, ACTION.ALLOW];
 const REFUSE: Instruction = [RETURN, 0, 0, ACTION.ERRNO | Errno.EPERM];
 const UNKNOWN: Instruction = [RETURN, 0, 0, ACTION.ERRNO | Errno.ENOSYS];

@@ -116,8 +116,16 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
     empty: `${STAGE}/${EMPTY}`,
   });
   const args = [
-    ...[...NAMESPACES, ...hasNetwork ? [] : ["--unshare-net"]],
-    ...["--die-with-parent", "--cap-drop", "ALL", "--seccomp", `${FD.filter}`, "--chdir", "/", ...layout],
+    ...NAMESPACES,
+    ...hasNetwork ? [] : ["--unshare-net"],
+    "--die-with-parent",
+    "--cap-drop",
+    "ALL",
+    "--seccomp",
+    `${FD.filter}`,
+    "--chdir",
+    "/",
+    ...layout,
   ];
 
   const nothing = pass(

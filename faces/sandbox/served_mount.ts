@@ -40,7 +40,13 @@ export class ServedMount {
     const { principals = new Principals([], []), log = () => {} } = options;
     this.#device.promise.catch(() => {});
     this.#session = FuseSession.start({
-      ...{ server, root, isNode, isDirect, mayLag, log, mayBeFile: true },
+      server,
+      root,
+      isNode,
+      isDirect,
+      mayLag,
+      log,
+      mayBeFile: true,
       owners: new OneOwner(principals, { uid: Deno.uid()!, gid: Deno.gid()! }),
       poller: poller ?? new Poller({ isShared: true }),
     }, (isDirectory) => {
@@ -48,10 +54,11 @@ export class ServedMount {
       return this.#device.promise;
     }).catch((thrown) => {
       const reason = `Cannot bind /${root.join("/")}: ${reasonOf(thrown)}`;
-      return void this.#found.reject(new NineError(errnoOf(thrown), reason));
+      this.#found.reject(new NineError(errnoOf(thrown), reason));
+      return undefined;
     });
     this.ended = this.#session.then(async (session) => {
-      if (session === undefined) return;
+      if (session === undefined) return undefined;
       await session.ended.catch((thrown) => log(reasonOf(thrown)));
       await session.stop();
       c.close(await this.#device.promise);

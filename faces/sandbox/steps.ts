@@ -37,7 +37,8 @@ export interface Stage {
 /** The first steps outside. Each failure means that the machine forbids user namespaces. */
 export function addNamespace(steps: Steps): void {
   steps.add(MAKE_NAMESPACE, "unshare", CLONE_NEWUSER | CLONE_NEWNS);
-  const [uid, gid] = [Deno.uid(), Deno.gid()];
+  const uid = Deno.uid();
+  const gid = Deno.gid();
   const maps = { setgroups: "deny", uid_map: `${uid} ${uid} 1`, gid_map: `${gid} ${gid} 1` };
   for (const [file, text] of Object.entries(maps)) {
     addWriting(steps, MAKE_NAMESPACE, `/proc/self/${file}`, text);

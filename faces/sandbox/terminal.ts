@@ -3,7 +3,9 @@ import { c, OPEN } from "../../os/libc/mod.ts";
 import { checked } from "../../lib/supervisor/confine/for_sandbox.ts";
 
 /** Of ioctl_tty(2); the same on both architectures. */
-const [TIOCSWINSZ, TIOCSPTLCK, TIOCGPTN] = [0x5414, 0x40045431, 0x80045430];
+const TIOCSWINSZ = 0x5414;
+const TIOCSPTLCK = 0x40045431;
+const TIOCGPTN = 0x80045430;
 
 export interface TerminalSize {
   readonly rows: number;

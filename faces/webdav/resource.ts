@@ -44,7 +44,8 @@ async function isStream(files: Files, { type, etag, path }: FileInfo): Promise<b
 async function storedSpelling(files: Files, asked: string, composes: boolean): Promise<string> {
   let path = "/";
   for (const name of namesOf(asked)) {
-    const [composed, decomposed] = [name.normalize("NFC"), name.normalize("NFD")];
+    const composed = name.normalize("NFC");
+    const decomposed = name.normalize("NFD");
     let stored = composes && name === decomposed ? composed : name;
     for (const form of composed === decomposed ? [] : new Set([name, composed, decomposed])) {
       // A scope refuses the other form of its own name.

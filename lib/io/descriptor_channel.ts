@@ -12,7 +12,9 @@ import { Errno } from "../../os/mod.ts";
 import { readable } from "./readable.ts";
 
 /** Offsets in one block that begins with a `struct msghdr`: see cmsg(3). */
-const [IOVEC, CONTROL, TEXT] = [56, 72, 96];
+const IOVEC = 56;
+const CONTROL = 72;
+const TEXT = 96;
 const TEXT_BYTES_MAX = 512;
 const FULL_PAUSE_MS = 5;
 const MESSAGES_IN_A_ROW = 64;
@@ -63,7 +65,10 @@ export class DescriptorChannel {
       // The length, SOL_SOCKET and SCM_RIGHTS.
       new Int32Array(block.buffer, CONTROL).set([20, 0, 1, 1, fd]);
       const hasFailed = !this.#isClosed && c.sendmsg(this.socket, block, MSG_DONTWAIT | MSG_NOSIGNAL) < 0;
-      if (hasFailed && errno() === Errno.EAGAIN) return void setTimeout(() => this.#flush(), FULL_PAUSE_MS);
+      if (hasFailed && errno() === Errno.EAGAIN) {
+        setTimeout(() => this.#flush(), FULL_PAUSE_MS);
+        return;
+      }
       if (hasFailed) this.close();
       if (fd >= 0) c.close(fd);
     }

@@ -49,7 +49,8 @@ type End = Pick<Pipe, "read" | "write" | "close">;
 
 /** Both ends of a stream in memory, each a `Duplex` of 9p/. */
 export function duplexPair(): [End, End] {
-  const [there, back] = [new Pipe(), new Pipe()];
+  const there = new Pipe();
+  const back = new Pipe();
   const close = () => {
     there.close();
     back.close();

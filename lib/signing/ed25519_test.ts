@@ -3,7 +3,8 @@ import { newSecret, rememberValidSignatures, signingKey, verifySignature } from 
 
 Deno.test("verifySignature: a remembered signature holds only for its own key and bytes", () => {
   rememberValidSignatures();
-  const [key, other] = [signingKey(newSecret()), signingKey(newSecret())];
+  const key = signingKey(newSecret());
+  const other = signingKey(newSecret());
   const bytes = Uint8Array.of(1, 2, 3);
   const signature = key.sign(bytes);
   for (let time = 0; time < 2; time++) {

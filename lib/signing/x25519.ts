@@ -18,7 +18,9 @@ export function sharedSecret(secret: Uint8Array, publicKey: Uint8Array): Uint8Ar
       type: "pkcs8",
     }),
     publicKey: createPublicKey({
-      ...{ key: Buffer.concat([PUBLIC_PREFIX, montgomeryOf(publicKey)]), format: "der", type: "spki" },
+      key: Buffer.concat([PUBLIC_PREFIX, montgomeryOf(publicKey)]),
+      format: "der",
+      type: "spki",
     }),
   });
   if (shared.every((byte) => byte === 0)) {
@@ -41,7 +43,10 @@ export function montgomeryOf(publicKey: Uint8Array): Uint8Array {
 
 /** By the extended Euclidean algorithm; 0 for 0. */
 function inverseOf(value: bigint): bigint {
-  let [rest, next, factor, nextFactor] = [P, value, 0n, 1n];
+  let rest = P;
+  let next = value;
+  let factor = 0n;
+  let nextFactor = 1n;
   while (next !== 0n) {
     const times = rest / next;
     [rest, next, factor, nextFactor] = [next, rest - times * next, nextFactor, factor - times * nextFactor];

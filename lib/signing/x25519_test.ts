@@ -3,7 +3,9 @@ import { newSecret, signingKey } from "./ed25519.ts";
 import { sharedSecret } from "./x25519.ts";
 
 Deno.test("sharedSecret: the holders of two keys get the same secret, and a third one another", () => {
-  const [a, b, c] = [newSecret(), newSecret(), newSecret()];
+  const a = newSecret();
+  const b = newSecret();
+  const c = newSecret();
   const shared = (own: Uint8Array, other: Uint8Array) => sharedSecret(own, signingKey(other).publicKey);
   assert.deepEqual(shared(a, b), shared(b, a));
   assert.notDeepEqual(shared(a, b), shared(c, a));

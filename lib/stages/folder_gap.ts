@@ -42,7 +42,9 @@ export function summarize(folders: readonly FolderFacts[]): FolderSummary {
   const least = (key: "nowMs" | "lookedMs" | "copiedMs") => Math.min(...running.map((one) => one[key]!));
   const steps = running.reduce((sum, one) => sum + one.steps!, 0);
   return {
-    ...{ count: folders.length, gaps: statesOf(folders), sendingGaps: statesOf(sending) },
+    count: folders.length,
+    gaps: statesOf(folders),
+    sendingGaps: statesOf(sending),
     ...running.length > 0 &&
       {
         progress: { nowMs: least("nowMs"), lookedMs: least("lookedMs"), copiedMs: least("copiedMs"), steps },

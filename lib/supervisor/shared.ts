@@ -1,5 +1,8 @@
 /** The Int32Array that a Worker shares with its supervisor: three words, then one bit for each open descriptor. */
-export const [IS_KILLED, THREAD_ID, HEAP_KIB, DESCRIPTORS] = [0, 1, 2, 3];
+export const IS_KILLED = 0;
+export const THREAD_ID = 1;
+export const HEAP_KIB = 2;
+export const DESCRIPTORS = 3;
 
 /** Linux allows 2^20 descriptors by default (fs.nr_open). Pages that are never written take no memory. */
 export const SHARED_BYTES = 4 * DESCRIPTORS + 2 ** 20 / 8;

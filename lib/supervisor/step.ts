@@ -80,7 +80,8 @@ export function step(state: State, event: Event, nowMs: number, backOff = BACK_O
       }
       if (kind === "deadline") return [{ ...enter(state, phase), failures: 0 }];
       if (kind === "stop" || kind === "restart" || kind === "kill") {
-        const [signal, reason] = [kind === "kill" ? kind : "stop", REASONS[kind]] as const;
+        const signal = kind === "kill" ? kind : "stop";
+        const reason = REASONS[kind];
         const stopping = enter(state, { name: "stopping", by: kind, reason, signal }, nowMs + STOP_MS);
         return [stopping, { kind: signal, reason }];
       }

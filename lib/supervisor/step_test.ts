@@ -16,9 +16,14 @@ class Simulation {
   readonly log: string[] = [];
 
   send(event: Event): void {
-    const [before, logged] = [this.state, this.log.length];
+    const before = this.state;
+    const logged = this.log.length;
     const isDeath = event.kind === "exited" && (event.reason !== undefined || this.signal !== undefined);
-    if (event.kind === "exited") [this.isAlive, this.isReady, this.signal] = [false, false, undefined];
+    if (event.kind === "exited") {
+      this.isAlive = false;
+      this.isReady = false;
+      this.signal = undefined;
+    }
     if (event.kind === "ready") this.isReady = true;
     if (["start", "restart", "stop"].includes(event.kind)) this.isStopped = event.kind === "stop";
     const [state, ...actions] = step(Object.freeze(before), event, this.nowMs);
@@ -58,7 +63,8 @@ class Simulation {
 
 Deno.test("step: keeps its invariants in random histories, and recovers when the faults end", () => {
   for (let seed = 1; seed <= amount(300, 20_000); seed++) {
-    const [random, child] = [new Random(seed), new Simulation()];
+    const random = new Random(seed);
+    const child = new Simulation();
     try {
       for (let i = 0; i < 100; i++) {
         const kind = random.weighted({

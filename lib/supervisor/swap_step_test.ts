@@ -156,15 +156,18 @@ class Simulation {
         return this.prepared = undefined;
       case "release":
         assert.ok(this.isHeld);
-        return void (this.isHeld = false);
+        this.isHeld = false;
+        return;
       case "lose":
         this.serving = undefined;
         return this.toChild({ kind: "exited", reason: action.reason });
       case "record":
-        return void (this.recorded = this.swaps.current);
+        this.recorded = this.swaps.current;
+        return;
       case "answer":
         this.unanswered--;
-        return void this.answers.push(action.failure);
+        this.answers.push(action.failure);
+        return;
       case "note":
         this.notes.push(action.step);
     }

@@ -50,7 +50,8 @@ export class WorkerThread<To, From> implements Instance {
     const beganMs = performance.now();
     const poll = () => {
       if (id !== 0 && existsSync(`/proc/self/task/${id}`)) {
-        return void setTimeout(poll, Math.min(POLL_MS + (performance.now() - beganMs) / 20, POLL_MS_MAX));
+        setTimeout(poll, Math.min(POLL_MS + (performance.now() - beganMs) / 20, POLL_MS_MAX));
+        return;
       }
       this.#closeDescriptors();
       this.#onExit(reason);

@@ -46,7 +46,9 @@ export function parseGlob(pattern: string, { escape, sets }: GlobSyntax = {}): G
  * exponential time.
  */
 export function matchesGlob(tokens: readonly GlobToken[], items: readonly string[]): boolean {
-  let [next, star, starAt] = [0, -1, 0];
+  let next = 0;
+  let star = -1;
+  let starAt = 0;
   for (let at = 0; at < items.length;) {
     const token = tokens[next];
     if (token === STAR) {

@@ -30,7 +30,8 @@ const MARKS: readonly (readonly [Form["charset"], ...number[]])[] = [
   ["utf-16le", 0xff, 0xfe],
   ["utf-16be", 0xfe, 0xff],
 ];
-const [LF, CR] = [0x0a, 0x0d];
+const LF = 0x0a;
+const CR = 0x0d;
 const windows1252 = new TextDecoder("windows-1252");
 const BYTE_OF_1252 = new Map(
   Array.from({ length: 256 }, (_, i) => [windows1252.decode(Uint8Array.of(i)), i]),
@@ -62,7 +63,8 @@ function unitBytes(charset: Charset): number {
 
 function unitsOf(bytes: Uint8Array, charset: Charset): number[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const [size, isLittle] = [unitBytes(charset), charset.endsWith("le")];
+  const size = unitBytes(charset);
+  const isLittle = charset.endsWith("le");
   return Array.from(
     { length: Math.floor(bytes.length / size) },
     (_, i) => size === 4 ? view.getUint32(i * 4, isLittle) : view.getUint16(i * 2, isLittle),
@@ -200,7 +202,8 @@ export function replaced(
   const parts = [mark];
   let at = 0;
   for (const run of runs) {
-    const [from, to] = [start - at, end - at];
+    const from = start - at;
+    const to = end - at;
     parts.push(encode(run.text.slice(0, Math.max(0, from)), run.charset));
     if (from >= 0 && from < run.text.length) parts.push(encode(added, run.charset));
     parts.push(encode(run.text.slice(Math.max(0, to)), run.charset));

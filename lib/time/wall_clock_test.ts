@@ -2,7 +2,8 @@ import { deepStrictEqual } from "node:assert/strict";
 import { wallClock } from "./wall_clock.ts";
 
 Deno.test("wallClock goes by the steady clock, and follows when the machine slept or its clock was set", () => {
-  let [now, steady] = [30_000, 5];
+  let now = 30_000;
+  let steady = 5;
   const clock = wallClock(() => Math.floor(now), () => steady);
   const pass = (ms: number, sleptMs = 0) => {
     steady += ms;

@@ -114,7 +114,10 @@ class Reader {
       ? `did you mean ${meant}?`
       : otherwise ?? (known.length > 0 ? `the keys are ${known.join(", ")}` : "no keys are known here");
     return {
-      ...{ path, key, below: 0, message: `unknown key ${JSON.stringify(key)}: ${advice}` },
+      path,
+      key,
+      below: 0,
+      message: `unknown key ${JSON.stringify(key)}: ${advice}`,
       ...(meant === undefined ? {} : { meant }),
     };
   }

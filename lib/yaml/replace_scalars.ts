@@ -6,7 +6,8 @@ type Replace = (path: readonly string[], written: unknown) => string | number | 
 export function replaceScalars(text: string, replace: Replace): string {
   const document = parseDocument(text, { stringKeys: true });
   const replaced = new Set<unknown>();
-  let [result, end] = ["", 0];
+  let result = "";
+  let end = 0;
 
   function visit(node: unknown, path: readonly string[]): void {
     if (isMap(node)) return node.items.forEach(({ key, value }) => visit(value, [...path, String(key)]));

@@ -3,7 +3,8 @@ import { dhcpStep, type Event, INITIAL, type Lease } from "./dhcp_step.ts";
 import { bringUp, hardwareAddress, hasLink, setAddress } from "./interface.ts";
 import { UdpSocket } from "./udp_socket.ts";
 
-const [SERVER_PORT, CLIENT_PORT] = [67, 68];
+const SERVER_PORT = 67;
+const CLIENT_PORT = 68;
 const LINK_POLL_MS = 1000;
 
 /** Keeps an interface configured, and yields each new, extended or lost lease. Throws when the interface is gone. */

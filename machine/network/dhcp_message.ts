@@ -39,7 +39,8 @@ const AT = {
 };
 const OPTIONS_AT = 240;
 const COOKIE = 0x63825363;
-const [BOOTREQUEST, BOOTREPLY] = [1, 2];
+const BOOTREQUEST = 1;
+const BOOTREPLY = 2;
 const ETHERNET = 1;
 const BROADCAST_FLAG = 0x8000;
 /** Relays may drop shorter messages (RFC 1542, section 2.1). */

@@ -4,7 +4,8 @@ import { UdpSocket } from "./udp_socket.ts";
 /** The message of RFC 4330, section 4. */
 const AT = { mode: 0, stratum: 1, originate: 24, transmit: 40, end: 48 };
 const VERSION_4_CLIENT = 4 << 3 | 3;
-const [MODE_SERVER, NOT_SYNCHRONIZED] = [4, 3];
+const MODE_SERVER = 4;
+const NOT_SYNCHRONIZED = 3;
 const SECONDS_1900_TO_1970 = 2_208_988_800;
 const PORT = 123;
 const ANSWER_MS = 3000;

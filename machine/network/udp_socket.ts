@@ -26,7 +26,8 @@ export class UdpSocket implements Disposable {
     if (this.fd < 0) throw failure(errno(), "Opening a UDP socket");
     if (on === undefined) return;
     for (const option of [SO.REUSEADDR, SO.BROADCAST]) setSocketOption(this.fd, [SOL_SOCKET, option], 1);
-    const [device, address] = [Buffer.from(`${on.device}\0`), sockaddr("0.0.0.0", on.port)];
+    const device = Buffer.from(`${on.device}\0`);
+    const address = sockaddr("0.0.0.0", on.port);
     const isBound = c.setsockopt(this.fd, SOL_SOCKET, SO.BINDTODEVICE, device, device.length) === 0 &&
       c.bind(this.fd, address, address.length) === 0;
     if (isBound) return;

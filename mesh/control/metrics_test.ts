@@ -4,7 +4,12 @@ import { metricsText } from "./metrics.ts";
 Deno.test("metricsText: names with quotes and newlines stay within their labels", () => {
   const key = "0".repeat(64);
   const text = metricsText({
-    ...{ mesh: 'a"} 1\nfake 2', id: key, node: "back\\slash", key, role: "admin", state: "running" },
+    mesh: 'a"} 1\nfake 2',
+    id: key,
+    node: "back\\slash",
+    key,
+    role: "admin",
+    state: "running",
     addresses: [],
     entrances: [],
     members: [

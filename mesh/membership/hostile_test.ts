@@ -99,7 +99,9 @@ Deno.test("Operations: kinds and fields of a later version are stored and passed
   const last = all.findLast(({ author }) => author === alpha.key)!;
   const content = encode([
     ...[1, hex(signer.key), last.number + 1, 1, hex(all[0].id), [hex(last.id)]],
-    ...["vote", { for: "beta" }, "more"],
+    "vote",
+    { for: "beta" },
+    "more",
   ]);
   const id = createHash("sha256").update("lux9 operation:").update(content).digest("hex");
   const later = concatenate([signer.sign(new TextEncoder().encode(`lux9 operation ${id}`)), content]);

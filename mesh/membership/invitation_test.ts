@@ -27,7 +27,8 @@ Deno.test("invitationLine: parseInvitation returns its contents", () => {
 Deno.test("parseInvitation: a line survives what mail and chat programs do to it", () => {
   const line = invitationLine(LINE);
   const half = line.length >> 1;
-  const [start, end] = [line.slice(0, half), line.slice(half)];
+  const start = line.slice(0, half);
+  const end = line.slice(half);
   const texts = [
     `  ${line}\n`,
     `"${line}"`,

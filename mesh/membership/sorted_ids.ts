@@ -52,7 +52,8 @@ export class SortedIds {
       const ids = this.#ids.filter((id) => isIn(id, range));
       const list = lists.at(-1);
       if (ids.length > IDS_MAX) {
-        const [last, next] = [ids[IDS_MAX - 1], ids[IDS_MAX]];
+        const last = ids[IDS_MAX - 1];
+        const next = ids[IDS_MAX];
         open.push({ first: next, last: range.last }, { first: range.first, last });
       } else if (
         list === undefined || list.ids.length + ids.length > IDS_MAX || list.ranges.length === GROUPS
@@ -75,7 +76,8 @@ export class SortedIds {
 export function differing(a: Uint8Array, b: Uint8Array): Range[] {
   const ranges: Range[] = [];
   for (let group = 0; group < GROUPS; group++) {
-    const [start, end] = [group * DIGEST_BYTES, (group + 1) * DIGEST_BYTES];
+    const start = group * DIGEST_BYTES;
+    const end = (group + 1) * DIGEST_BYTES;
     if (!Buffer.from(a.subarray(start, end)).equals(b.subarray(start, end))) ranges.push(rangeOf(group));
   }
   return ranges;

@@ -33,7 +33,8 @@ Deno.test("FrameStream: refuses a frame that is too long by its header", async (
 
 Deno.test("FrameStream: returns consecutive frames one by one, and a signal aborts the wait", async () => {
   const [here, there] = duplexPair();
-  const [one, other] = [new FrameStream(here, 100), new FrameStream(there, 100)];
+  const one = new FrameStream(here, 100);
+  const other = new FrameStream(there, 100);
   const signal = AbortSignal.timeout(10_000);
   await Promise.all([one.send(1, Uint8Array.of(1)), one.send(2, Uint8Array.of(2))]);
   assert.equal((await other.next(signal)).kind, 1);

@@ -42,7 +42,10 @@ function pair() {
     return { held, other, streams: streams[at], need };
   });
   return {
-    ...{ seen, dials, low, high },
+    seen,
+    dials,
+    low,
+    high,
     until: (isUp: boolean) =>
       until(`the stream is ${isUp}`, () => [low, high].every((end) => end.streams.has(end.other) === isUp)),
     [Symbol.dispose]() {

@@ -21,7 +21,10 @@ export async function joinWithoutNode(
   const folder = before ? new MeshFolder(`${own.path}/next`) : own;
   if (before && (folder.exists || folder.copiedAs)) folder.remove();
   const mesh = new RunningMesh({
-    ...{ folder, kept: new StoredMembership(folder, invitation.mesh), config, version },
+    folder,
+    kept: new StoredMembership(folder, invitation.mesh),
+    config,
+    version,
     onEvent: () => {},
     onTrouble: () => {},
   });

@@ -7,7 +7,8 @@ import type { StoredMembership } from "./stored_membership.ts";
 
 function gossiping(kept: StoredMembership) {
   let topic: Topic;
-  const [published, troubles] = [[] as Uint8Array[], [] as string[]];
+  const published = [] as Uint8Array[];
+  const troubles = [] as string[];
   const node = {
     published,
     troubles,
@@ -30,7 +31,8 @@ const share = (name: string) => ({ kind: "share", volume: name, name, isReadOnly
 
 Deno.test("OperationGossip: forwards only valid and recent operations", async () => {
   const [alpha, beta] = twoMembers();
-  const [writer, reader] = [gossiping(alpha), gossiping(beta)];
+  const writer = gossiping(alpha);
+  const reader = gossiping(beta);
   for (const name of ["a", "b", "c"]) alpha.write(share(name));
   const [first, second, third] = writer.published;
 

@@ -61,7 +61,8 @@ Deno.test("askWhyRefused: a node admitted by a removed admin learns that it is o
 });
 
 Deno.test("askWhyRefused: a member of another mesh changes nothing and is told nothing", async () => {
-  const [[alpha], [stranger]] = [twoMembers(), twoMembers()];
+  const [alpha] = twoMembers();
+  const [stranger] = twoMembers();
   await ask(stranger, alpha);
   assert.deepEqual([alpha.members.length, alpha.operations.tellWhy(stranger.key)], [2, []]);
 });

@@ -472,11 +472,15 @@ export class RunningMesh {
     };
     if (kind === "join") {
       const onAdmitted = (ruleSet: number) => this.versions.note([[key, ruleSet]]);
-      return void serveJoin(stream, this.kept, this.#options.borrowPolicy?.(), onAdmitted).catch(failed);
+      serveJoin(stream, this.kept, this.#options.borrowPolicy?.(), onAdmitted).catch(failed);
+      return;
     }
     const member = this.#member(key);
     if (member === undefined) return duplex.close();
-    if (kind === "member") return void this.#streams.talk(key, duplex).catch(failed);
+    if (kind === "member") {
+      this.#streams.talk(key, duplex).catch(failed);
+      return;
+    }
     const delays = this.#parts.flatMap((part) => part.delay?.(stream) ?? []);
     if (!this.versions.admits(key)) delays.push(this.#checkVersion(key).catch(failed));
     if (delays.length > 0) Promise.all(delays).then(() => this.#offer(stream)).catch(failed);

@@ -87,7 +87,8 @@ export class Borrows implements HeldBorrows {
 
   /** Asks for a borrow, whose fate the watcher learns. Throws if the path does not exist, or the user may not borrow it. */
   async request(request: BorrowRequest, watcher: BorrowWatcher, call: Call): Promise<Loan> {
-    const [namespace, { user }] = [this.#namespace, call];
+    const namespace = this.#namespace;
+    const { user } = call;
     const node = await namespace.server.attach(request.path, call);
     const path = namespace.path(node);
     const backings = rootsOf(node, this.#options.isControl);
@@ -108,18 +109,19 @@ export class Borrows implements HeldBorrows {
     const reachedBy = (await Promise.all(backings.map((root) => otherWaysTo(root, call)))).flat();
     this.#checkRoom(request, call);
     const loan: Loan = {
-      ...{
-        ...request,
-        path,
-        id: ++this.#lastId,
-        user: user.name,
-        rule,
-        watcher,
-        ending: new AbortController(),
-      },
+      ...request,
+      path,
+      id: ++this.#lastId,
+      user: user.name,
+      rule,
+      watcher,
+      ending: new AbortController(),
       reachedBy,
       roots: backings.map(({ mount, inner }) => locationOf(mount, inner)),
-      ...{ state: "waiting", since: new Date(), files: undefined, search: undefined },
+      state: "waiting",
+      since: new Date(),
+      files: undefined,
+      search: undefined,
     };
     const turn: Turn = {
       wants: loan,
@@ -162,8 +164,14 @@ export class Borrows implements HeldBorrows {
     return this.loansOf(call).map((loan) => {
       const { id, kind, path, user, note, state, since } = loan;
       return {
-        ...{ id, kind, path, user, note, state: state === "held" ? state : "waiting" },
-        ...{ since: since.toISOString(), waiters: waiting.get(loan)?.length ?? 0 },
+        id,
+        kind,
+        path,
+        user,
+        note,
+        state: state === "held" ? state : "waiting",
+        since: since.toISOString(),
+        waiters: waiting.get(loan)?.length ?? 0,
       };
     });
   }
@@ -280,7 +288,10 @@ export class Borrows implements HeldBorrows {
       .then((node) => filesIn(rootsOf(node, this.#options.isControl), call))
       .catch(() => undefined)
       .then((files) => {
-        if (loan.search === search) [loan.files, loan.search] = [files, "done"];
+        if (loan.search === search) {
+          loan.files = files;
+          loan.search = "done";
+        }
       });
     return loan.search = search;
   }
@@ -306,7 +317,8 @@ export class Borrows implements HeldBorrows {
       ...[...changes].map(async ([change, use]) => await isCovered(use).catch(() => true) && await change),
     ]);
     if (!this.#table.renew(loan, performance.now())) return;
-    [loan.state, loan.since] = ["held", new Date()];
+    loan.state = "held";
+    loan.since = new Date();
     loan.watcher.held(loan);
   }
 

@@ -35,7 +35,8 @@ class World {
   }
 
   step(): void {
-    const [choice, borrow] = [this.random(12), this.pick([...this.held.keys()])];
+    const choice = this.random(12);
+    const borrow = this.pick([...this.held.keys()]);
     if (choice < 7) this.#arrive(choice < 3 ? this.#borrow() : this.#access(), borrow);
     else if (choice === 7 && borrow) {
       assert.ok(this.table.release(borrow));
@@ -76,7 +77,8 @@ class World {
     this.counts[outcome.kind]++;
     if (outcome.kind === "expired") {
       assert.equal(this.#endMs(outcome.borrow), this.nowMs);
-      return void this.held.delete(outcome.borrow);
+      this.held.delete(outcome.borrow);
+      return;
     }
     const client = outcome.waiter;
     const isKept = this.#blockers(client).length > 0 || this.#isBehind(client);
@@ -120,24 +122,28 @@ class World {
   }
 
   #borrow(): Lent {
-    const [store, path] = [this.pick(STORES), this.pick(PATHS)];
+    const store = this.pick(STORES);
+    const path = this.pick(PATHS);
     return {
       kind: this.pick(["shared", "exclusive"] as const),
       key: `key ${++this.#keys}`,
       roots: [{ store, names: namesOf(path) }],
       files: new Set(below(path).some((one) => LINKED.includes(one)) ? [1] : []),
-      ...{ ttlMs: 50 + this.random(200), lastsMsMax: this.pick([100, Infinity]) },
+      ttlMs: 50 + this.random(200),
+      lastsMsMax: this.pick([100, Infinity]),
       touched: new Set(below(path).map((one) => `${store} ${one}`)),
     };
   }
 
   #access(): Access & Modelled {
-    const [store, kind] = [this.pick(STORES), this.pick(["read", "write", "move"] as const)];
+    const store = this.pick(STORES);
+    const kind = this.pick(["read", "write", "move"] as const);
     const paths = kind === "move" ? [this.pick(PATHS), this.pick(PATHS)] : [this.pick(PATHS)];
     const isLinked = kind !== "move" && LINKED.includes(paths[0]);
     const touched = kind === "move" ? paths.flatMap(below) : isLinked ? LINKED : paths;
     return {
-      ...{ kind, linked: isLinked ? 1 : undefined },
+      kind,
+      linked: isLinked ? 1 : undefined,
       locations: paths.map((path) => ({ store, names: namesOf(path) })),
       touched: new Set(touched.map((one) => `${store} ${one}`)),
     };

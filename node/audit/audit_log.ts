@@ -53,7 +53,10 @@ export class AuditLog implements Auditor {
       this.#refusals.set(user, count);
       if (count > REFUSALS_MAX) return;
     }
-    if (this.#waiting.length > WAITING_CHARS_MAX) return void this.#lost++;
+    if (this.#waiting.length > WAITING_CHARS_MAX) {
+      this.#lost++;
+      return;
+    }
     const source = from === undefined ? "" : `","from":"${escaped(from)}`;
     this.#waiting += `{"time":"${this.#time()}","user":"${escaped(user)}","action":"${escaped(action)}` +
       `","path":"${escaped(path)}${source}","effect":"${effect}","rule":"${escaped(rule)}"}\n`;
@@ -99,7 +102,9 @@ export class AuditLog implements Auditor {
     try {
       const chain = this.#chain ??= await ChainFiles.open(this.folder, this.options);
       chain.rotation = this.options;
-      const [waiting, lost, { unsealedBytes }] = [this.#waiting, this.#lost, chain];
+      const waiting = this.#waiting;
+      const lost = this.#lost;
+      const { unsealedBytes } = chain;
       const text = (unsealedBytes > 0 ? this.#note({ lostBytes: unsealedBytes }) : "") + waiting +
         (lost > 0 ? this.#note({ lostRecords: lost }) : "");
       if (text !== "") await chain.append(text);

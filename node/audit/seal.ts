@@ -16,7 +16,8 @@ export const BATCH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The seal of the batch that follows `last`. The hash is computed on another thread. */
 export async function sealOf(last: Omit<Seal, "previous">, lines: Uint8Array): Promise<Seal> {
-  const [batch, previous] = [last.batch + 1, last.hash];
+  const batch = last.batch + 1;
+  const previous = last.hash;
   const bytes = concatenate([new TextEncoder().encode(`${batch} ${previous}\n`), lines]);
   return { batch, previous, hash: new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex() };
 }

@@ -16,7 +16,11 @@ export interface Verified {
 /** Checks every batch of a log, and that the earlier head `known` is in it. EIO, with the lines, where it was changed. */
 export async function verifyChain(pieces: AsyncIterable<Uint8Array>, known?: string): Promise<Verified> {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-  let [number, records, gaps, firstBatch, batchBytes] = [0, 0, 0, 0, 0];
+  let number = 0;
+  let records = 0;
+  let gaps = 0;
+  let firstBatch = 0;
+  let batchBytes = 0;
   let batch: Uint8Array[] = [];
   let last: Seal | undefined;
   let isKnown = known === undefined;
@@ -39,7 +43,9 @@ export async function verifyChain(pieces: AsyncIterable<Uint8Array>, known?: str
     isKnown ||= known === seal.hash || known === seal.previous;
     firstBatch ||= seal.batch;
     records += batch.length;
-    [last, batch, batchBytes] = [seal, [], 0];
+    last = seal;
+    batch = [];
+    batchBytes = 0;
   }
   if (batch.length > 0) throw broken(`Lines ${number - batch.length + 1} to ${number} have no seal`);
   if (!isKnown) {
@@ -57,7 +63,8 @@ function broken(what: string): NineError {
 
 /** Each line with its newline. One that is longer than any batch comes in parts. */
 async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let [parts, length]: [Uint8Array[], number] = [[], 0];
+  let parts: Uint8Array[] = [];
+  let length = 0;
   for await (const piece of pieces) {
     let end: number;
     for (let at = 0; at < piece.byteLength; at = end) {
@@ -66,7 +73,8 @@ async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
       length += end - at;
       if (piece[end - 1] !== 0x0a && length <= BATCH_BYTES_MAX) continue;
       yield parts.length === 1 ? parts[0] : concatenate(parts);
-      [parts, length] = [[], 0];
+      parts = [];
+      length = 0;
     }
   }
   if (length > 0) yield concatenate(parts);

@@ -61,7 +61,8 @@ export class Configuration {
     const { generations } = this;
     const recover = async () => {
       if (generations.contentsOf(generations.index.trial?.back) !== undefined) {
-        return void await this.#abandonTrial("the node stopped during the trial");
+        await this.#abandonTrial("the node stopped during the trial");
+        return;
       }
       const { current } = generations.index;
       await failuresOf([() => this.#followFile(this.#stored.textOf(current))]);

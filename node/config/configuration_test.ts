@@ -14,7 +14,8 @@ import type { Change } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 /** The services below refuse this value, and fail to apply that one. */
-const [REFUSED, FAILING] = [666, 777];
+const REFUSED = 666;
+const FAILING = 777;
 
 const text = (days: number) => `# mine\ncopies: {days: ${days}}\n`;
 const file = (days: number) => ({ contents: text(days), name: "new.yaml" });

@@ -38,7 +38,8 @@ export class Steps {
         warnings.push(reasonOf(thrown));
       }
     }
-    const [written, next] = [this.#stored.written(), textOf(step.config)];
+    const written = this.#stored.written();
+    const next = textOf(step.config);
     const isPlain = !step.trial && !this.#stored.generations.index.trial &&
       !this.#stored.wouldLoseEdits(written, next);
     if (isPlain && isWithdrawal(this.#running(), step.config)) {

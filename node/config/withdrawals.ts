@@ -56,7 +56,8 @@ export class Withdrawals {
       for (const file of this.keys.length > 0 ? this.#versionFiles() : []) {
         await rewrite(file, (text) => this.keys.reduce((text, key) => withKeyOf(running, text, key), text));
       }
-      [this.keys, this.trouble] = [[], undefined];
+      this.keys = [];
+      this.trouble = undefined;
     } catch (thrown) {
       const event = this.edits.length > 0 ? "a restart" : "lux9 update rollback";
       this.trouble = new NineError(
@@ -88,7 +89,8 @@ export class Withdrawals {
 function withKeyOf(source: string, text: string, key: string): string {
   const [from, document] = [source, text].map((one) => parseDocument(one, { stringKeys: true }));
   if (!document.has(key)) return text;
-  const [value, all] = [from.toJS()?.[key], document.toJS()];
+  const value = from.toJS()?.[key];
+  const all = document.toJS();
   try {
     return withSection(text, document, key, value && document.createNode(value) as YAMLMap);
   } catch {

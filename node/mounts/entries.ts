@@ -32,7 +32,8 @@ export function entryChanges(running: readonly Entry[], next: readonly Entry[]):
     if (!after.has(id)) changes.set(id, { key: "mounts", action: "remove", text: `unmount ${text}` });
   }
   for (const { id, text, mount } of next) {
-    const [was, options] = [before.get(id), optionsText(mount)];
+    const was = before.get(id);
+    const options = optionsText(mount);
     if (was === undefined) {
       changes.set(id, { key: "mounts", action: "add", text: `mount ${text}${options && ` (${options})`}` });
     } else if (optionsText(was.mount) !== options) {
@@ -60,7 +61,8 @@ function sourceText(mount: MountConfig): string {
 function optionsText(mount: MountConfig): string {
   const { order, create } = mount;
   return Object.entries({
-    ...{ order: order === "replace" ? undefined : order, create },
+    order: order === "replace" ? undefined : order,
+    create,
     ..."mem" in mount && mount.mem,
     ..."volume" in mount && { durable: mount.durable },
   }).flatMap(([key, value]) => value === undefined ? [] : `${key}: ${value}`).join(", ");

@@ -7,8 +7,13 @@ export function fixedTree(files: FileServer<object>, advice: string): FileServer
   };
   return {
     ...files,
-    ...{ create: fixed, make: fixed, remove: fixed, rename: fixed, link: fixed },
-    ...{ listxattr: () => [], statfs: plainStatfs },
+    create: fixed,
+    make: fixed,
+    remove: fixed,
+    rename: fixed,
+    link: fixed,
+    listxattr: () => [],
+    statfs: plainStatfs,
     setxattr() {
       throw new NineError("EOPNOTSUPP", "Control files have no extended attributes");
     },

@@ -196,7 +196,8 @@ export class MountPlan {
     }
     await this.#mountDefaults(draft);
     await this.#servers.mountSrv(draft, config);
-    [this.#serverPlaces, this.waiting] = [this.#servers.places(config), waiting];
+    this.#serverPlaces = this.#servers.places(config);
+    this.waiting = waiting;
     // A folder that is mounted at / may have such a name, as `dev`. It is the user's while the part is off.
     const found: string[] = [];
     for (const [name, { isPart, givesWay }] of paths.declared) {
@@ -207,7 +208,8 @@ export class MountPlan {
     }
     namespace.merge(this.#planned, draft, call);
     this.#planned.clear();
-    [this.#planned, this.#running] = [draft, mounted];
+    this.#planned = draft;
+    this.#running = mounted;
     for (const id of this.#bound.keys()) if (!mounted.some((one) => one.id === id)) this.#bound.delete(id);
     for (const { entry } of this.#absent.all) {
       if (!mounted.some(({ id }) => id === entry.id)) this.#absent.forget(entry);
@@ -254,7 +256,8 @@ export class MountPlan {
     const subscribed = subscribedPlaces(config);
     for (const name of [...volumes.names(), ...this.#missing(config)].sort()) {
       if (config.mounts.some((one) => "volume" in one && one.volume === name)) continue;
-      const [at, places] = [subscribed.get(name), stored.placesOf(name, draft)];
+      const at = subscribed.get(name);
+      const places = stored.placesOf(name, draft);
       if (at ? !places.includes(at) : places.length === 0) await mountVolume(name, at ?? `/vol/${name}`);
     }
 

@@ -21,7 +21,8 @@ export interface ProcessUser {
 export function processUser(): ProcessUser {
   const uid = Deno.uid() ?? 0;
   // As `userInfo` of node:os, which takes 10 ms to load. The entry's strings point into `strings`.
-  const [entry, found] = [new BigUint64Array(PASSWD.words), new BigUint64Array(1)];
+  const entry = new BigUint64Array(PASSWD.words);
+  const found = new BigUint64Array(1);
   for (let bytes = 1024; bytes <= STRINGS_BYTES_MAX; bytes *= 4) {
     const strings = new Uint8Array(bytes);
     if (c.getpwuid_r(uid, entry, strings, BigInt(bytes), found) === Errno.ERANGE) continue;

@@ -28,7 +28,8 @@ const length = new Uint32Array(new ArrayBuffer(4));
  * The addresses are compared again on the duplicate, whose number no other thread can close and reuse.
  */
 export function duplicateSocket(local: Deno.Addr, remote?: Deno.Addr): number | undefined {
-  const [here, there] = [endpointOf(local), remote && endpointOf(remote)];
+  const here = endpointOf(local);
+  const there = remote && endpointOf(remote);
   if (!here || (remote && !there)) return undefined;
   for (let fd = 0; fd < DESCRIPTORS_MAX; fd++) {
     if (!isBetween(fd, here, there)) continue;
@@ -41,7 +42,8 @@ export function duplicateSocket(local: Deno.Addr, remote?: Deno.Addr): number | 
 
 /** The descriptor of a TCP connection that this thread owns and has not duplicated. It is valid until the connection is closed. */
 export function descriptorOf(local: Deno.Addr, remote: Deno.Addr): number | undefined {
-  const [here, there] = [endpointOf(local), endpointOf(remote)];
+  const here = endpointOf(local);
+  const there = endpointOf(remote);
   if (!here || !there) return undefined;
   // Sockets that come in a burst have neighbouring numbers.
   const first = Math.max(0, lastFound - NEARBY);

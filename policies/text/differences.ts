@@ -64,7 +64,8 @@ function compare(
 ): Omit<Difference, "who" | "path">[] {
   const found: Omit<Difference, "who" | "path">[] = [];
   const add = (action: string, outcome: (position: Position) => Outcome) => {
-    const [before, after] = [outcome(from), outcome(to)];
+    const before = outcome(from);
+    const after = outcome(to);
     const same = found.find((one) => one.before === before && one.after === after);
     if (same) same.actions.push(action);
     else if (before !== after) found.push({ actions: [action], before, after });

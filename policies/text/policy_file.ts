@@ -113,7 +113,12 @@ export function parsePolicy(
       actions: ACTIONS.filter((action) =>
         (allow ?? deny ?? audit)!.some((one) => one === action || one === "all")
       ),
-      ...{ who, except, paths: path, reason, isAgreed, place: place(["rules", i]) },
+      who,
+      except,
+      paths: path,
+      reason,
+      isAgreed,
+      place: place(["rules", i]),
     })),
     namesBorrow: value.rules.some(({ allow, deny }) => (allow ?? deny)?.includes("borrow")) ||
       value.expect.some(({ may }) => may === "borrow"),

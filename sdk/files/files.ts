@@ -125,7 +125,8 @@ export function files(items: Items | Folder): FileServer {
     read: (_node, handle, offset, into, call) => (handle as OpenFile).read(offset, into, call),
     write: (_node, handle, offset, data, call) => (handle as OpenFile).write(offset, data, call),
     list(dir, handle, cookie, max, _withAttr, call) {
-      const [listing, from] = [handle as Listing, Number(cookie)];
+      const listing = handle as Listing;
+      const from = Number(cookie);
       const all = from > 0 && listing.entries ||
         then(present(dir, call), () => entriesOf(dir, getattr, call));
       return then(all, (entries) => (listing.entries = entries).slice(from, from + max));

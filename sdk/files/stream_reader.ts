@@ -80,7 +80,10 @@ export class StreamReader {
     try {
       const { done, value } = await (this.#iterator ??= this.file.stream!(this.call)[Symbol.asyncIterator]())
         .next();
-      if (done) return void (this.#end = "done");
+      if (done) {
+        this.#end = "done";
+        return;
+      }
       const piece = bytesOf(value, this.path);
       if (piece.byteLength > 0) this.#pieces.push(piece);
     } catch (thrown) {

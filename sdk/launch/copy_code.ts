@@ -48,7 +48,8 @@ export async function copyCode(
         `${modulePath} and its imports exceed ${CODE_BYTES_MAX} bytes: grant data as a folder`,
       );
     }
-    const [name, bytes] = [relative(top, file), await Deno.readFile(file)];
+    const name = relative(top, file);
+    const bytes = await Deno.readFile(file);
     hash.update(`${name}\0${bytes.byteLength}\0`).update(bytes);
     await replaceFile(join(into, name), bytes);
   }
@@ -66,7 +67,8 @@ async function checkIsFile(path: string): Promise<number> {
 
 /** Deno looks for packages in its DENO_DIR. The node must not fetch into a folder where the server can plant links. */
 async function linkPackages({ cache, packages }: DenoFolders): Promise<void> {
-  const [link, target] = [join(cache, "npm"), join(packages, "npm")];
+  const link = join(cache, "npm");
+  const target = join(packages, "npm");
   await makeCache(cache);
   await Deno.mkdir(target, { recursive: true, mode: 0o700 });
   // Relative, so that the home can be moved.

@@ -91,7 +91,10 @@ export async function restore({ module }: Loaded, mayDrop = false): Promise<void
   const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
   handles = saved.handles;
   if (saved.state === undefined) return;
-  if (module.restore) return void await module.restore(saved.state as never);
+  if (module.restore) {
+    await module.restore(saved.state as never);
+    return;
+  }
   if (!mayDrop) {
     throw new NineError(
       "EINVAL",

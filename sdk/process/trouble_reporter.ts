@@ -5,7 +5,8 @@ const INTERVAL_MS = 100;
 
 /** The context's `setTrouble`. It reports a change at once, and of those that follow quickly only the last. */
 export function troubleReporter(send: (report: Report) => void): (trouble: string | undefined) => void {
-  let [wanted, sent]: (string | undefined)[] = [];
+  let wanted: string | undefined;
+  let sent: string | undefined;
   let isPausing = false;
   function report(): void {
     isPausing = wanted !== sent;

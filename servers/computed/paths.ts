@@ -442,7 +442,10 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
 function refuseBlindAppend({ name, edits, toldEmpty }: Node, edited: Edited): void {
   const { session, flags = 0 } = edits?.get(edited) ?? {};
   if (!session || !toldEmpty?.has(session) || flags & (O.APPEND | O.RDWR)) return;
-  if (edited.look().size === 0) return void toldEmpty.delete(session);
+  if (edited.look().size === 0) {
+    toldEmpty.delete(session);
+    return;
+  }
   throw new NineError(
     "EBUSY",
     `The write would overwrite the start of ${name}, whose length was unknown: try again in a second`,

@@ -55,7 +55,8 @@ const TEMPORARY_NAME = /^[.#]|^(sed|XX)\w{6}$|^tmp|^temp\b|[._-](tmp|temp|new)(\
 /** vim's probe and swap files, and our own parts: refused, these programs write in place and notice a conflict. */
 const IN_PLACE_NAME = /^\d+$|\.sw[a-z]x?$|^\.lux9-part-/;
 /** The handles of a temporary file. */
-const [WRITING, APPENDING] = [{}, {}];
+const WRITING = {};
+const APPENDING = {};
 
 /**
  * Lets programs save a view by renaming a new file over it, as `sed -i` does. That file is a draft which only its writer
@@ -158,7 +159,8 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
     },
     async create(dir, name, what, flags, call) {
       if (!await admits(dir, name, call)) return await inner.create!(dir, name, what, flags, call);
-      const [drafts, key] = [await options.drafts(), keyOf(dir, name, call)];
+      const drafts = await options.drafts();
+      const key = keyOf(dir, name, call);
       const { mode, uid, gid = (await inner.getattr(dir, undefined, call)).gid } = what;
       if (await exists(dir, name, call) || named.has(key)) throw new NineError("EEXIST", `${name} exists`);
       const node = options.newNode(dir, name);

@@ -2,7 +2,8 @@ import { Buffer } from "node:buffer";
 import { Errno, NineError } from "lux9";
 import { AT, c, errno, failure, OPEN } from "../../os/libc/mod.ts";
 
-const [R_OK, W_OK] = [4, 2];
+const R_OK = 4;
+const W_OK = 2;
 
 /** Opens a device of the machine, and returns its descriptor. An error says what to do. */
 export function openDevice(path: string, flags: number): number {

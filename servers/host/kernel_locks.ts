@@ -3,7 +3,8 @@ import type { FileLocks, Lock, LockRequest } from "../../9p/mod.ts";
 import { c, errno, failure } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
 
-const [F_OFD_GETLK, F_OFD_SETLK] = [36, 37];
+const F_OFD_GETLK = 36;
+const F_OFD_SETLK = 37;
 const LOCK_NB = 4;
 /** LOCK_SH, LOCK_EX and LOCK_UN of flock(2). */
 const FLOCK_OPERATIONS = { read: 1, write: 2, unlock: 8 };
@@ -79,7 +80,9 @@ class KernelLocks implements FileLocks {
     if (c.fcntlLock(this.handle.fd, F_OFD_GETLK, new Uint8Array(struct.buffer)) < 0) {
       throw failure(errno(), "Ask for the locks of a file");
     }
-    const [type, start, length] = [Number(struct[0] & 0xffffn), Number(struct[1]), Number(struct[2])];
+    const type = Number(struct[0] & 0xffffn);
+    const start = Number(struct[1]);
+    const length = Number(struct[2]);
     return type === LockType.UNLOCK ? undefined : { type, start, end: start + (length || Infinity) };
   }
 

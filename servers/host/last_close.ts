@@ -25,7 +25,10 @@ export function blocksToFreeApart({ magic }: Device): number {
 
 /** The last close of a removed file frees its blocks, which may wait for the disk. So it is done on another thread. */
 export function closeApart(fd: number, blocks: number): void {
-  if (held.files >= HELD.filesMax || held.blocks + blocks > HELD.blocksMax) return void c.close(fd);
+  if (held.files >= HELD.filesMax || held.blocks + blocks > HELD.blocksMax) {
+    c.close(fd);
+    return;
+  }
   held.files++;
   held.blocks += blocks;
   batch.set(fd, blocks);

@@ -115,7 +115,8 @@ export class Watches {
     const watched = this.#byWd.get(wd);
     if (watched && mask & IN.IGNORED) {
       this.#byInode.delete(watched.inode);
-      return void this.#byWd.delete(wd);
+      this.#byWd.delete(wd);
+      return;
     }
     if (watched && mask & OF_NAMES) watched.inode.changed();
     if (mask & IN.Q_OVERFLOW || this.#gathered.size >= GATHERED_MAX) this.#hasOverflowed = true;
@@ -127,7 +128,8 @@ export class Watches {
   };
 
   async #report(): Promise<void> {
-    const [changes, hasOverflowed] = [[...this.#gathered.values()], this.#hasOverflowed];
+    const changes = [...this.#gathered.values()];
+    const hasOverflowed = this.#hasOverflowed;
     this.#gathered.clear();
     this.#hasOverflowed = false;
     this.#reporting = undefined;
@@ -139,7 +141,8 @@ export class Watches {
     const dir = inode.path;
     if (name === "") return { file: dir };
     if (mask & OF_NAMES) {
-      const [isNew, isMoved] = [(mask & (IN.CREATE | IN.MOVED_TO)) !== 0, (mask & IN.MOVED_FROM) !== 0];
+      const isNew = (mask & (IN.CREATE | IN.MOVED_TO)) !== 0;
+      const isMoved = (mask & IN.MOVED_FROM) !== 0;
       return { dir, name, ...isNew && { isNew }, ...isMoved && { isMoved } };
     }
     try {

@@ -125,8 +125,10 @@ function copy(fd: number, offset: number, into: Uint8Array<ArrayBuffer>): void {
     const part = into.subarray(done);
     const count = c.pread(fd, part, part.byteLength, offset + done);
     if (count > 0) done += count;
-    else if (count === 0) return void part.fill(0);
-    else if (errno() !== Errno.EINTR) {
+    else if (count === 0) {
+      part.fill(0);
+      return;
+    } else if (errno() !== Errno.EINTR) {
       throw new NineError("EIO", `Read ${part.byteLength} bytes at ${offset + done}: error ${errno()}`);
     }
   }

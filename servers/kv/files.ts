@@ -179,7 +179,8 @@ export function kvFiles(
       if (dir.view !== node.view) {
         throw new NineError("EXDEV", "A key moves into or out of a transaction by copying");
       }
-      const [key, replaced] = [keyOf(node, user), opens.find(dir.view, name, user)];
+      const key = keyOf(node, user);
+      const replaced = opens.find(dir.view, name, user);
       if (replaced && noReplace) throw exists(name);
       if (key.name === name) return;
       const view = store.view(node.view, user);

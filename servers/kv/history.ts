@@ -146,13 +146,15 @@ export class History {
   checkValue(name: string, size: number): void {
     const head = this.head();
     const old = this.find(head.id, "name", name);
-    const [keys, bytes] = [head.keys + (old ? 0 : 1), head.bytes + size - (old?.size ?? 0)];
+    const keys = head.keys + (old ? 0 : 1);
+    const bytes = head.bytes + size - (old?.size ?? 0);
     this.#checkLimits(head, { ...head, keys, bytes });
   }
 
   /** The updates that lead from the present to an earlier commit. */
   *undo(target: number): Iterable<Update> {
-    const [oldest, head] = [this.oldest(), this.head().id];
+    const oldest = this.oldest();
+    const head = this.head().id;
     if (target < oldest || target > head) {
       throw new NineError(
         "EINVAL",

@@ -24,7 +24,12 @@ async function rig(limits: Partial<Limits> = {}) {
   const names = async (path: string) =>
     (await Array.fromAsync(tree.list(path))).map(({ name }) => name).sort();
   return {
-    ...{ tree, as, clock, names, server, store },
+    tree,
+    as,
+    clock,
+    names,
+    server,
+    store,
     put: (path: string, text: string) => tree.writeFile(path, text),
     status: async () => JSON.parse(await tree.readText("/status.json")),
     async keys(dir = "/keys") {

@@ -72,13 +72,16 @@ export class Conversation {
         return await this.#start(line, signal, () => this.#announce(word));
       case "tcp close":
       case "udp close":
-        return void this.close();
+        this.close();
+        return;
       case "tcp hangup":
       case "udp hangup":
-        return void this.close(new NineError("ECONNRESET", "The conversation was hung up"));
+        this.close(new NineError("ECONNRESET", "The conversation was hung up"));
+        return;
       case "tcp shutdown":
         if (!this.#recall) this.#able("shutdown").shutdown();
-        return void (this.#isShutDown = true);
+        this.#isShutDown = true;
+        return;
       case "tcp keepalive": {
         const ms = Math.ceil(parseDurationIn("ms", word ?? "1m"));
         if (ms >= 1000 && ms < 10_000_000) return this.#able("keepAlive").keepAlive(ms);
@@ -88,11 +91,11 @@ export class Conversation {
         if (this.#bytesIn + this.#bytesOut > 0) {
           throw new NineError("EBUSY", "Write sequenced before any data");
         }
-        return void (this.#isSequenced = true);
+        this.#isSequenced = true;
+        return;
       case "udp headers":
-        return void (this.#channel = this.#able("withHeaders").withHeaders((to) =>
-          this.rights.permits("net", to)
-        ));
+        this.#channel = this.#able("withHeaders").withHeaders((to) => this.rights.permits("net", to));
+        return;
     }
     throw new NineError("EINVAL", `${JSON.stringify(line.slice(0, 100))}: write ${USAGE[this.protocol]}`);
   }
@@ -119,7 +122,8 @@ export class Conversation {
   }
 
   setCounts(bytesIn: number, bytesOut: number): void {
-    [this.#bytesIn, this.#bytesOut] = [bytesIn, bytesOut];
+    this.#bytesIn = bytesIn;
+    this.#bytesOut = bytesOut;
   }
 
   /** Waits for a call to the announced port, and gives it to a new conversation. */
@@ -127,7 +131,8 @@ export class Conversation {
     const channel = await this.#able("accept").accept(call);
     try {
       const conversation = create();
-      [conversation.#channel, conversation.#permit] = [channel, this.#permit];
+      conversation.#channel = channel;
+      conversation.#permit = this.#permit;
       conversation.#isSequenced = this.#isSequenced;
       if (!this.#isSequenced) channel.readAhead?.();
       conversation.#log(`has a call from ${formatEndpoint(channel.remote!)}`);
@@ -192,7 +197,9 @@ export class Conversation {
       const [channel, permit] = await open(starting.signal);
       if (starting.signal.aborted) channel.close(CLOSED);
       starting.signal.throwIfAborted();
-      [this.#channel, this.#permit, this.#failure] = [channel, permit, undefined];
+      this.#channel = channel;
+      this.#permit = permit;
+      this.#failure = undefined;
       if (!this.#isSequenced) channel.readAhead?.();
       this.#log(`${line.trim()}: ${formatEndpoint(channel.remote ?? channel.local)}`);
     } catch (thrown) {

@@ -18,13 +18,28 @@ import type { Conversation, Protocol } from "./conversation.ts";
 import { type Conversations, LIMITS } from "./conversations.ts";
 import { askCs, askDns } from "./queries.ts";
 
-const [FOLDER, WRITABLE, TEXT] = [S.IFDIR | 0o500, S.IFREG | 0o600, S.IFREG | 0o400];
+const FOLDER = S.IFDIR | 0o500;
+const WRITABLE = S.IFREG | 0o600;
+const TEXT = S.IFREG | 0o400;
 /** The kinds of nodes and their modes. The node shows a user who has a grant as their owner. */
 const MODES = {
-  ...{ root: FOLDER, cs: WRITABLE, dns: WRITABLE, tcp: FOLDER, udp: FOLDER },
-  ...{ clone: WRITABLE, stats: TEXT, "stats.json": TEXT, conversation: FOLDER },
-  ...{ ctl: WRITABLE, data: WRITABLE, listen: WRITABLE },
-  ...{ err: TEXT, local: TEXT, remote: TEXT, status: TEXT, "status.json": TEXT },
+  root: FOLDER,
+  cs: WRITABLE,
+  dns: WRITABLE,
+  tcp: FOLDER,
+  udp: FOLDER,
+  clone: WRITABLE,
+  stats: TEXT,
+  "stats.json": TEXT,
+  conversation: FOLDER,
+  ctl: WRITABLE,
+  data: WRITABLE,
+  listen: WRITABLE,
+  err: TEXT,
+  local: TEXT,
+  remote: TEXT,
+  status: TEXT,
+  "status.json": TEXT,
 };
 type Kind = keyof typeof MODES;
 const KINDS = Object.keys(MODES) as Kind[];

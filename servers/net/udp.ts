@@ -118,10 +118,13 @@ class UdpPort {
   }
 
   flowTo(remote: Endpoint, onClose?: () => void): Channel {
-    const [key, inbox] = [formatEndpoint(remote), new Inbox()];
+    const key = formatEndpoint(remote);
+    const inbox = new Inbox();
     this.#flows.set(key, inbox);
     return {
-      ...{ state: "Open", local: this.local, remote },
+      state: "Open",
+      local: this.local,
+      remote,
       read: (max, call) => inbox.take(max, call),
       write: (data) => this.send(data, remote),
       close: (failure) => {

@@ -19,7 +19,11 @@ async function rig(limits: Partial<typeof LIMITS> = {}) {
   await tree.mkdir("/q");
   const status = async () => JSON.parse(await tree.readText("/q/status.json"));
   return {
-    ...{ tree, dial, status, server, folder },
+    tree,
+    dial,
+    status,
+    server,
+    folder,
     send: (text: string, file = "send") => tree.writeFile(`/q/${file}`, text),
     waiting: (count: number) => until(`${count} reads wait`, async () => (await status()).waiting === count),
     names: async (path: string) => (await Array.fromAsync(tree.list(path))).map(({ name }) => name),

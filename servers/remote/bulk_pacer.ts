@@ -46,13 +46,17 @@ export class BulkPacer {
     let end = length;
     const send = async (at: number) => {
       await new Promise<void>((start) => (this.#waiting.push(start), this.#admit()));
-      const [startedMs, wanted] = [this.now(), Math.min(PIECE_BYTES, end - at)];
+      const startedMs = this.now();
+      const wanted = Math.min(PIECE_BYTES, end - at);
       using place = new DisposableStack();
       place.defer(() => (this.#underWay -= PIECE_BYTES, this.#admit()));
       if (wanted <= 0) return;
       using _timer = setTimeout(() => place.dispose(), STUCK_MS);
       const count = await transfer(at, wanted).catch((thrown) => (end = 0, Promise.reject(thrown)));
-      if (count < wanted) return void (end = Math.min(end, at + count));
+      if (count < wanted) {
+        end = Math.min(end, at + count);
+        return;
+      }
       // A lone reader never fills the window, and must get back to whole reads too.
       this.#window?.confirmed(count, this.now() - startedMs, Infinity);
     };

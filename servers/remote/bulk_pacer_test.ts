@@ -4,7 +4,8 @@ import { BulkPacer, PIECE_BYTES } from "./bulk_pacer.ts";
 
 Deno.test("on a slow link few pieces are under way, until it is fast again", async () => {
   const SIZE = 500_000;
-  let [nowMs, sent] = [0, 0];
+  let nowMs = 0;
+  let sent = 0;
   const pacer = new BulkPacer(() => nowMs);
   const first = pacer.run(SIZE, SIZE, (_at, count) => turn().then(() => (nowMs += 2000, count)));
   const link = Promise.withResolvers<void>();

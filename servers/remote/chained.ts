@@ -54,7 +54,10 @@ export async function afterChange(
 ): Promise<Walked | undefined> {
   const { client } = dir.file;
   // In the other dialects a change can take several requests, so nothing can be sent behind it.
-  if (!seen || !client.isReady || client.dialect !== "9P2000.L") return void await change;
+  if (!seen || !client.isReady || client.dialect !== "9P2000.L") {
+    await change;
+    return undefined;
+  }
   const { overtaken } = client;
   const walking = name === undefined ? undefined : walkWithAttr(dir.file, name, signal).catch(nothing);
   const asking = dir.file.getattr(signal).catch(nothing);

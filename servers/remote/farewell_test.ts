@@ -36,7 +36,8 @@ async function replaceable(uptimeSec: number) {
 Deno.test("appends through a farewell are made once, none fails, and fsync succeeds", async () => {
   await using both = await replaceable(1000);
   await using file = await both.here.create("/log", 0o644, O.WRONLY | O.APPEND);
-  let [text, isDone] = ["", false];
+  let text = "";
+  let isDone = false;
   const appending = (async () => {
     for (let count = 0; !isDone; count++) {
       await file.write(0, new TextEncoder().encode(`${count}\n`));

@@ -335,7 +335,8 @@ export class OpenFiles {
 }
 
 /** Margins for comparing another machine's uptime with a time that was measured here. */
-const [CLOCK_DRIFT, ROUNDING_MS] = [1.001, 2000];
+const CLOCK_DRIFT = 1.001;
+const ROUNDING_MS = 2000;
 const CLOSED = new NineError("EBADF", "The file was closed");
 const ONCE: Unanswered = { does: "once" };
 

@@ -27,7 +27,8 @@ interface Change {
 /** A change that can be made, and what it leads to; undefined where the dice fell on one that cannot. */
 function randomChange({ names, texts }: Files, random: Random): Change | undefined {
   const pick = () => NAMES[random.below(NAMES.length)];
-  const [old, name] = [pick(), pick()];
+  const old = pick();
+  const name = pick();
   const file = names[old];
   const { [old]: _, ...rest } = names;
   const isFree = names[name] === undefined;

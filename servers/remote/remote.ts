@@ -272,7 +272,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       known!.detach(place);
     },
     async unlink(place, call) {
-      const [dir, name] = [place.parent!, place.name];
+      const dir = place.parent!;
+      const name = place.name;
       await reach.change(
         { does: "remove", file: place.qid.path },
         { old: { dir, name } },

@@ -103,11 +103,9 @@ for (const lockWaitMs of [5000, 0]) {
     await using both = await chain("9P2000.L", undefined, undefined, { lockWaitMs });
     await both.there.writeFile("/file", "x");
     const open = async (tree: Tree) => await tree.open("/file", O.RDWR);
-    const [there, one, two] = [
-      await open(both.there),
-      await open(both.here),
-      await open(await both.another()),
-    ];
+    const there = await open(both.there);
+    const one = await open(both.here);
+    const two = await open(await both.another());
     assert.ok(await one.lock(WRITE));
     assert.equal(await there.lock(WRITE), false);
     assert.equal(await two.lock(WRITE), false, "the same names of another client are another owner");

@@ -15,14 +15,17 @@ export async function appendChunks(
   { isMore, ...chunks }: Chunks & { readonly offset: number; readonly isMore: boolean },
   call: Call,
 ): Promise<void> {
-  const [tree, { inode }, { offset }] = [trees.get(store)!, place, chunks];
+  const tree = trees.get(store)!;
+  const { inode } = place;
+  const { offset } = chunks;
   const contents = inode.contents!;
   const writer = { call, hasFetched: false };
   for (let waits; (waits = readyToWrite(store, contents, [offset, offset], writer));) await waits;
   if (contents.size !== offset) {
     throw new NineError("ESTALE", `${place.path} was changed while it was filled`);
   }
-  const [by, time] = [call.user.name, tree.now()];
+  const by = call.user.name;
+  const time = tree.now();
   tree.open.beforeWriting(place, by);
   const fields = { ino: inode.ino, ...chunks };
   const logged = tree.log("chunks", by, time, fields);

@@ -151,7 +151,10 @@ export class Contents {
     return {
       log: (segment, position, into) => store.readLogged(segment, position, into),
       base: (offset, into) => {
-        if (this.#content === null) return void into.fill(0);
+        if (this.#content === null) {
+          into.fill(0);
+          return;
+        }
         this.#base ??= store.openContent(this.#content!);
         this.#base.read(offset, into);
       },

@@ -131,7 +131,8 @@ const isRefused = (reason: RegExp) => (thrown: unknown) =>
   errnoOf(thrown) === Errno.EIO && reason.test((thrown as Error).message);
 
 Deno.test("an on-demand replica has the tree and texts; a first read fetches contents over an open exchange, and keeps them", async () => {
-  const [large, small] = [noise(9 * MIB, 1), noise(5000, 2)];
+  const large = noise(9 * MIB, 1);
+  const small = noise(5000, 2);
   await withCopies(async (a) => {
     await a.volume.put("notes.md", "words\n");
     await a.volume.put("large", large);
@@ -174,7 +175,9 @@ Deno.test("later contents are deferred too, and fetching everything resumes afte
     assert.equal((await sync(b, a)).summary.received.chunks, 0);
     // Interrupted midway: the lists have arrived, but not their chunks.
     await carry(await b.volume.store.exchange(), await a.volume.store.exchange(), {
-      ...{ wish: { contents: "whole" }, other: {}, cutAfter: 14 },
+      wish: { contents: "whole" },
+      other: {},
+      cutAfter: 14,
     });
     assert.deepEqual(verify(`${folder}/b`).problems, []);
     await sync(b, a);

@@ -80,7 +80,8 @@ export function volume(
     const mode = type === S.IFLNK ? S.IFLNK | 0o777 : what.mode | setgid;
     const by = call.user.name;
     const now = tree.now();
-    const [ino, eid] = [store.nextIno(), store.nextEid()];
+    const ino = store.nextIno();
+    const eid = store.nextEid();
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
     const whole = what.whole?.bytes.length && store.takesWholeFiles && !store.cache?.isFull
@@ -88,7 +89,8 @@ export function volume(
       : undefined;
     checkTime(dir, whole?.atime);
     checkTime(dir, whole?.mtime);
-    const [atime, mtime] = [within(whole?.atime) ?? now, within(whole?.mtime) ?? now];
+    const atime = within(whole?.atime) ?? now;
+    const mtime = within(whole?.mtime) ?? now;
     const logged = whole
       ? tree.log("file", by, now, { ...fields, atime, mtime, bytes: whole.bytes })
       : tree.log("create", by, now, fields);
@@ -97,7 +99,9 @@ export function volume(
     const place = tree.places.add(dir, name, eid, inode);
     tree.entered(place, logged, by, now);
     if (whole) {
-      [inode.atime, inode.mtime, inode.muid] = [atime, mtime, by];
+      inode.atime = atime;
+      inode.mtime = mtime;
+      inode.muid = by;
       inode.contents!.write(logged, 0, whole.bytes.length);
       inode.contents!.versionAsked();
       tree.pend(logged.number, place, { settles: true });
@@ -192,7 +196,8 @@ export function volume(
     },
     create: (dir, name, what, flags, call) =>
       whenReady((): Created<Place, Handle> => {
-        const [node, handle] = [make(dir, name, what, call), handleOf(flags, true)];
+        const node = make(dir, name, what, call);
+        const handle = handleOf(flags, true);
         tree.open.opened(node, handle);
         return { node, handle };
       }),
@@ -262,7 +267,8 @@ export function volume(
       const local = store.space();
       // Programs ask before a large copy, and the vault's room is unknown.
       const elsewhere = store.cache?.isBounded && local.free > 0 ? 2 ** 50 : 0;
-      const [bytes, free] = [local.bytes + elsewhere, local.free + elsewhere];
+      const bytes = local.bytes + elsewhere;
+      const free = local.free + elsewhere;
       const blocks = Math.floor(bytes / 4096);
       const bfree = Math.floor(free / 4096);
       const disk = { ...plainStatfs(), blocks, bfree, bavail: bfree, files: 2 ** 32, ffree: 2 ** 32 };
@@ -298,7 +304,9 @@ function read(store: VolumeStore, { inode }: Place, offset: number, into: Uint8A
     return readAfterFetch(
       store,
       {
-        ...{ offset, count: into.byteLength, content: () => contents.settledContent(store) },
+        offset,
+        count: into.byteLength,
+        content: () => contents.settledContent(store),
         read: (into) => contents.read(store, offset, into),
       },
       thrown,
@@ -332,7 +340,8 @@ function remove(tree: Tree, place: Place, call: Call): void {
     throw new NineError("ENOTEMPTY", `${place.path} has ${inode.size} entries`);
   }
   tree.open.checkJournal(parent, name, true);
-  const [by, now] = [call.user.name, tree.now()];
+  const by = call.user.name;
+  const now = tree.now();
   const held = inode.holds > 0;
   const logged = tree.log("unlink", by, now, { ino: inode.ino, parent: parent.inode.ino, name, held });
   end(tree, place, logged, by, now);
@@ -348,7 +357,8 @@ function rename(tree: Tree, place: Place, dir: Place, name: string, noReplace: b
   if (onto?.inode === place.inode) return;
   if (dir.removed) throw new NineError("ENOENT", `The directory ${dir.path} was removed`);
   if (onto) checkReplaceable(place, onto);
-  const [by, now] = [call.user.name, tree.now()];
+  const by = call.user.name;
+  const now = tree.now();
   const eid = tree.store.nextEid();
   const logged = tree.log("rename", by, now, {
     ino: place.inode.ino,

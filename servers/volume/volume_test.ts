@@ -499,7 +499,8 @@ Deno.test("volume: an ACL sets the file's mode, and one that a mode cannot expre
     }
     return new Uint8Array(view.buffer);
   };
-  const [access, inherited] = ["system.posix_acl_access", "system.posix_acl_default"];
+  const access = "system.posix_acl_access";
+  const inherited = "system.posix_acl_default";
   const mode = 0o2751;
   await volumes((server, root) => {
     const node = put(server, root, "a", new Uint8Array(3));

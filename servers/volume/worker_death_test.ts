@@ -46,7 +46,8 @@ function descriptorsIn(folder: string): number {
 Deno.test("a Worker that is killed in mid-transaction loses nothing, and leaves no descriptor", async () => {
   const below = numbers(1);
   const large = randomBytes(8 << 20);
-  let [shown, folder] = [[""], ""];
+  let shown = [""];
+  let folder = "";
   await withVolume(async (server, root, store) => {
     const child = childOf(store);
     folder = store.folder;

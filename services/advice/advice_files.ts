@@ -44,7 +44,8 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
     },
     async count(call) {
       checkAccess(call);
-      const [muted, health] = [await mutes.read(), await measure("quick")];
+      const muted = await mutes.read();
+      const health = await measure("quick");
       return (await asObserver(node, (tree) => observe(tree, muted, health))).findings.length;
     },
     text: async (call) =>

@@ -14,7 +14,8 @@ export async function certificatesOf(listeners: readonly string[]): Promise<Cert
     const about = await Deno.readTextFile(tls.cert).then(describeCertificate).catch(() => undefined);
     if (!about) continue;
     found.push({
-      ...{ listener: `${hostname}:${port}`, ...about },
+      listener: `${hostname}:${port}`,
+      ...about,
       files: { cert: resolve(tls.cert), key: resolve(tls.key) },
     });
   }

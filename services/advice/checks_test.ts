@@ -7,15 +7,13 @@ import { lossPerDay } from "./disk_trend.ts";
 import type { Health } from "./health.ts";
 
 const HEALTHY: Health = {
-  ...{
-    home: "/home",
-    volumes: [],
-    crashes: [],
-    certificates: [],
-    tokens: [],
-    hasUnappliedEdits: false,
-    rulesChangedMs: 0,
-  },
+  home: "/home",
+  volumes: [],
+  crashes: [],
+  certificates: [],
+  tokens: [],
+  hasUnappliedEdits: false,
+  rulesChangedMs: 0,
   disk: { mount: "/", bytes: 1e12, freeBytes: 1e11, lossBytesPerDay: 0, watchedMs: DAY_MS },
 };
 

@@ -9,7 +9,8 @@ export const FORECAST_DAYS = 7;
 /** The bytes a day that a disk steadily loses, or 0. The last sample is the present. */
 export function lossPerDay(samples: readonly DiskSample[]): number {
   if (samples.length < SAMPLES_MIN) return 0;
-  const [first, last] = [samples[0], samples.at(-1)!];
+  const first = samples[0];
+  const last = samples.at(-1)!;
   if (last.timeMs - first.timeMs < SPAN_MS_MIN) return 0;
   const loss = (from: DiskSample, to: DiskSample) =>
     (from.freeBytes - to.freeBytes) / (to.timeMs - from.timeMs) * DAY_MS;

@@ -73,7 +73,8 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
   return async (effort) => {
     const isQuick = effort === "quick";
     const { home } = node;
-    const [disk, mesh] = [diskOf(node), node.mesh()];
+    const disk = diskOf(node);
+    const mesh = node.mesh();
     const allVaults = await node.vaults(effort !== "thorough");
     const volumes = await Promise.all(
       node.volumes().map(async ({ name, at, isOpen, store: open }) => {
@@ -132,7 +133,10 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
       }),
     );
     return {
-      ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
+      home,
+      disk,
+      volumes: volumes.flat(),
+      crashes: crashesOf(node),
       certificates: await certificatesOf(node.httpListeners()),
       ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
       ...mesh && effort !== "passive" && { translators: await node.translatorDifferences(isQuick) },
@@ -178,7 +182,8 @@ function meshOf(
   const present = new Set(peers.filter(({ way }) => way !== "away").map(({ key }) => key));
   const others = kept.members.filter(({ key, role }) => key !== kept.key && role !== "relay");
   return {
-    ...{ node: kept.self!.name, role: kept.self!.role },
+    node: kept.self!.name,
+    role: kept.self!.role,
     others: others.map(({ name, role }) => ({ name, role })),
     isPaused,
     away: kept.members.flatMap(({ key, name }) => {

@@ -73,7 +73,10 @@ export const advice = declareService({
     const files = () =>
       loaded ??= load().then(({ adviceFiles }) =>
         adviceFiles({
-          ...{ home: node.home, owner: node.call.user, serve: node.serve, isServer: servers.has },
+          home: node.home,
+          owner: node.call.user,
+          serve: node.serve,
+          isServer: servers.has,
           diskSamples: () => samples,
           // `data` is served before it exists, and opening it would create it.
           volumes: () =>
@@ -87,14 +90,16 @@ export const advice = declareService({
             )),
           vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
           hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
-          ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
+          foldersOf: folders.facts,
+          contentsOn: mesh.contentsOn,
           translatorDifferences: publishers.differences,
           unseenNotes: translators.computed.unseenNotes,
           hiddenOutputs: translators.hiddenOutputs,
           mesh: () => mesh.running,
           voters,
           takesUpdates: () => "update" in node.config,
-          ...{ httpListeners, hasUnappliedEdits },
+          httpListeners,
+          hasUnappliedEdits,
         })
       );
     // They are not listed, so that a copy or a search of the tree does not start the observer.
@@ -104,7 +109,8 @@ export const advice = declareService({
       passive: async () => await (await files()).passive(),
       files: {
         advice: {
-          ...{ ...hidden, mode: 0o600 },
+          ...hidden,
+          mode: 0o600,
           text: async (call) => await (await files()).text(call),
           command: async (line, call) => await (await files()).command(line, call),
         },

@@ -114,7 +114,8 @@ export class VolumeGauge {
     return {
       ...this.#judge(
         members.filter(({ key }) => shared.holders.has(key)).map(({ key, name }) => {
-          const [{ contents, isAway }, news] = [this.holder(key), newsOf.get(key)];
+          const { contents, isAway } = this.holder(key);
+          const news = newsOf.get(key);
           return {
             node: name,
             contents: isAway && this.claimants.includes(name) ? "bounded" : contents,

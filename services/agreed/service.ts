@@ -37,11 +37,13 @@ export const agreed = declareService({
     let mesh: RunningMesh | undefined;
     let loading: Promise<NodeAgreed> | undefined;
     let loaded: NodeAgreed | undefined;
-    let [isWanted, isClosed] = [false, false];
+    let isWanted = false;
+    let isClosed = false;
     let logged = { reason: "", ms: 0 };
 
     function onTrouble(thrown: unknown, path = PATH): void {
-      const [reason, ms] = [reasonOf(thrown), performance.now()];
+      const reason = reasonOf(thrown);
+      const ms = performance.now();
       if (reason === logged.reason && ms < logged.ms + REPEAT_MS) return;
       logged = { reason, ms };
       log.failure("agreed", path, thrown);
@@ -60,7 +62,10 @@ export const agreed = declareService({
         import.meta.resolve("../../mesh/consensus/agreed/mod.ts")
       );
       return new NodeAgreed({
-        ...{ home, owned, onDeed, onTrouble },
+        home,
+        owned,
+        onDeed,
+        onTrouble,
         onPolicies: (texts) => node.policies.setAgreed(texts),
         onChanged: (events) => void namespace.changed(events, call).catch(onTrouble),
       });
@@ -116,7 +121,8 @@ function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext
     const act = (...args: unknown[]): unknown => {
       if (real) return (real[name] as typeof act)(...args.map((arg) => arg === root ? realRoot : arg));
       return load().then(async (server) => {
-        [realRoot, real] = [await server.attach("", call), server];
+        realRoot = await server.attach("", call);
+        real = server;
         return act(...args);
       });
     };

@@ -27,7 +27,8 @@ export function parseBorrow(
     if (name === undefined) throw invalid(word, `write ${BORROW_USAGE}`);
     given.set(name, value);
   }
-  const [key, note] = [given.get("key") ?? crypto.randomUUID(), given.get("note") ?? ""];
+  const key = given.get("key") ?? crypto.randomUUID();
+  const note = given.get("note") ?? "";
   if (!path.startsWith("/")) throw invalid(path, "write an absolute path");
   if (!isBorrowKey(key)) throw invalid(key, "a key has 16 to 64 letters, digits, - and _");
   if (note.length > NOTE_LENGTH_MAX || /\p{Cc}/u.test(note)) {
@@ -35,7 +36,8 @@ export function parseBorrow(
   }
 
   function ms(name: keyof typeof TIMES): number {
-    const [text, [usual, min, max]] = [given.get(name), TIMES[name]];
+    const text = given.get(name);
+    const [usual, min, max] = TIMES[name];
     if (text === undefined) return usual * 1000;
     const seconds = parseDurationIn("s", text);
     if (seconds >= min && seconds <= max) return seconds * 1000;
@@ -43,8 +45,14 @@ export function parseBorrow(
   }
 
   return {
-    ...{ kind, path, key, note },
-    ...{ waitMs: ms("wait"), ttlMs: ms("ttl"), lastsMsMax: ms("for"), othersWaitMs: ms("others") },
+    kind,
+    path,
+    key,
+    note,
+    waitMs: ms("wait"),
+    ttlMs: ms("ttl"),
+    lastsMsMax: ms("for"),
+    othersWaitMs: ms("others"),
   };
 }
 

@@ -21,7 +21,10 @@ export class Lines {
   }
 
   read(max: number, signal: AbortSignal): Later<Uint8Array> {
-    if (this.#bytes.length === 0) [this.#bytes, this.#text] = [new TextEncoder().encode(this.#text), ""];
+    if (this.#bytes.length === 0) {
+      this.#bytes = new TextEncoder().encode(this.#text);
+      this.#text = "";
+    }
     if (this.#bytes.length === 0 && !this.#hasEnded) {
       return orAborted(this.#changed.promise, signal).then(() => this.read(max, signal));
     }

@@ -53,7 +53,8 @@ export async function answerWithoutNode(
 function differences(before: Config, next: Config): Change[] {
   const changes: Change[] = [];
   for (const key of new Set([...Object.keys(before), ...Object.keys(next)]) as Set<keyof Config>) {
-    const [old, now] = [entriesOf(before[key]), entriesOf(next[key])];
+    const old = entriesOf(before[key]);
+    const now = entriesOf(next[key]);
     const add = (action: Change["action"], what: string) =>
       changes.push({ key, action, text: `${action} ${what}` });
     for (const entry of old) if (!now.includes(entry)) add("remove", entry);

@@ -39,7 +39,8 @@ export async function nearData(
   const maySync = !hasPrivateFiles && host.node.policies.maySync(caller.name, name);
   const shared = (): Export[] => {
     const { volumes, members } = kept.membership;
-    const [share, member] = [volumes.get(id), members.get(caller.key)];
+    const share = volumes.get(id);
+    const member = members.get(caller.key);
     const access = maySync && share && member && host.isAttested(id, caller.key) && accessTo(share, member);
     return access ? [{ path: root, write: access === "write", compute: false }] : [];
   };

@@ -19,7 +19,8 @@ export function offerControl(loading: Promise<Offers>): Stream {
   let unread: Uint8Array | undefined;
   return {
     async command(text) {
-      const [offers, line] = [await loading, parseLine(text)];
+      const offers = await loading;
+      const line = parseLine(text);
       if ("withdraw" in line) return await offers.withdrawJob(line.withdraw.node, line.withdraw.job);
       if ("keep" in line) return await offers.keep(tickets);
       await offers.add(line.offer);

@@ -96,7 +96,9 @@ function restricted(files: Server, write: boolean, owned: { uid: string; gid: st
       checkMode(change.mode ?? 0, (files.qid(node).type & Qt.DIR) !== 0);
       return files.setattr(node, change, handle, call);
     }),
-    ...{ remove: changing(files.remove), rename: changing(files.rename), link: changing(files.link) },
+    remove: changing(files.remove),
+    rename: changing(files.rename),
+    link: changing(files.link),
     // The user's own programs and other jobs work in the same folder.
     locks: (_node, handle) => kernelLocks(handle as Handle),
     getxattr(node, name, call) {

@@ -149,7 +149,9 @@ export class NodeFolders {
       [...this.#declared.values()].map(async (
         { entry: { folder, path, direction = "both" }, running, failure },
       ) => ({
-        ...{ folder, path, direction },
+        folder,
+        path,
+        direction,
         ...await running?.status() ?? idleStatus(failure === undefined ? "paused" : "failing", failure),
       })),
     );

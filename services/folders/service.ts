@@ -35,7 +35,13 @@ export const folders = declareService({
     const vaults: NodeFoldersOptions["vaults"] = {};
     const all = new AtFirstUse(async () =>
       new (await load()).NodeFolders({
-        ...{ home, namespace, call, configuration, catchUp, vaults, volumes: needs.volumes.volumes },
+        home,
+        namespace,
+        call,
+        configuration,
+        catchUp,
+        vaults,
+        volumes: needs.volumes.volumes,
         mergeGlobs: () => node.config.merge,
         onTrouble: (folder, path, reason) =>
           needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),

@@ -107,14 +107,17 @@ export async function arrival(
 
 /** A block is the same if both contents have the same chunks at the same offsets there. No chunk is read. */
 export async function sameBlocks(before: Content, after: Content, blockBytes: number): Promise<Uint8Array> {
-  const [oldSize, size] = [before.descriptor.size, after.descriptor.size];
+  const oldSize = before.descriptor.size;
+  const size = after.descriptor.size;
   if (size / blockBytes > CHUNKS_MAX) return new Uint8Array();
   const same = new Uint8Array(Math.ceil(size / blockBytes)).fill(1);
   const differ = (start: number, end: number) =>
     same.fill(0, Math.floor(start / blockBytes), Math.ceil(end / blockBytes));
   const slice = new Slice();
   const olds = before.entries().take(CHUNKS_MAX);
-  let [old, oldStart, start] = [olds.next().value, 0, 0];
+  let old = olds.next().value;
+  let oldStart = 0;
+  let start = 0;
   for (const { length, id } of after.entries().take(CHUNKS_MAX)) {
     for (; old !== undefined && oldStart < start; old = olds.next().value) oldStart += old.length;
     if (oldStart !== start || old?.length !== length || old.id?.toHex() !== id?.toHex()) {

@@ -11,7 +11,8 @@ export type Outcome = "done" | "failed" | "broken" | "reset";
 
 /** One read. A sender may overdraw its credit by that much. */
 const PIECE_BYTES = 64 * 1024 - 64;
-const [WINDOW_BYTES_FIRST, WINDOW_BYTES_MAX] = [32 * 1024, 4 * 1024 * 1024];
+const WINDOW_BYTES_FIRST = 32 * 1024;
+const WINDOW_BYTES_MAX = 4 * 1024 * 1024;
 /** A shorter read does not wait for a turn. */
 const BULK_BYTES = 2048;
 /** All sockets read into this, as the stream copies at once. */
@@ -124,7 +125,10 @@ export class CarriedSocket implements TunnelEnd {
     const restMs = this.meter(count);
     if (this.#uncredited < this.#window / 4) return;
     clearTimeout(this.#creditTimer);
-    if (restMs > 0) return void (this.#creditTimer = setTimeout(() => this.#grant(0), restMs));
+    if (restMs > 0) {
+      this.#creditTimer = setTimeout(() => this.#grant(0), restMs);
+      return;
+    }
     // Each takes only a part of the spare credit, which leaves some to later connections.
     const fairBytes = Math.min(WINDOW_BYTES_MAX, this.tunnel.spareBytes >> 3);
     this.#grant(this.#queued > 0 ? 0 : Math.max(0, Math.min(this.#uncredited, fairBytes - this.#window)));

@@ -74,7 +74,8 @@ export class CommandSockets {
     const stream = await this.mesh.dial(node, "net").catch(() => undefined);
     if (!(stream instanceof ResumableStream)) {
       stream?.close();
-      return void setTimeout(() => this.#tunnels.delete(node), DECLINE_MS).unref();
+      setTimeout(() => this.#tunnels.delete(node), DECLINE_MS).unref();
+      return undefined;
     }
     const tunnel = new Tunnel(stream);
     let wasIdle = false;

@@ -34,7 +34,8 @@ export class NetSockets {
       if (fd === undefined || !isWanted || !tcpInfo(fd)) {
         if (fd !== undefined) c.close(fd);
         tunnel.ends.delete(number);
-        return void tunnel.send(TUNNEL.reset, number);
+        tunnel.send(TUNNEL.reset, number);
+        return undefined;
       }
       let reported = 0;
       const report = () => {

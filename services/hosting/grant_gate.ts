@@ -105,12 +105,18 @@ export class GrantGate {
         this.#wait(call, false, handle, (own) => inner.read(node, handle, offset, into, own)),
       write: (node, handle, offset, data, call) =>
         this.#wait(call, true, handle, (own) => inner.write(node, handle, offset, data, own)),
-      ...{ list: checked(false, inner.list), readlink: checked(false, inner.readlink) },
-      ...{ getxattr: checked(false, inner.getxattr), listxattr: checked(false, inner.listxattr) },
-      ...{ fsync: checked(false, inner.fsync), statfs: checked(false, inner.statfs) },
-      ...{ setattr: checked(true, inner.setattr), setxattr: checked(true, inner.setxattr) },
-      ...{ make: checked(true, inner.make), remove: checked(true, inner.remove) },
-      ...{ rename: checked(true, inner.rename), link: checked(true, inner.link) },
+      list: checked(false, inner.list),
+      readlink: checked(false, inner.readlink),
+      getxattr: checked(false, inner.getxattr),
+      listxattr: checked(false, inner.listxattr),
+      fsync: checked(false, inner.fsync),
+      statfs: checked(false, inner.statfs),
+      setattr: checked(true, inner.setattr),
+      setxattr: checked(true, inner.setxattr),
+      make: checked(true, inner.make),
+      remove: checked(true, inner.remove),
+      rename: checked(true, inner.rename),
+      link: checked(true, inner.link),
     };
   }
 

@@ -35,7 +35,9 @@ export class HostedServers {
     const changes: Change[] = [];
     const add = (action: Change["action"], text: string, stopped?: HostedServer) =>
       changes.push({
-        ...{ key: "servers", action, text },
+        key: "servers",
+        action,
+        text,
         ...stopped?.entry.builtin === "mem" && { irreversible: "its files are lost" },
       });
     for (const [name, server] of this.all) {
@@ -129,11 +131,12 @@ export class HostedServers {
     const options = { entry, isApplied: true, isUndo: this.#isForced };
     if (!isDeepStrictEqual(swaps.code, codeOf(entry)) && !swaps.recorder.isOutdated(entry)) {
       if (this.#readsSource(entry)) await unpin(this.node.home, name, entry);
-      return void await swaps.swap(() => entry, options).catch((thrown) => {
+      await swaps.swap(() => entry, options).catch((thrown) => {
         // The next node must start the version that can read the state.
         if (options.isUndo) swaps.recorder.write(`server ${name} could not go back`, Promise.resolve());
         throw thrown;
       });
+      return;
     }
     if (!server.isWorking) return;
     const keys = changedKeys(server.entry, { ...entry, ...codeOf(server.entry) });

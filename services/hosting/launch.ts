@@ -111,7 +111,11 @@ export async function launchOf(
     handsOver,
     process: { ...process, command: words, env, code: [...runtime, ...own], cacheFolder: cache },
     load: {
-      ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isTrusted },
+      kind: "load",
+      name,
+      stateFolder: state,
+      secrets,
+      keepsFfi: isTrusted,
       module: version
         ? pathToFileURL(version.main).href
         : entry.main ?? import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),

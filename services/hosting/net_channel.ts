@@ -23,7 +23,10 @@ export class NetChannel {
   }
 
   take(number: number, user: string, taker: Taker): void {
-    if (this.#isOver) return void taker(undefined);
+    if (this.#isOver) {
+      taker(undefined);
+      return;
+    }
     this.#asked.push({ number, taker });
     this.#channel.send(`take ${number} ${user}`);
   }
@@ -35,7 +38,8 @@ export class NetChannel {
   #hear(verb: string, number: number, fd: number | undefined): void {
     if (verb === "socket" && this.#asked[0]?.number === number) {
       const end = this.#asked.shift()!.taker(fd);
-      return void (end && this.#taken.set(number, end));
+      end && this.#taken.set(number, end);
+      return;
     }
     if (fd !== undefined) c.close(fd);
     this.#taken.get(number)?.();

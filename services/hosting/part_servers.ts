@@ -24,7 +24,12 @@ export function netServer({ allow = {} }: Config): PartServer[] {
     ]);
   if (users.length === 0) return [];
   return [{
-    ...{ part: "/net", builtin: "net", lazy: true, idleSeconds: 600, grants: { network: true } },
-    ...{ liveOptions: true, options: { allow: Object.fromEntries(users) } },
+    part: "/net",
+    builtin: "net",
+    lazy: true,
+    idleSeconds: 600,
+    grants: { network: true },
+    liveOptions: true,
+    options: { allow: Object.fromEntries(users) },
   }];
 }

@@ -14,7 +14,8 @@ export function showInProc(server: HostedServer): void {
       const { entry: { at }, instance, trouble } = server;
       const version = instance?.launch?.version;
       return {
-        ...{ kind: "process", pid: instance?.pid ?? null },
+        kind: "process",
+        pid: instance?.pid ?? null,
         ...at && { at },
         ...version && { version },
         ...trouble && { trouble },

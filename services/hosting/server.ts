@@ -286,7 +286,8 @@ export class HostedServer {
     instance.exited.then((reason) => {
       if (this.#instance !== instance || this.swaps.expectsExit) return;
       const hasRetired = this.#isRetiring;
-      [this.#instance, this.#isRetiring] = [undefined, false];
+      this.#instance = undefined;
+      this.#isRetiring = false;
       clearTimeout(this.#idleTimer);
       const { phase } = this.child.state;
       if (phase.name === "starting") this.#failedStarts++;

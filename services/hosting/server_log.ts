@@ -53,7 +53,9 @@ export class ServerLog {
   async take(output: Duplex): Promise<string | undefined> {
     const decoder = new TextDecoder();
     const piece = new Uint8Array(16 * 1024);
-    let [rest, last, dueMs] = ["", undefined as string | undefined, 0];
+    let rest = "";
+    let last = undefined as string | undefined;
+    let dueMs = 0;
     for (let count; (count = await output.read(piece)) !== null;) {
       const lines = (rest + decoder.decode(piece.subarray(0, count), { stream: true })).split("\n");
       // The excess of a line is dropped. Enough stays to recognize a secret that begins in the visible part.
@@ -79,7 +81,8 @@ export class ServerLog {
     const read = (max: number, signal: AbortSignal): Later<Uint8Array> => {
       if (rest.byteLength === 0 && number < this.#dropped) {
         const gap = `${new Date().toISOString()} ${this.#dropped - number} lines were dropped\n`;
-        [rest, number] = [new TextEncoder().encode(gap), this.#dropped];
+        rest = new TextEncoder().encode(gap);
+        number = this.#dropped;
       }
       if (rest.byteLength === 0 && number < this.#dropped + this.#lines.length) {
         rest = this.#lines[number++ - this.#dropped];

@@ -58,7 +58,8 @@ export class ServerTree {
   }
 
   #serve(): Server {
-    const [inner, root] = [this.#inner as Required<Server>, this.#root];
+    const inner = this.#inner as Required<Server>;
+    const root = this.#root;
     const own = (node: object) => node === root ? this.#innerRoot! : node;
     const on = this.#on.bind(this);
     return {

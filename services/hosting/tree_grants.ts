@@ -14,8 +14,13 @@ export function grantRules({ servers = {} }: Config): Rule[] {
       const borrows = all.some((one) => one.write && one.path === "/borrows");
       const writing: readonly Action[] = borrows ? [...WRITING, "borrow"] : WRITING;
       const rule = (actions: readonly Action[], glob: string): Rule => ({
-        ...{ effect: "allow", actions, who: [`srv:${name}`], except: [], paths: [glob] },
-        ...{ place: `servers.${name}.grants.tree in lux9.yaml`, isAgreed: false },
+        effect: "allow",
+        actions,
+        who: [`srv:${name}`],
+        except: [],
+        paths: [glob],
+        place: `servers.${name}.grants.tree in lux9.yaml`,
+        isAgreed: false,
       });
       // The folders on the way may be closed to others.
       return [rule(write ? writing : READING, path.replace(/[*?[\]{}\\]/g, "\\$&")), rule(["walk"], "/")];

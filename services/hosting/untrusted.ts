@@ -31,7 +31,10 @@ export function untrusted(server: Server, entry: () => WantedServer): Server {
 
   const attrOf = (attr: Attr): Attr => ({ ...attr, qid: qidOf(attr.qid), mode: modeOf(attr.mode), rdev: 0 });
   const entryOf = ({ name, cookie, qid, mode, attr }: Entry): Entry => ({
-    ...{ name, cookie, qid: qidOf(qid), mode: modeOf(mode) },
+    name,
+    cookie,
+    qid: qidOf(qid),
+    mode: modeOf(mode),
     ...attr && { attr: attrOf(attr) },
   });
 

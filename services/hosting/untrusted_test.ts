@@ -7,7 +7,8 @@ Deno.test("an endless listing ends with an error, and large qids are folded", as
   const entry = { name: "x", qid: { type: 0, version: 0, path: 2n ** 60n }, cookie: 1, mode: S.IFREG };
   const page = new Array(LISTED_MAX / 100).fill(entry);
   const server = untrusted({ list: () => page } as unknown as Server, () => ({ module: "m" }));
-  const [handle, call] = [{}, {} as Call];
+  const handle = {};
+  const call = {} as Call;
   const list = async (cookie: number) => await server.list!({}, handle, cookie, 10, false, call);
   assert.equal(typeof (await list(0))[0].qid.path, "number");
   for (let i = 1; i < 100; i++) await list(i);

@@ -183,7 +183,8 @@ async function copyProgram(source: string, into: string): Promise<{ module: stri
       `${source} has ${size} bytes; the limit is ${PROGRAM_BYTES_MAX}: install it`,
     );
   }
-  const [module, bytes] = [join(into, basename(source)), await Deno.readFile(source)];
+  const module = join(into, basename(source));
+  const bytes = await Deno.readFile(source);
   await replaceFile(module, bytes);
   await Deno.chmod(module, 0o700);
   const contents = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));

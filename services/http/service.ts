@@ -36,11 +36,16 @@ export const http = declareService({
         return { ...parseHttpListen(text), ...at !== -1 && { port: ports.splice(at, 1)[0].port } };
       });
       await running?.stop();
-      [running, served] = [undefined, { texts: [], users: known }];
+      running = undefined;
+      served = { texts: [], users: known };
       if (listens.length === 0) return;
 
       running = await startHttp({
-        ...{ listens, home, socket: socketOf(home), folder: httpFolder(home), version: launch!.version },
+        listens,
+        home,
+        socket: socketOf(home),
+        folder: httpFolder(home),
+        version: launch!.version,
         users: { users: known.users, groups: known.groups },
       }, onRested);
       served.texts = wanted(config);

@@ -10,8 +10,10 @@ type Place = readonly [Side, string];
 
 /** The lines that show how a file would change: its kind and mode, then a unified diff. */
 export async function describeChange(old: Place, next: Place): Promise<string[]> {
-  const [before, after] = [await old[0].find(old[1]), await next[0].find(next[1])];
-  const [was, is] = [await summaryOf(old, before), await summaryOf(next, after)];
+  const before = await old[0].find(old[1]);
+  const after = await next[0].find(next[1]);
+  const was = await summaryOf(old, before);
+  const is = await summaryOf(next, after);
   const head = was === is ? [] : [`was ${was}, becomes ${is}`];
   const texts = [await textOf(old, before), await textOf(next, after)];
   if (texts[0] === undefined || texts[1] === undefined) {
@@ -33,7 +35,8 @@ export function unifiedDiff(oldText: string, newText: string): string[] {
   for (let i = 0; i < changes.length;) {
     const first = Math.max(0, changes[i].start - CONTEXT_LINES);
     const parts: string[][] = [];
-    let [at, growth] = [first, 0];
+    let at = first;
+    let growth = 0;
     do {
       const { start, end, lines } = changes[i++];
       parts.push(

@@ -12,7 +12,8 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
   const side = treeSide(tree);
 
   async function search(below: string, above?: IgnoreRules): Promise<string[]> {
-    const [ours, theirs] = [await MACHINE.find(file + below), await side.find(source + below)];
+    const ours = await MACHINE.find(file + below);
+    const theirs = await side.find(source + below);
     if (!ours || !theirs || ours.kind === "special") return [];
     // The engine would put nothing in an ignored file's place.
     if (above?.ignores(below.slice(1), ours.kind === "directory")) return [];

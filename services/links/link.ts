@@ -89,7 +89,8 @@ export class Link {
         if (this.config.recipe !== undefined) await this.#storeOutput();
         if (!this.#folder) await this.#start();
         if (this.#isFirst) await this.#endFirstSync();
-        [this.#failure, this.#failures] = [undefined, 0];
+        this.#failure = undefined;
+        this.#failures = 0;
       } catch (thrown) {
         if (reasonOf(thrown) !== this.#failure) this.#host.report(this.paths.source, thrown);
         this.#failure = reasonOf(thrown);
@@ -211,7 +212,10 @@ export class Link {
     }
     this.#isFirst = isFirst;
     this.#folder = await this.#host.folders.start({
-      ...{ name, folder: file, path: stored, isSingle: true },
+      name,
+      folder: file,
+      path: stored,
+      isSingle: true,
       direction: this.config.recipe === undefined ? "both" : "receive-only",
       admit: (change) => this.#admit(change),
     });

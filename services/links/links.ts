@@ -9,7 +9,8 @@ import type { LinkConfig } from "./settings.ts";
 import { MACHINE } from "./sides.ts";
 
 /** Recipes are read again this long after a change in the tree, and now and then for inputs that raise no event. */
-const [RENEW_AFTER_MS, RENEW_EVERY_MS] = [300, 60_000];
+const RENEW_AFTER_MS = 300;
+const RENEW_EVERY_MS = 60_000;
 const NAMES_IN_PLAN = 5;
 
 type WithLinks = Config & { readonly links?: readonly LinkConfig[] };

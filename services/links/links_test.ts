@@ -17,7 +17,9 @@ async function linkedNode() {
     JSON.parse(await ask(node.client, words, "/links.ctl"));
   const kept = stack.move();
   return {
-    ...{ node, user, ctl },
+    node,
+    user,
+    ctl,
     add: (name: string, ...terms: string[]) =>
       ctl("add", `${user}/${name}`, `from=/vol/dotfiles/${name}`, ...terms),
     review: (name: string) => ctl<Review>("review", `${user}/${name}`),

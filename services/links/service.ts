@@ -25,7 +25,10 @@ export const links = declareService({
     async function loaded(): Promise<Links> {
       const { Links } = await load();
       return running ??= new Links({
-        ...{ home: node.home, started: node.services.started, events: node.namespace.events, folders },
+        home: node.home,
+        started: node.services.started,
+        events: node.namespace.events,
+        folders,
         report: (path, thrown) => log.failure("link", path, thrown),
         connect: () => ownClient(node, "links", node.users.owner),
         volumePlaces: () => volumes.volumes.served().flatMap((name) => volumes.placesOf(name)),

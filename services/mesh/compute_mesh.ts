@@ -25,7 +25,8 @@ export function computeMesh(
       return name === undefined ? [] : placesOf(name);
     },
     writersOf(share) {
-      const [shared, name] = [kept.membership.volumes.get(share), nameOf(share)];
+      const shared = kept.membership.volumes.get(share);
+      const name = nameOf(share);
       if (!shared || name === undefined) return [];
       return [...new Set([shared.sharer, ...shared.holders])].flatMap((key) => {
         const member = kept.membership.members.get(key);

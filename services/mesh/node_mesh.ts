@@ -168,10 +168,11 @@ export class NodeMesh {
         await runCommand(line, mesh, volumes, by);
         if (!this.#node.config.shares?.some(({ volume }) => volume === local)) return;
         // The entry would undo the command at the next `lux9 apply`.
-        return void await this.#node.configuration.edit(
+        await this.#node.configuration.edit(
           `${line.verb} ${local}`,
           (text) => unsharedIn(text, local),
         );
+        return;
       }
       default:
         return await runCommand(line, mesh, volumes, by);
@@ -291,7 +292,9 @@ export class NodeMesh {
     const { copyFromVault, foldersOf } = this.#parts;
     const host = { ...volumeHost(this.#node, this.#parts.volumes), copyFromVault, foldersOf };
     const volumes = new MeshVolumes({
-      ...{ mesh, host, onTrouble },
+      mesh,
+      host,
+      onTrouble,
       meets: (key, level) => attested.meets(key, level),
     });
     attested.judged.subscribe(() => volumes.changed());

@@ -30,7 +30,8 @@ export async function changeExport(
   line: ControlLine,
   { context, mesh, boundNames, attested }: RightsHost,
 ): Promise<void> {
-  const [node, path] = [line.at(0), line.at(1)];
+  const node = line.at(0);
+  const path = line.at(1);
   if (line.verb === "allow") boundNames.checkMayGrant(node);
   const written = boundNames.writtenNames(node);
   if (line.verb === "allow" && mesh.kept.named(node).role === "relay") {

@@ -34,7 +34,12 @@ export const mesh = declareService({
     const folders: { facts?: VolumeHost["foldersOf"] } = {};
     const nodeMesh = new AtFirstUse(async () =>
       new (await loadMesh()).NodeMesh(node, {
-        ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
+        volumes,
+        log,
+        exports,
+        agreed,
+        computed,
+        servers: servers.measure,
         copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
         catchUpFromVaults: async (member) => await vaults.catchUpWith?.(member),
         guardLastCopy: async (words) => await vaults.guard?.(words),

@@ -66,10 +66,11 @@ export function volumeHost(
       const declared = node.config.subscriptions?.find((one) => one.volume === volume);
       if (declared === undefined) return;
       if (settings !== undefined) {
-        return void await node.configuration.edit(
+        await node.configuration.edit(
           `${Object.keys(settings).join(" ")} ${volume}`,
           (text) => subscriptionSetIn(text, volume, settings),
         );
+        return undefined;
       }
       const { as: name = volume, at = DATA } = declared;
       // A copy that stays keeps its mount point.

@@ -24,7 +24,8 @@ export const namespaceControl = declareService({
       const order: Order = flags.includes("b") ? "before" : flags.includes("a") ? "after" : "replace";
       const options = { order, label: names[0], ...(flags.includes("c") ? { create: true } : {}) };
       if (command === "bind" && names.length === 2) {
-        return void await namespace.bind(names[0], names[1], by, options);
+        await namespace.bind(names[0], names[1], by, options);
+        return;
       }
       if (command === "import" && (names.length === 2 || names.length === 3)) {
         return await namespace.mount(await servers.remote(names[0], names[2] ?? ""), names[1], by, options);

@@ -123,7 +123,10 @@ function nodeLine(
     level === "ok" && way !== "away" ? now.toISOString() : awaitedContents(copy) ? "" : copy.equalAt ?? ""
   );
   return {
-    ...{ kind: "node", name, level, succeeded: times.sort()[0] || undefined },
+    kind: "node",
+    name,
+    level,
+    succeeded: times.sort()[0] || undefined,
     text: [
       way === "away" && "away",
       ...texts,

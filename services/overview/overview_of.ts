@@ -22,7 +22,10 @@ import { membershipLines, shareLines } from "./membership_lines.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
 const OUTDATED: Line = {
-  ...{ kind: "check", name: "this node", level: "unknown", command: "lux9 down && lux9 up --detach" },
+  kind: "check",
+  name: "this node",
+  level: "unknown",
+  command: "lux9 down && lux9 up --detach",
   text: "runs an older version, which cannot confirm that changes have arrived, and lists no public links",
 };
 
@@ -211,7 +214,11 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const isPartial = state === "failed" &&
     mesh?.volumes.some(({ here }) => here?.name === volume && here.missing?.files);
   const line = (level: Level, text: string): Line => ({
-    ...{ kind: "vault", name: vaultLineName(row), level, text, succeeded: isPartial ? undefined : time },
+    kind: "vault",
+    name: vaultLineName(row),
+    level,
+    text,
+    succeeded: isPartial ? undefined : time,
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });

@@ -19,7 +19,8 @@ function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
 
 function copy(status: object = {}, way = "direct"): Partial<Facts> {
   const here = { name: "data", state: "whole", copies: [{ node: "beta", state: "equal", ...status }] };
-  const [members, volumes] = [[{ name: "beta", way }], [{ name: "data", holders: ["beta"], here }]];
+  const members = [{ name: "beta", way }];
+  const volumes = [{ name: "data", holders: ["beta"], here }];
   return { mesh: { state: "running", members, volumes } as unknown as MeshStatus };
 }
 

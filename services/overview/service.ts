@@ -26,7 +26,10 @@ export const overview = declareService({
   start(node, { volumes: { volumes }, mesh, vaults, advice }) {
     const loaded = new AtFirstUse(async () =>
       new (await load()).NodeOverview({
-        ...{ home: node.home, owner: node.call.user, serve: node.serve, vaults: vaults.report },
+        home: node.home,
+        owner: node.call.user,
+        serve: node.serve,
+        vaults: vaults.report,
         passiveMesh: mesh.passiveStatus,
         passiveAdvice: advice.passive,
         isInMesh: () => mesh.running !== undefined,
@@ -68,7 +71,8 @@ export const overview = declareService({
           text: async (call) => jsonText(await (await forMonitor(call, "/overview.json")).read()),
         },
         "overview.ctl": {
-          ...{ ...hidden, mode: 0o200 },
+          ...hidden,
+          mode: 0o200,
           command: async (line, call) => await (await forOwner(call)).command(line),
         },
         "routes.json": {

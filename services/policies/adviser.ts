@@ -115,7 +115,9 @@ export class Adviser {
     }
     const failures = failedExpectations(policy, followed, this.#surroundings);
     return {
-      ...{ files: files.length, rules: policy.rules.length, expectations: expectations.length },
+      files: files.length,
+      rules: policy.rules.length,
+      expectations: expectations.length,
       failures: [...failures.values(), ...[...agreed.values()].flatMap(agreedFailures)],
       warnings: await this.warnings(policy.rules, policy),
     };
@@ -224,7 +226,8 @@ export class Adviser {
 
   #with(drafts: readonly Draft[]): { local: PolicyFiles; agreed: PolicyFiles; policy: Policy } {
     const { policies } = this.node;
-    const [local, agreed] = [new Map(policies.local), new Map(policies.agreed)];
+    const local = new Map(policies.local);
+    const agreed = new Map(policies.agreed);
     for (const { name, label, text, isAgreed } of drafts) {
       (isAgreed ? agreed : local).set(name, parsePolicy(label, text, isAgreed));
     }

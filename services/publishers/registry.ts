@@ -52,18 +52,14 @@ export async function publish(folder: string, node: string, { name, path, manife
   await Deno.writeTextFile(`${stage}/manifest.yaml`, portableManifest(text ?? `name: "${name}"\n`));
   await Deno.copyFile(path, `${stage}/module.wasm`);
   await publishPackage(publisher, stage, {
-    ...{
-      name,
-      version: VERSION_TEXT.safeParse(manifest.version).data ?? "0.0.0",
-      description: manifest.description,
-    },
-    ...{
-      kind: "translator",
-      publisher: node,
-      main: "module.wasm",
-      grants: {},
-      files: await listFiles(stage),
-    },
+    name,
+    version: VERSION_TEXT.safeParse(manifest.version).data ?? "0.0.0",
+    description: manifest.description,
+    kind: "translator",
+    publisher: node,
+    main: "module.wasm",
+    grants: {},
+    files: await listFiles(stage),
   });
   await rm(stage, { recursive: true });
   await removeUnlisted(folder);

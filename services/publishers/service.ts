@@ -27,12 +27,13 @@ export const publishers = declareService({
     let trusted = node.config.translatorsFrom ?? [];
     const loaded = new AtFirstUse(async () =>
       new (await load()).MeshTranslators({
-        ...{ home: node.home, folder, configuration: node.configuration, started: node.services.started },
-        ...{
-          mesh: () => mesh.running,
-          trusted: () => trusted,
-          module: (name: string) => computed.module(name),
-        },
+        home: node.home,
+        folder,
+        configuration: node.configuration,
+        started: node.services.started,
+        mesh: () => mesh.running,
+        trusted: () => trusted,
+        module: (name: string) => computed.module(name),
       })
     );
     async function apply(config: typeof node.config): Promise<void> {

@@ -79,7 +79,8 @@ Deno.test("Dispatcher: no request is lost, repeated or reordered, whatever chang
 Deno.test("Dispatcher: a limit holds over all connections of a user, and is reached", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
-    const [requests, bandwidth] = [10 + random.below(100), 100_000 + random.below(1_000_000)];
+    const requests = 10 + random.below(100);
+    const bandwidth = 100_000 + random.below(1_000_000);
     const world = simulation({ a: { requests }, b: { bandwidth } });
     for (let i = random.below(8); i >= 0; i--) {
       world.flood("a", 1 + random.below(16));

@@ -75,7 +75,8 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
   await t.step("a throttled client can flush, clunk and go, and a flushed write has no effect", async () => {
     await limit("test-bob/bandwidth", "1");
     const bob = await dialAs(node, "test-bob");
-    const [file, other] = [await bob.open("/m/out", O.WRONLY | O.TRUNC), await bob.open("/m/f", O.RDONLY)];
+    const file = await bob.open("/m/out", O.WRONLY | O.TRUNC);
+    const other = await bob.open("/m/f", O.RDONLY);
     const aborter = new AbortController();
     const flushed = assert.rejects(file.write(0, contents, aborter.signal));
     await until(node, ({ throttled }) => throttled === 1);

@@ -28,7 +28,10 @@ export class ChangeNotes implements Disposable {
 
   mark(path: string, isDeep: boolean): void {
     if (this.#paths.get("/")) return;
-    if (this.#paths.size >= NOTES_MAX) [path, isDeep] = ["/", true];
+    if (this.#paths.size >= NOTES_MAX) {
+      path = "/";
+      isDeep = true;
+    }
     this.#paths.set(path, isDeep || this.#paths.get(path) === true);
     this.onNoted();
   }

@@ -90,7 +90,10 @@ export class Crawler {
     const attr = await this.#ask(this.tree.stat(path));
     if (this.index.get(path)?.id !== row.id) return;
     this.index.remove(row);
-    if (attr instanceof Failure || stampOf(attr) !== stamp) return void this.uncertain.add(path);
+    if (attr instanceof Failure || stampOf(attr) !== stamp) {
+      this.uncertain.add(path);
+      return;
+    }
     if (text instanceof Failure) this.index.add(path, stamp, State.REFUSED);
     else this.index.add(path, stamp, stateOf(text), text?.text);
     await this.onWritten();
@@ -131,7 +134,8 @@ export class Crawler {
       }
       if (row && row.state !== State.ENTERED && !documentReader(path) && this.#isTooSoon(path, attr.size)) {
         this.index.markUnread(row);
-        return void this.uncertain.add(path);
+        this.uncertain.add(path);
+        return;
       }
       const isRacy = coarseRacyMs(attr) > 0;
       const [state, text] = await this.#read(path, file, attr);
@@ -232,7 +236,10 @@ export class Crawler {
     // In a volume, every change is an event of the node.
     if (!(seconds instanceof Failure) && seconds.length === 0) return;
     const fid = seconds instanceof Failure ? seconds : await this.#ask(dir.clone());
-    if (fid instanceof Failure) return void this.uncertain.add(path);
+    if (fid instanceof Failure) {
+      this.uncertain.add(path);
+      return;
+    }
     this.#unwatch(path);
     this.#watches.set(path, { id, fid });
     this.#watchedPaths.set(id, [...this.watchedPaths(id), path]);

@@ -188,7 +188,8 @@ export class Search {
     const slice = new Slice();
     /** By qid.path, so that a file with several paths comes once. */
     const found = new Map<unknown, Readable["found"][number]>();
-    let [isStale, isLate] = [false, false];
+    let isStale = false;
+    let isLate = false;
     let cursor: Cursor | undefined;
     do {
       const { rows, next } = await this.#worker.call("candidates", terms, folders, cursor);

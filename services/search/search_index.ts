@@ -204,7 +204,9 @@ export class SearchIndex {
           AND (${isAll ? "TRUE" : folders.map(() => BELOW).join(" OR ") || "FALSE"})
         ORDER BY ${table}.rowid DESC LIMIT ${RANKED_MAX}
       ) ORDER BY score, dir, name LIMIT ${isWhole ? RANKED_MAX : FEW}`,
-      ...[match, id, ...isAll ? [] : folders.flatMap(below)],
+      match,
+      id,
+      ...isAll ? [] : folders.flatMap(below),
     );
     if (!isWhole && rows.length === FEW) return { rows, next: { table, below: id, isWhole: true } };
     if (rows.length === RANKED_MAX) {

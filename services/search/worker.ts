@@ -13,7 +13,8 @@ const port = self as unknown as {
   postMessage(report: Report): void;
 };
 
-const [SQLITE_CORRUPT, SQLITE_NOTADB] = [11, 26];
+const SQLITE_CORRUPT = 11;
+const SQLITE_NOTADB = 26;
 let tree: Tree | undefined;
 
 supervised();

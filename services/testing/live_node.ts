@@ -44,7 +44,12 @@ export async function liveNode(yaml = ""): Promise<LiveNode> {
   const plan = (text: string): Promise<Change[]> => tree.services.verify(parse(text));
   const kept = stack.move();
   return {
-    ...{ home, tree, client, read, plan, parse },
+    home,
+    tree,
+    client,
+    read,
+    plan,
+    parse,
     write: (path: string, text: string) => client.writeFile(path, new TextEncoder().encode(text)),
     json: async (path: string) => JSON.parse(await read(path)),
     async apply(text: string): Promise<string[]> {

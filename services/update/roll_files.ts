@@ -48,7 +48,8 @@ export class RollFiles implements Shared {
 
   /** Replaces a file, or removes it. Resolves when that is final: to false if somebody has changed the file since this state. */
   async replace(path: string, value: unknown, signal: AbortSignal): Promise<boolean> {
-    const [old, time] = [this.#ledger.get("files", path), Date.now()];
+    const old = this.#ledger.get("files", path);
+    const time = Date.now();
     for (const folder of [FOLDER, REPORTS]) {
       if (this.#ledger.get("files", folder)) continue;
       await unless(

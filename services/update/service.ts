@@ -33,7 +33,11 @@ export const update = declareService({
       await node.services.started;
       const { Updater } = await loadUpdate();
       return new Updater({
-        ...{ home, configuration, isKept, onTrouble, version: launch?.version ?? "0.0.0" },
+        home,
+        configuration,
+        isKept,
+        onTrouble,
+        version: launch?.version ?? "0.0.0",
         agreed: await agreed.load(),
         settings: () => node.config.update,
         keeper: () => launch?.keeper?.(),

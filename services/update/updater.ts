@@ -82,15 +82,17 @@ export class Updater {
     const names = voters.map(({ name }) => name).filter((name) => files.reports.has(name));
     const pauses = voters.length < 3 && names.length > 0 && files.members.size > 1;
     return {
-      ...{ node: files.name, version, channel: this.#host.settings()?.channel, previous: previous?.version },
+      node: files.name,
+      version,
+      channel: this.#host.settings()?.channel,
+      previous: previous?.version,
       trial: trial && { from: trial.from.version, waiting: this.#waiting ?? "it starts" },
       last: last && { version: last.version, kind: last.kind, reason: last.reason, time: last.time },
-      ...{ waiting: trial ? undefined : this.#waiting, trouble: this.trouble },
-      ...{
-        isPaused: files.order.isPaused,
-        roll: progressOf(files, (version) => this.#releases.withdrawal(version)),
-        skipped: files.order.skipped,
-      },
+      waiting: trial ? undefined : this.#waiting,
+      trouble: this.trouble,
+      isPaused: files.order.isPaused,
+      roll: progressOf(files, (version) => this.#releases.withdrawal(version)),
+      skipped: files.order.skipped,
       nodes: [...files.reports].sort(([a], [b]) => a < b ? -1 : 1).map((
         [name, { lastTrial: _, ...report }],
       ) => (
@@ -174,7 +176,8 @@ export class Updater {
       } catch (thrown) {
         if (signal.aborted) break;
         if (this.#agreedTrouble !== reasonOf(thrown)) this.#host.onTrouble(thrown);
-        [this.#agreedTrouble, isCurrent] = [reasonOf(thrown), false];
+        this.#agreedTrouble = reasonOf(thrown);
+        isCurrent = false;
         await pause(LOOK_MS, signal);
       }
     }
@@ -272,7 +275,11 @@ export class Updater {
       );
     }
     const trial: Trial = {
-      ...{ id, version, storageFormat, isRollback, timeoutMs: this.#trialMs },
+      id,
+      version,
+      storageFormat,
+      isRollback,
+      timeoutMs: this.#trialMs,
       from: { version: this.#host.version, storageFormat: FORMAT, folder: PROGRAM_ROOT },
       hadPeers: presentPeers(agreed).length > 0,
     };
@@ -341,10 +348,17 @@ export class Updater {
       ...files,
       ...votersOf(agreed),
       self: {
-        ...{ name: files.name, version, arch: Deno.build.arch, mayWrite: files.members.has(files.name) },
-        ...{ channel: settings?.channel, lagHours: settings?.lagHours },
-        ...{ previous: noWayBack ? undefined : state.previous?.version, noWayBack, last: state.last },
-        ...{ fetched: this.#fetched, trouble: this.#ownTrouble(files.order.goal?.kind === "rollback") },
+        name: files.name,
+        version,
+        arch: Deno.build.arch,
+        mayWrite: files.members.has(files.name),
+        channel: settings?.channel,
+        lagHours: settings?.lagHours,
+        previous: noWayBack ? undefined : state.previous?.version,
+        noWayBack,
+        last: state.last,
+        fetched: this.#fetched,
+        trouble: this.#ownTrouble(files.order.goal?.kind === "rollback"),
         withdrawn: this.#releases.withdrawal(version),
         turnMsMax: 3 * this.#trialMs + TURN_SLACK_MS,
       },

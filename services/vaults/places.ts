@@ -32,7 +32,8 @@ export function vaultsThere(mesh: RunningMesh | undefined): Key[] {
 export async function connect(host: VaultsHost, place: Place, signal: AbortSignal): Promise<VaultStore> {
   if ("path" in place) return new FolderStore(place.path);
   if ("bucket" in place) return await host.buckets.connect(place, signal);
-  const [mesh, name] = [host.mesh(), nameOf(host, place)];
+  const mesh = host.mesh();
+  const name = nameOf(host, place);
   if (!mesh?.kept.members.some(({ key, isVault }) => key === place.node && isVault)) {
     throw new NineError(
       "EACCES",

@@ -37,11 +37,9 @@ export async function settingChanges(
         (is.bytesMax ?? Infinity) < (was.bytesMax ?? Infinity);
     });
     changes.push({
-      ...{
-        key,
-        action: "change",
-        text: `keep the history of ${of} by ${boundsText(after) || "the defaults"}`,
-      },
+      key,
+      action: "change",
+      text: `keep the history of ${of} by ${boundsText(after) || "the defaults"}`,
       ...losing.length > 0 && { irreversible: `older versions of files in ${losing.join(", ")} are deleted` },
     });
   }
@@ -69,7 +67,9 @@ export async function settingChanges(
     const { COPY_DAYS } = await loadVolumeState();
     const [was, is] = [running, next].map(({ copies }) => copies?.days ?? COPY_DAYS);
     changes.push({
-      ...{ key: "copies", action: "change", text: `wait ${is} days for a silent copy` },
+      key: "copies",
+      action: "change",
+      text: `wait ${is} days for a silent copy`,
       ...is < was && { irreversible: "a copy that has been silent for longer must join again" },
     });
   }

@@ -256,9 +256,11 @@ export class Volumes {
         const { store, local } = await open;
         const lag = store.lag();
         if (lag) await within(LAG_MS, lag);
-        const [globs, localOrphans] = [this.options.localGlobs?.(name) ?? [], local.annexes.orphans()];
+        const globs = this.options.localGlobs?.(name) ?? [];
+        const localOrphans = local.annexes.orphans();
         return {
-          ...{ name, ...store.status() },
+          name,
+          ...store.status(),
           ...globs.length > 0 && { local: globs },
           ...localOrphans.length > 0 && { localOrphans },
         };

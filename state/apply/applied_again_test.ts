@@ -64,8 +64,19 @@ class Client {
     const to = { parent: random.pick(folders), name: random.pick(NAMES) };
     const there = all.find(({ parent, name }) => parent === to.parent && name === to.name);
     const what = random.weighted({
-      ...{ create: 10, mkdir: 6, link: 3, unlink: 10, rename: 8, write: 12, settle: 4, chmod: 2, xattr: 2 },
-      ...{ hold: 2, snapshot: 1, unsnapshot: 1, restore: 3 },
+      create: 10,
+      mkdir: 6,
+      link: 3,
+      unlink: 10,
+      rename: 8,
+      write: 12,
+      settle: 4,
+      chmod: 2,
+      xattr: 2,
+      hold: 2,
+      snapshot: 1,
+      unsnapshot: 1,
+      restore: 3,
     });
     switch (what) {
       case "create":
@@ -74,7 +85,14 @@ class Client {
         const mode = what === "mkdir" ? S.IFDIR | 0o755 : S.IFREG | 0o644;
         const numbers = { ino: this.#store.nextIno(), eid: this.#store.nextEid() };
         return this.#append("create", {
-          ...{ ...numbers, ...to, mode, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+          ...numbers,
+          ...to,
+          mode,
+          uid: "me",
+          gid: "us",
+          flags: 0,
+          rdev: 0,
+          target: "",
         });
       }
       case "link": {
@@ -102,7 +120,8 @@ class Client {
         const { ino } = random.pick(files);
         const bytes = Uint8Array.from({ length: 1 + random.below(50) }, () => random.below(256));
         this.#append("write", { ino, offset: random.below(30), bytes });
-        return void this.#written.add(ino);
+        this.#written.add(ino);
+        return;
       }
       case "settle": {
         const [ino] = this.#written;

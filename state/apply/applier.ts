@@ -88,7 +88,8 @@ export class Applier {
       }
       case "snapshot":
         // The main isolate has logged a `settle` for every written file before this operation.
-        return void index.addSnapshot(operation.name, operation.time.sec, operation.by);
+        index.addSnapshot(operation.name, operation.time.sec, operation.by);
+        return;
       case "unsnapshot":
         return index.removeSnapshot(operation.name);
       case "restore":
@@ -195,7 +196,10 @@ export class Applier {
     const { ino, parent, eid, name, time } = operation;
     const row = newNode(operation, time, number);
     row.author = documents.author;
-    if (operation.kind === "file") [row.atime, row.mtime] = [operation.atime, operation.mtime];
+    if (operation.kind === "file") {
+      row.atime = operation.atime;
+      row.mtime = operation.mtime;
+    }
     index.addNode(row, documents.idOf(ino));
     index.addEdge(parent, { eid, name, ino });
     this.#entered(parent, row, operation, { number });

@@ -52,7 +52,10 @@ export class Incarnation {
     this.#options = options;
     const { db, index, contents, copies, unsettled, journal, merge, copyDays, onDamage } = options;
     const documents = this.documents = new DocumentKeeper(db, index, contents, {
-      ...{ copies, retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC, journal, merge },
+      copies,
+      retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC,
+      journal,
+      merge,
       nowSec: () => options.nowSec(),
       isReader: () => options.rights()?.isReader === true,
     });
@@ -61,7 +64,11 @@ export class Incarnation {
     const changes = new ChangeReader(db);
     const headOf = (file: NodeRow) => contents.head(file, HEAD_BYTES);
     const applier: Applier = this.applier = new Applier({
-      ...{ index, unsettled, documents, headOf, onDamage },
+      index,
+      unsettled,
+      documents,
+      headOf,
+      onDamage,
       contents: (base, spans) => contents.settle(base, spans),
       mayStayInLog: (thrown) => options.mayStayInLog(thrown),
       restore: (operation, place) =>
@@ -120,7 +127,11 @@ export class Incarnation {
     };
     const sec = nowSec();
     const databases = rights()?.isReader ? [] : databasesAmong({
-      ...{ ...files, documents, applier, held, time: { sec, nsec: 0 } },
+      ...files,
+      documents,
+      applier,
+      held,
+      time: { sec, nsec: 0 },
       place: { number: version, segment: 0, position: 0 },
       detach: (inos) => show(new Set([...inos].flatMap((ino) => nodeOf(index, ino) ?? [])), inos),
     }, nodes);

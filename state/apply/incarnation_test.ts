@@ -22,8 +22,19 @@ async function incarnationOf(folder: string, name: string): Promise<unknown> {
   const store = await VolumeStore.open(folder);
   const { incarnation } = store.status();
   store.append({
-    ...{ kind: "create", by: "me", time, ino: store.nextIno(), parent: 1, eid: store.nextEid(), name },
-    ...{ mode: 0o40755, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time,
+    ino: store.nextIno(),
+    parent: 1,
+    eid: store.nextEid(),
+    name,
+    mode: 0o40755,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
   await store.close();
   assert.deepEqual(verify(folder).problems, []);
@@ -62,8 +73,19 @@ Deno.test("a volume that lost WAL frames starts as a new incarnation, since peer
     const store = await VolumeStore.open(home, { gatherMs: 0 });
     for (const name of ["b", "c", "d"]) {
       store.append({
-        ...{ kind: "create", by: "me", time, ino: store.nextIno(), parent: 1, eid: store.nextEid(), name },
-        ...{ mode: 0o40755, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+        kind: "create",
+        by: "me",
+        time,
+        ino: store.nextIno(),
+        parent: 1,
+        eid: store.nextEid(),
+        name,
+        mode: 0o40755,
+        uid: "me",
+        gid: "us",
+        flags: 0,
+        rdev: 0,
+        target: "",
       });
       await store.caughtUp();
     }

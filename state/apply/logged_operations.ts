@@ -56,7 +56,9 @@ export class LoggedOperations {
     damage: string[],
     together: readonly Together[],
   ): AppliedBatch {
-    let [applied, operations, bytes] = [from - 1, 0, 0];
+    let applied = from - 1;
+    let operations = 0;
+    let bytes = 0;
     let since: number | undefined;
     let time: number | undefined;
     let lastSegment: number | undefined;

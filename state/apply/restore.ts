@@ -201,7 +201,13 @@ class Restorer {
       const toName = String(index.nextEid());
       this.#parked.set(ino, toName);
       return this.#apply("rename", {
-        ...{ ino, parent, name, toParent: waiting, toName, eid: index.nextEid(), held: false },
+        ino,
+        parent,
+        name,
+        toParent: waiting,
+        toName,
+        eid: index.nextEid(),
+        held: false,
       });
     }
     if (isDirectory(row)) {
@@ -228,8 +234,13 @@ class Restorer {
         this.#parked.delete(then);
         const waiting = this.#parkingFolder();
         return this.#apply("rename", {
-          ...{ ino: then, parent: waiting, name: from, toParent: parent, toName: name },
-          ...{ eid: index.nextEid(), held: false },
+          ino: then,
+          parent: waiting,
+          name: from,
+          toParent: parent,
+          toName: name,
+          eid: index.nextEid(),
+          held: false,
         });
       }
       if (!isDirectory(row)) return this.#apply("link", { ino: then, parent, eid: index.nextEid(), name });
@@ -238,7 +249,10 @@ class Restorer {
     if (copy !== undefined) return this.#apply("link", { ino: copy, parent, eid: index.nextEid(), name });
     const ino = this.#create(parent, name, row);
     this.#toRestore.set(ino, then);
-    if (!isDirectory(row)) return void this.#copies.set(then, ino);
+    if (!isDirectory(row)) {
+      this.#copies.set(then, ino);
+      return;
+    }
     // Files that are moved into the new folder must stay in reach.
     this.#reach.add(ino);
     for (const page of past.pages(then, seq)) for (const edge of page) this.#put(ino, edge.name, edge.ino);
@@ -247,10 +261,12 @@ class Restorer {
   #restoreFile(now: number, then: number): void {
     const { past, index, applier, seq } = this.#options;
     const { by } = this.#operation;
-    const [row, before] = [index.node(now), past.node(then, seq)];
+    const row = index.node(now);
+    const before = past.node(then, seq);
     if (row === undefined || before === undefined) return;
     if (!sameContents(row, before)) applier.replace(now, before, this.#place.number, by);
-    const [attributes, wanted] = [past.xattrs(now, index.seq), past.xattrs(then, seq)];
+    const attributes = past.xattrs(now, index.seq);
+    const wanted = past.xattrs(then, seq);
     if (!sameAttributes(attributes, wanted)) {
       for (const name of attributes.keys()) {
         if (!wanted.has(name)) this.#apply("xattr", { ino: now, name, value: null });

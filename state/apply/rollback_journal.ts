@@ -14,7 +14,9 @@ import type { DatabaseFiles, DatabaseOptions, Write } from "./database_files.ts"
  */
 export function showWinnersJournal(files: DatabaseFiles, write: Write): void {
   const { index, tree, documents } = files.options;
-  const [database, shown, folder] = [files.shown(""), files.shown("-journal"), files.nodeOf(files.parent)];
+  const database = files.shown("");
+  const shown = files.shown("-journal");
+  const folder = files.nodeOf(files.parent);
   if (database === undefined || shown === undefined || folder === undefined) return;
   if (files.haveOneAuthor(database, shown) || !mayUseJournal(files, database)) return;
   const name = `${files.name}-journal`;

@@ -171,7 +171,8 @@ export class SqliteDatabase {
   /** Conflict copies of the -shm file, which SQLite rebuilds, and of an empty journal or WAL. */
   #uselessConflicts(): number[] {
     const { index, tree, held, headOf } = this.#options;
-    const [folder, database] = [this.#files.nodeOf(this.#files.parent), this.#files.shown("")];
+    const folder = this.#files.nodeOf(this.#files.parent);
+    const database = this.#files.shown("");
     if (folder === undefined || database === undefined) return [];
     const inos = tree.conflicts(folder).flatMap(({ name, shown }) => {
       const { database, suffix } = splitCompanion(name);
@@ -194,7 +195,8 @@ export class SqliteDatabase {
   #isOwnHotAtStake(): boolean {
     const suffix = this.#ownHot;
     if (suffix === undefined) return false;
-    const [database, hot] = [this.#before.get("")!, this.#before.get(suffix)!];
+    const database = this.#before.get("")!;
+    const hot = this.#before.get(suffix)!;
     const [home, beside] = [database, hot].map((ino) => this.#files.nameOf(ino));
     const isTogether = home && beside?.parent === home.parent && beside.name === home.name + suffix;
     if (isTogether && home.name !== this.#files.name) return false;
@@ -290,10 +292,8 @@ export class SqliteDatabase {
     if ((["", suffix] as const).every((each) => this.claimed.includes(this.#files.shown(each)!))) {
       return false;
     }
-    const [database, hot] = [
-      this.#files.nodeOf(this.#files.shown("")),
-      this.#files.nodeOf(this.#files.shown(suffix)),
-    ];
+    const database = this.#files.nodeOf(this.#files.shown(""));
+    const hot = this.#files.nodeOf(this.#files.shown(suffix));
     if (database === undefined || hot === undefined) return false;
     // A log that had lost its name met this database in an earlier merge, but not as its partner.
     const isPartner = suffix === "-journal" &&
@@ -309,11 +309,9 @@ export class SqliteDatabase {
   #isBypassed(database: NodeId, hot: NodeId, suffix: Suffix): boolean {
     const { tree } = this.#options;
     const stampOf = (node: NodeId) => tree.node(node)?.content?.stamp;
-    const [later, earlier, folder] = [
-      stampOf(database),
-      stampOf(hot),
-      this.#files.nodeOf(this.#files.parent),
-    ];
+    const later = stampOf(database);
+    const earlier = stampOf(hot);
+    const folder = this.#files.nodeOf(this.#files.parent);
     if (!later || !earlier || !folder || later.author === earlier.author || later.at < earlier.at) {
       return false;
     }

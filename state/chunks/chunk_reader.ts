@@ -337,7 +337,8 @@ export class Content {
       const start = list.start(entry);
       const within = offset - start;
       const part = Math.min(end, list.ends[entry]) - offset;
-      const [id, place] = [list.id(entry), places[entry]];
+      const id = list.id(entry);
+      const place = places[entry];
       const isKnown = id !== undefined &&
         (depth > 1
           ? this.#listSpans(this.#reader.knownList(id), depth - 1, within, part, spans)

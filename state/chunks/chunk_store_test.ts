@@ -159,7 +159,8 @@ Deno.test("verified chunks of a content with nested lists are lent from mapped m
     const descriptor = lists.finish();
     assert.ok(descriptor.depth > 1);
     const content = reader.open(descriptor);
-    const [at, count] = [4095 * CHUNK_MIN + 100, CHUNK_MIN];
+    const at = 4095 * CHUNK_MIN + 100;
+    const count = CHUNK_MIN;
     assert.equal(content.spans(at, count), undefined);
     const read = new Uint8Array(2 * CHUNK_MIN);
     content.read(4095 * CHUNK_MIN, read);
@@ -469,7 +470,8 @@ Deno.test("recut reads no hole, old or new, however large", () => {
 
 Deno.test("recut does not read the far side of a hole, which may be absent", () => {
   const { store, reader } = chunkStore();
-  const [from, to] = [300_000, 4_000_000];
+  const from = 300_000;
+  const to = 4_000_000;
   const before = randomBytes(to + 300_000).fill(0, from, to);
   const old = reader.open(store.putContent(before));
   for (const offset of [from - 5000, from - 5, from, 2_000_000, to - 10, to, to + 5000]) {

@@ -84,7 +84,11 @@ export class Cutter {
       this.#from = this.#cut(this.#buffer, this.#from, this.#to);
       // Once the bytes of earlier writes are cut, the rest is cut where it lies.
       const rest = from - (this.#to - this.#from);
-      if (rest >= start && to - rest >= CHUNK_MAX) [from, this.#from, this.#to] = [rest, 0, 0];
+      if (rest >= start && to - rest >= CHUNK_MAX) {
+        from = rest;
+        this.#from = 0;
+        this.#to = 0;
+      }
     }
   }
 

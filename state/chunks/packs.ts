@@ -203,7 +203,10 @@ export class PackWriter extends Packs {
       this.forget(this.#pack);
       this.disk.remove(this.path(this.#pack));
     }
-    if (pack === 0) return void (this.#end = 0);
+    if (pack === 0) {
+      this.#end = 0;
+      return;
+    }
     this.#file ??= this.#dirty.get(pack)?.file ?? this.disk.open(this.path(pack));
     this.#end = end;
     if (this.#file.size() <= end) return;

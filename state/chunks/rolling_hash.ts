@@ -20,10 +20,26 @@ const UNROLLED = 16;
 const WINDOW = 32;
 
 // Opcodes and types of the WebAssembly specification, chapter 5.
-const [LOOP, IF, END, BR_IF, RETURN] = [0x03, 0x04, 0x0b, 0x0d, 0x0f];
-const [GET, TEE, LOAD, LOAD8, CONST] = [0x20, 0x22, 0x28, 0x2d, 0x41];
-const [LT_U, ADD, SHL, VOID, I32, FUNCTION] = [0x49, 0x6a, 0x74, 0x40, 0x7f, 0x60];
-const [AT, UNTIL, HASH, LIMIT] = [0, 1, 2, 3];
+const LOOP = 0x03;
+const IF = 0x04;
+const END = 0x0b;
+const BR_IF = 0x0d;
+const RETURN = 0x0f;
+const GET = 0x20;
+const TEE = 0x22;
+const LOAD = 0x28;
+const LOAD8 = 0x2d;
+const CONST = 0x41;
+const LT_U = 0x49;
+const ADD = 0x6a;
+const SHL = 0x74;
+const VOID = 0x40;
+const I32 = 0x7f;
+const FUNCTION = 0x60;
+const AT = 0;
+const UNTIL = 1;
+const HASH = 2;
+const LIMIT = 3;
 
 interface Loop {
   run(at: number, end: number, hash: number, limit: number): number;

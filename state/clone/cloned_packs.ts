@@ -44,13 +44,16 @@ export class ClonedPacks implements Disposable {
   async keep(chunks: Iterable<ClonedChunk>, idOf: IdOf, onTurn: () => void): Promise<PackPlace> {
     using packs = new Packs(this.#disk, PACKS);
     const kept = new Set(packs.list());
-    let [pack, offset, turn] = [0, 0, 0];
+    let pack = 0;
+    let offset = 0;
+    let turn = 0;
     for (const chunk of chunks) {
       const isNext = chunk.pack > pack || chunk.pack === pack && chunk.offset >= offset;
       if (!isNext || !kept.has(chunk.pack) || !isThere(packs, chunk, idOf)) break;
       if (chunk.pack > pack) offset = 0;
       this.#bytes += chunk.offset + chunk.length - offset;
-      [pack, offset] = [chunk.pack, chunk.offset + chunk.length];
+      pack = chunk.pack;
+      offset = chunk.offset + chunk.length;
       this.#ends.set(pack, offset);
       turn += chunk.length;
       if (turn < TURN_BYTES) continue;

@@ -45,7 +45,8 @@ export class CacheEviction {
     this.#options = options;
     const { db, index, chunks, packs, pins, upTo } = options;
     this.#seq = index.seq;
-    const [current, confirmed] = [new LiveIds(), new LiveIds()];
+    const current = new LiveIds();
+    const confirmed = new LiveIds();
     for (const { content, since, isCurrent } of this.#versionsSince(0)) {
       this.#keepLists(content);
       if (upTo === undefined || !isCurrent) continue;

@@ -66,7 +66,9 @@ Deno.test("a fetched chunk is spared until no exchange relies on it", async () =
       collect(a);
       return store.hasChunk(id!);
     };
-    const [one, other, third] = [storeOf(a), storeOf(a), storeOf(a)];
+    const one = storeOf(a);
+    const other = storeOf(a);
+    const third = storeOf(a);
     assert.ok(one.putChunk(id!, bytes));
     await other.take([], []);
     assert.ok(isHere(one), "the other one took in something else");

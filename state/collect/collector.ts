@@ -228,7 +228,8 @@ export class Collector {
     for (const pack of packs.list()) {
       const bytes = packs.bytes(pack);
       const dead = new ChunkList();
-      let [used, rows] = [0, 0];
+      let used = 0;
+      let rows = 0;
       for (const chunk of this.#chunks.inPack(pack)) {
         rows++;
         if (isLive(chunk.id)) used += chunk.length;

@@ -24,7 +24,10 @@ Deno.test("Collector.thin: every time leads to a complete tree, however often hi
   const rows: { readonly since: number; readonly until: number }[] = [];
   const rowsAt = db.prepare("SELECT count(*) AS n FROM node_past WHERE since <= ? AND until > ?");
 
-  let [seq, sec, thinned, older] = [0, 1_700_000_000, 0, 0];
+  let seq = 0;
+  let sec = 1_700_000_000;
+  let thinned = 0;
+  let older = 0;
   for (let round = 0; round < 40; round++) {
     for (let i = 0; i < 30; i++) {
       sec += below(DAY_SEC / 6);
@@ -88,7 +91,10 @@ function newStore() {
   const contents = new ContentWriter(disk, new LogReader(disk, LOG), chunks, randomBytes(32));
   const collector = new Collector(db, chunks, contents, new FetchedChunks(contents, () => {}));
   return {
-    ...{ db, chunks, contents, collector },
+    db,
+    chunks,
+    contents,
+    collector,
     [Symbol.dispose]() {
       contents.store.packs[Symbol.dispose]();
       db.close();

@@ -54,7 +54,8 @@ export function* namesInHistory(db: DatabaseSync, path: readonly string[]): Gene
 
 function during(folder: NameInHistory, edges: readonly Edge[]): NameInHistory[] {
   return edges.flatMap(({ rowid, name, ino, ...edge }) => {
-    const [since, until] = [Math.max(folder.since, edge.since), Math.min(folder.until, edge.until)];
+    const since = Math.max(folder.since, edge.since);
+    const until = Math.min(folder.until, edge.until);
     const pastRowid = edge.until === until && until < NOW ? rowid : undefined;
     return since < until
       ? [{ ino, since, until, top: folder.top ?? name, depth: folder.depth + 1, pastRowid }]

@@ -66,7 +66,9 @@ export class Purge {
     return {
       isKnown: this.#names.length > 0,
       versions: new Set(versions.map(({ ino, version }) => `${ino}.${version}`)).size,
-      ...{ bytes, mergeBytes, sharedBytes: Math.max(0, all - bytes - mergeBytes) },
+      bytes,
+      mergeBytes,
+      sharedBytes: Math.max(0, all - bytes - mergeBytes),
       ...absentBytes > 0 && { absentBytes },
       currentFiles: current.filter(({ ino }) => this.#files.get(ino)!.isThere).length,
       openFiles: current.filter(({ nlink }) => nlink === 0).length,
@@ -117,7 +119,8 @@ export class Purge {
    * them absent here.
    */
   #markRemovedPurged(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
-    const [purged, now] = [contentsOf(this.#purged), contentsOf(deleted)];
+    const purged = contentsOf(this.#purged);
+    const now = contentsOf(deleted);
     const givenUp: Uint8Array[] = [];
     for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {
       if (!isRemoved || !purged.has(keyOf(content))) this.#staying.add(content);

@@ -129,7 +129,12 @@ Deno.test("mkdir / mkdir: one directory with both contents, which keeps its numb
     a.mv("d", "moved");
     b.check();
     assert.deepEqual(meet([a, b]), [
-      ...["moved/", "moved/e/", "moved/e/f = f", "moved/e/g = g", "moved/e/i = i", "moved/h = h"],
+      "moved/",
+      "moved/e/",
+      "moved/e/f = f",
+      "moved/e/g = g",
+      "moved/e/i = i",
+      "moved/h = h",
     ]);
     for (const path of ["e/f", "e/g", "e/i", "e", "h", ""]) b.rm(`moved/${path}`.replace(/\/$/, ""));
     assert.deepEqual(meet([a, b]), []);
@@ -292,7 +297,8 @@ Deno.test("a conflict file moves with its file, has its mode, and outlives its r
 Deno.test("a conflict file that moved with its file is found by its earlier name", () =>
   apart(...wroteBoth, both, ([a, b]) => {
     const path = conflictOf(a);
-    const [ino, place] = [a.at(path), a.place(path)];
+    const ino = a.at(path);
+    const place = a.place(path);
     a.batch(() => {
       a.mv("f", "g");
       a.log("unlink", { ino, ...place, held: false });
@@ -449,7 +455,8 @@ Deno.test("a removed open file that another replica writes to is revived as a se
 
 Deno.test("a remote change gives a file a new version, and other files keep theirs", () =>
   World.with(2, ([a, b]) => {
-    const [f, g] = [a.row("f"), a.row("g")];
+    const f = a.row("f");
+    const g = a.row("g");
     b.append("f", "y");
     b.chmod("g", 0o600);
     const changed = a.receive(b);
@@ -467,7 +474,8 @@ Deno.test("a remote change gives a file a new version, and other files keep thei
 
 Deno.test("snapshots and history show the state before remote changes", () =>
   World.with(2, ([a, b]) => {
-    const [before, seq] = [a.tree(), a.snapshot("before")];
+    const before = a.tree();
+    const seq = a.snapshot("before");
     const { ino, version } = a.row("d/f");
     b.write("d/f", "newer");
     b.mv("d/f", "g");

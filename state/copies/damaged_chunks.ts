@@ -33,7 +33,10 @@ export function* damagedPieces(
     seen.add(name);
     if (reader.isAbsent(piece.id)) return;
     try {
-      if (piece.depth === 0) return void reader.chunk(piece.id);
+      if (piece.depth === 0) {
+        reader.chunk(piece.id);
+        return undefined;
+      }
       const { list } = reader.list(piece.id, piece.size);
       for (const part of list.parts(piece.depth)) yield* look(part);
     } catch {

@@ -178,7 +178,12 @@ export class ExchangeSessions {
     // The exchange may have ended during the wait.
     if (this.#open.get(exchange.id) !== exchange) return;
     const store = this.#options.store({
-      ...{ name, peer, heals, isBrief, yields, isOrdered: wish.isVault },
+      name,
+      peer,
+      heals,
+      isBrief,
+      yields,
+      isOrdered: wish.isVault,
       take: (records, absent) => this.#options.take(records, absent, wish.replays),
       ...isDry ? {} : { contents },
     });
@@ -225,7 +230,10 @@ export class ExchangeSessions {
     const { ending: ended, summary } = session;
     const next = ended && await this.#options.putRight(ended, store.self.author, exchange.id, session.peer);
     this.#end(exchange, {
-      ...{ peer: session.peer?.name, ended, summary, merged: this.#options.mergedSince(merged) },
+      peer: session.peer?.name,
+      ended,
+      summary,
+      merged: this.#options.mergedSince(merged),
       ...next && { next },
     });
   }

@@ -4,8 +4,12 @@ import { ExchangeSessions, type ExchangeSessionsOptions } from "./exchange_sessi
 
 Deno.test("any number of conflicts is reported, in frames within the reader's limit", async () => {
   const conflicts = Array.from({ length: 30_000 }, (_, i) => ({
-    ...{ path: `/folder/${i}.conflict`.padEnd(200, "x"), of: `/folder/${i}`, lost: "contents" as const },
-    ...{ by: "somebody", sec: 1_700_000_000, size: i },
+    path: `/folder/${i}.conflict`.padEnd(200, "x"),
+    of: `/folder/${i}`,
+    lost: "contents" as const,
+    by: "somebody",
+    sec: 1_700_000_000,
+    size: i,
   }));
   const posted: FromWorker[] = [];
   const ended = Promise.withResolvers<void>();

@@ -15,8 +15,19 @@ function put(store: VolumeStore, name: string, bytes: Uint8Array): number {
   const ino = there?.ino ?? store.nextIno();
   if (there === undefined) {
     store.append({
-      ...{ kind: "create", by: "me", time: now(), ino, parent: ROOT_INO, eid: store.nextEid(), name },
-      ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time: now(),
+      ino,
+      parent: ROOT_INO,
+      eid: store.nextEid(),
+      name,
+      mode: S.IFREG | 0o644,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
   }
   store.append({ kind: "write", by: "me", time: now(), ino, offset: 0, bytes });
@@ -51,10 +62,8 @@ async function withCopies(
     await first.caughtUp();
     await first.close();
     copyFolder(folders[0], folders[1]);
-    const [a, b] = [
-      await VolumeStore.open(folders[0], { gatherMs }),
-      await VolumeStore.open(folders[1], { gatherMs }),
-    ];
+    const a = await VolumeStore.open(folders[0], { gatherMs });
+    const b = await VolumeStore.open(folders[1], { gatherMs });
     try {
       await act(a, b, folders);
     } finally {

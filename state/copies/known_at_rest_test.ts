@@ -8,7 +8,8 @@ const nowSec = () => Math.floor(Date.now() / 1000);
 
 /** Whether two closed volumes are known to be equal, without opening them. */
 function isOne(a: string, b: string, sec = nowSec()): boolean | undefined {
-  const [own, other] = [knownAtRest(a), knownAtRest(b)];
+  const own = knownAtRest(a);
+  const other = knownAtRest(b);
   return own && other && haveNothingToTell(own, other, sec);
 }
 
@@ -20,7 +21,8 @@ async function meet(a: string, b: string): Promise<void> {
 
 Deno.test("two closed replicas are recognised as equal without opening them, and only if they are", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-rest-" });
-  const [a, b] = [`${folder}/a`, `${folder}/b`];
+  const a = `${folder}/a`;
+  const b = `${folder}/b`;
   try {
     Deno.mkdirSync(a);
     {
@@ -47,7 +49,10 @@ Deno.test("two closed replicas are recognised as equal without opening them, and
       // The replica crashes with an unapplied change in its log.
       const volume = await Volume.open(a);
       volume.store.append({
-        ...{ kind: "snapshot", by: "me", time: { sec: nowSec(), nsec: 0 }, name: "unapplied" },
+        kind: "snapshot",
+        by: "me",
+        time: { sec: nowSec(), nsec: 0 },
+        name: "unapplied",
       });
       volume.store.abandon();
     }

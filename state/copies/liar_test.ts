@@ -48,8 +48,13 @@ for (
     ["without a record", () => ({ kind: "records", records: [], isLast: true })],
     ["with a record that its author did not sign", (own, previous, number) => {
       const record = {
-        ...{ author: own.author, number, previous, time: 1_700_000_000 },
-        ...{ vouches: [], seen: [], changes: new Map() },
+        author: own.author,
+        number,
+        previous,
+        time: 1_700_000_000,
+        vouches: [],
+        seen: [],
+        changes: new Map(),
       };
       const hash = hashOf(record);
       const forged: SignedRecord = { record, hash, signature: copyKey(newCopyKey()).sign(hash) };

@@ -296,7 +296,11 @@ Deno.test("a copied home's writes revive files and folders that were trimmed els
       await meet(first, second);
       await meet(second, third);
       assert.deepEqual(second.tree(), [
-        ...["d/ 755", "d/e/ 755", "d/e/kept = newer 600", "d/e/new/ 755", "d/e/new/file = y 644"],
+        "d/ 755",
+        "d/e/ 755",
+        "d/e/kept = newer 600",
+        "d/e/new/ 755",
+        "d/e/new/file = y 644",
       ]);
     }
     for (const each of [a, b, c]) assert.deepEqual(verify(each).problems, []);
@@ -305,7 +309,8 @@ Deno.test("a copied home's writes revive files and folders that were trimmed els
 
 Deno.test("a replica that is killed while it yields a branch or merges a state has the old or the new state", async () => {
   await withFolder(async (folder) => {
-    const [from, gone] = [`${folder}/from`, `${folder}/gone`];
+    const from = `${folder}/from`;
+    const gone = `${folder}/gone`;
     await begun(from);
     copyFolder(from, `${folder}/fork`);
     asOriginal(`${folder}/fork`);
@@ -329,7 +334,8 @@ Deno.test("a replica that is killed while it yields a branch or merges a state h
       copyFolder(gone, folders[1]);
       for (const each of folders) asOriginal(each);
       {
-        const [a, b] = [await Volume.open(folders[0]), await Volume.open(folders[1])];
+        const a = await Volume.open(folders[0]);
+        const b = await Volume.open(folders[1]);
         const ends = [await a.store.exchange(), await b.store.exchange()];
         const carried = carry(ends[0], ends[1]).catch(() => {});
         if (afterMs !== undefined) await new Promise((wake) => setTimeout(wake, afterMs));

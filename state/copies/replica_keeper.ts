@@ -79,7 +79,15 @@ export class ReplicaKeeper {
       });
     }
     return new ReplicaStore({
-      ...{ ...options, index, contents, copies, absent, fetched, nowSec, write, rights },
+      ...options,
+      index,
+      contents,
+      copies,
+      absent,
+      fetched,
+      nowSec,
+      write,
+      rights,
       documents: this.#options.documents(),
       isOnDemand: (choice ?? before) === "on-demand",
       durable: beShared,
@@ -214,7 +222,10 @@ export class ReplicaKeeper {
   rejoin(folder: string, vault?: VaultRejoin): Rejoin {
     const { author, key, journal } = this.#options.documents();
     return new Rejoin({
-      ...{ folder, volume: String(this.#options.index.meta("volume")), self: { author, key }, journal },
+      folder,
+      volume: String(this.#options.index.meta("volume")),
+      self: { author, key },
+      journal,
       store: this.#localStore(),
       vault,
     });

@@ -336,7 +336,12 @@ export class ReplicaStore implements SyncStore, Disposable {
 function rowOf(said: Statement, heard: number): StatementRow {
   const { author, key, time, numbers } = said;
   return {
-    ...{ author: authorBytes(author), slot: 0, bytes: packStatement(said), key, time, heard },
+    author: authorBytes(author),
+    slot: 0,
+    bytes: packStatement(said),
+    key,
+    time,
+    heard,
     numbers: packSeen(numbers),
   };
 }

@@ -15,7 +15,8 @@ const first = (number: number, key: Uint8Array) =>
   ({ record: { author: author(number), number: 1, key } }) as unknown as SignedRecord;
 
 Deno.test("whyRefused: a peer may introduce few authors of its own key, more of others', and never thousands", () => {
-  const [key, other] = [keyOf(1), keyOf(2)];
+  const key = keyOf(1);
+  const other = keyOf(2);
   const members = new Map([[Buffer.from(key).toString("hex"), "a"], [
     Buffer.from(other).toString("hex"),
     "b",

@@ -92,12 +92,16 @@ export class StateSource implements Disposable {
       "SELECT (SELECT value FROM meta WHERE key = 'volume') AS volume, (SELECT count(*) FROM node) AS files",
     ).get() as { volume: string; files: number };
     yield packHead({
-      ...{ format: EXCHANGE_FORMAT, volume, files, bytes },
+      format: EXCHANGE_FORMAT,
+      volume,
+      files,
+      bytes,
       tables: tables.map((name, i) => ({ name, columns: columns[i] })),
     });
     const keys = CLONED_META.map((key) => `'${key}'`).join(", ");
     const queries = tables.map((name, table) => ({
-      ...{ table, columns: columns[table] },
+      table,
+      columns: columns[table],
       sql: `SELECT ${columns[table].join(", ")} FROM ${name}` +
         (name === "meta" ? ` WHERE key IN (${keys})` : name === "chunk" && !hasChunks ? " WHERE false" : ""),
     }));

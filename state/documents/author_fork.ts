@@ -149,8 +149,13 @@ function branchesFrom(
 
 function branchAt({ number, previous }: Record, numbers: ReadonlyMap<Author, number>): Branch {
   return {
-    ...{ from: number, previous, before: new Map(numbers), seen: new Map() },
-    ...{ author: authorOf(new Uint8Array(randomBytes(AUTHOR_BYTES))), number: 0, hash: new Uint8Array(32) },
+    from: number,
+    previous,
+    before: new Map(numbers),
+    seen: new Map(),
+    author: authorOf(new Uint8Array(randomBytes(AUTHOR_BYTES))),
+    number: 0,
+    hash: new Uint8Array(32),
   };
 }
 
@@ -218,7 +223,12 @@ function rewrite(
   const news = newsIn(told, branches, seen);
   for (const each of news) seen.set(each.author, each.number);
   const next: Record = {
-    ...{ author, number: number + 1, previous, time: record.time, vouches: record.vouches, seen: news },
+    author,
+    number: number + 1,
+    previous,
+    time: record.time,
+    vouches: record.vouches,
+    seen: news,
     ...isFirst ? { key: key.publicKey } : {},
     changes: new Map(Array.from(record.changes, ([doc, bytes]) => {
       const puts = unpackPuts(bytes).map(({ key, payload }) => ({

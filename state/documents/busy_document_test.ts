@@ -14,8 +14,19 @@ Deno.test("a document that is counted within a transaction loads again: two writ
     const create = (parent: number, name: string, mode: number) => {
       const ino = store.nextIno();
       store.append({
-        ...{ kind: "create", by: "me", time, ino, parent, eid: store.nextEid(), name, mode },
-        ...{ uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+        kind: "create",
+        by: "me",
+        time,
+        ino,
+        parent,
+        eid: store.nextEid(),
+        name,
+        mode,
+        uid: "me",
+        gid: "us",
+        flags: 0,
+        rdev: 0,
+        target: "",
       });
       return ino;
     };

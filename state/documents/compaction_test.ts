@@ -20,8 +20,19 @@ async function work(folder: string, options: VolumeStoreOptions): Promise<Volume
   const create = (parent: number, name: string, type: number) => {
     const ino = store.nextIno();
     store.append({
-      ...{ kind: "create", by: "me", time, ino, parent, eid: store.nextEid(), name },
-      ...{ mode: type | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time,
+      ino,
+      parent,
+      eid: store.nextEid(),
+      name,
+      mode: type | 0o644,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
     return ino;
   };
@@ -37,15 +48,13 @@ async function work(folder: string, options: VolumeStoreOptions): Promise<Volume
     await store.caughtUp();
     for (const [i, ino] of passing.entries()) {
       store.append({
-        ...{
-          kind: "unlink",
-          by: "me",
-          time,
-          parent: folders[i],
-          name: `temporary ${round}`,
-          ino,
-          held: false,
-        },
+        kind: "unlink",
+        by: "me",
+        time,
+        parent: folders[i],
+        name: `temporary ${round}`,
+        ino,
+        held: false,
       });
     }
     if (round === ROUNDS / 2) await store.snapshot("half", "me");
@@ -127,8 +136,19 @@ Deno.test("collection re-roots documents that are mostly history, without any vi
     assert.equal(stored(folder, "SELECT count(*) FROM extent WHERE root > 1"), FOLDERS - 1);
     // The volume keeps working, now and after a restart.
     store.append({
-      ...{ kind: "create", by: "me", time, ino: store.nextIno(), parent: ROOT_INO, eid: store.nextEid() },
-      ...{ name: "new", mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time,
+      ino: store.nextIno(),
+      parent: ROOT_INO,
+      eid: store.nextEid(),
+      name: "new",
+      mode: S.IFREG | 0o644,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
     await store.close();
     assert.deepEqual(verify(folder).problems, []);
@@ -162,7 +182,11 @@ Deno.test("a document that is edited continuously is re-rooted meanwhile", async
     let most = 0;
     for (let i = 0; i < 700; i++) {
       store.append({
-        ...{ kind: "xattr", by: "me", time: { sec: i, nsec: 0 }, ino: ROOT_INO, name: "user.a" },
+        kind: "xattr",
+        by: "me",
+        time: { sec: i, nsec: 0 },
+        ino: ROOT_INO,
+        name: "user.a",
         value: utf8.encode(`${i}`),
       });
       await store.caughtUp();
@@ -186,7 +210,10 @@ Deno.test("a kill at any point of compaction leaves everything intact and consis
       try {
         const child = new Deno.Command(Deno.execPath(), {
           args: [
-            ...["run", "-A", "--no-check", "--cached-only"],
+            "run",
+            "-A",
+            "--no-check",
+            "--cached-only",
             fileURLToPath(new URL("../testing/compaction_process.ts", import.meta.url)),
             copy,
           ],

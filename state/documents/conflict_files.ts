@@ -110,7 +110,9 @@ export class ConflictFiles {
     | undefined {
     const lost = lostName(name);
     if (lost === undefined) return undefined;
-    const [row, id, folder] = [this.#index.node(ino), this.#index.id(ino), this.#index.pathOf(parent)];
+    const row = this.#index.node(ino);
+    const id = this.#index.id(ino);
+    const folder = this.#index.pathOf(parent);
     if (row === undefined || id === undefined || folder === undefined) return undefined;
     if ((row.mode & S.IFMT) === S.IFDIR) return undefined;
     const node = id as NodeId;

@@ -20,13 +20,23 @@ Deno.test("a clock that is years ahead for some days drops no replica, and a cor
   // The statement's own time is wrong too.
   const said = sign({ author: theirs, numbers: new Map([[author, 3]]), time: 5 }, other);
   copies.putStatement({
-    ...{ author: authorBytes(theirs), slot: 0, bytes: packStatement(said), key: other.publicKey },
-    ...{ time: 5, heard: START, numbers: packSeen(said.numbers) },
+    author: authorBytes(theirs),
+    slot: 0,
+    bytes: packStatement(said),
+    key: other.publicKey,
+    time: 5,
+    heard: START,
+    numbers: packSeen(said.numbers),
   });
   const passed = (nowSec: number) =>
     new ReplicaProgress({
-      ...{ copies, journal, author, key: own, retentionSec: 180 * DAY },
-      ...{ nowSec: () => nowSec, believedSec: () => believedSec(db, nowSec) },
+      copies,
+      journal,
+      author,
+      key: own,
+      retentionSec: 180 * DAY,
+      nowSec: () => nowSec,
+      believedSec: () => believedSec(db, nowSec),
     }).passed;
   assert.deepEqual(passed(START + DAY), { records: 3, dead: 3 });
   const moments = new RecordTimes(db);

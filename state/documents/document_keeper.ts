@@ -111,15 +111,28 @@ export class DocumentKeeper {
       },
     });
     this.#operations = new DocumentOperations({
-      ...{ author: this.author, index, tree: this.tree, writer: this.#writer, affected: this.#affected },
+      author: this.author,
+      index,
+      tree: this.tree,
+      writer: this.#writer,
+      affected: this.#affected,
       texts: this.#texts,
       newNode: () => nodeId(this.author, this.#lastNumber += 2),
       lastNode: () => nodeId(this.author, this.#lastNumber),
     });
     this.compaction = new Compaction({
-      ...{ documents: this.#documents, journal: this.journal, tree: this.tree, writer: this.#writer, index },
+      documents: this.#documents,
+      journal: this.journal,
+      tree: this.tree,
+      writer: this.#writer,
+      index,
       progress: this.#progress = new ReplicaProgress({
-        ...{ copies, journal: this.journal, author: this.author, key: this.key, retentionSec, nowSec },
+        copies,
+        journal: this.journal,
+        author: this.author,
+        key: this.key,
+        retentionSec,
+        nowSec,
         believedSec: () => believedSec(db, nowSec()),
       }),
       untrimmed: new UntrimmedDocuments(db),

@@ -51,7 +51,8 @@ export class DocumentOperations {
         const { ino, parent: parentIno, name, time } = operation;
         const row = index.node(ino);
         if (row?.nlink === 0) return this.#attach(row, operation);
-        const [node, parent] = [this.#writableId(ino, time), this.#id(parentIno)];
+        const node = this.#writableId(ino, time);
+        const parent = this.#id(parentIno);
         if (!node || !parent) return;
         affected.addedName(node, parent, name);
         return writer.link({ node, parent, name }, time);
@@ -89,7 +90,8 @@ export class DocumentOperations {
   /** Whether a file may merge as text under this name. */
   isText(node: NodeId, { parent, name }: Pick<At, "parent" | "name">): boolean {
     const { index, texts } = this.#options;
-    const [ino, folder] = [index.inoOf(node), parent === ROOT ? ROOT_INO : index.inoOf(parent)];
+    const ino = index.inoOf(node);
+    const folder = parent === ROOT ? ROOT_INO : index.inoOf(parent);
     const row = ino === undefined ? undefined : index.node(ino);
     return row !== undefined && folder !== undefined && texts.isTextAs(row, folder, name);
   }
@@ -100,7 +102,8 @@ export class DocumentOperations {
    */
   goesOn(node: NodeId, as: NodeId): void {
     const { index, affected } = this.#options;
-    const [ino, before] = [index.inoOf(node), index.inoOf(as)];
+    const ino = index.inoOf(node);
+    const before = index.inoOf(as);
     if (before !== undefined) index.setId(before, orphanId(as, before));
     if (ino !== undefined) index.setId(ino, as);
     affected.compare(node);
@@ -149,7 +152,8 @@ export class DocumentOperations {
     const { index, writer, affected } = this.#options;
     const edge = index.edge(parentIno, name);
     const conflict = this.#conflict(ino ?? edge?.ino);
-    const [parent, node] = [this.#id(parentIno), edge && this.#id(edge.ino)];
+    const parent = this.#id(parentIno);
+    const node = edge && this.#id(edge.ino);
     // The conflict file may have moved away with its file, which the index does not show yet.
     if (conflict && parent) affected.compare(parent);
     if (conflict) return this.#resolve(conflict, time);
@@ -160,7 +164,8 @@ export class DocumentOperations {
 
   #rename({ ino, parent: from, name, toParent, toName, time }: Rename): void {
     const { index, writer, affected } = this.#options;
-    const [parent, to] = [this.#id(from), this.#id(toParent)];
+    const parent = this.#id(from);
+    const to = this.#id(toParent);
     const conflict = this.#conflict(ino);
     if (!parent || !to || !conflict && index.edge(from, name)?.ino !== ino) return;
     const there = index.edge(toParent, toName)?.ino;
@@ -168,7 +173,8 @@ export class DocumentOperations {
     if (conflict || there !== undefined && over === undefined) this.#unlink(toParent, toName, time);
     if (conflict) {
       affected.compare(parent);
-      return void this.#promoteConflictFile(ino, conflict, time, { parent: to, name: toName });
+      this.#promoteConflictFile(ino, conflict, time, { parent: to, name: toName });
+      return;
     }
     const node = this.#id(ino);
     if (!node) return;

@@ -34,7 +34,8 @@ export function keepOpenFiles(
   const detached = new Set<number>();
   const isDatabase = (file: Bytes) => journalModeOf(headOf(file) ?? new Uint8Array()) !== undefined;
   for (const [ino, use] of uses) {
-    const [row, ref] = [index.node(ino), parseFileId(index.id(ino) ?? "")];
+    const row = index.node(ino);
+    const ref = parseFileId(index.id(ino) ?? "");
     if (!row?.nlink || !ref || ref.version !== undefined || !nodes.has(ref.node)) continue;
     const edges = tree.edges(ref.node);
     const shown = bytesOf(tree.node(ref.node)?.content);

@@ -222,7 +222,15 @@ class Pass {
     const { target, rdev, ctime } = wanted.attributes;
     const fields = fieldsOf(wanted);
     index.addNode({
-      ...{ ino, ...fields, muid: fields.uid, nlink: 0, folders: 0, rdev, target, version, btime: ctime },
+      ino,
+      ...fields,
+      muid: fields.uid,
+      nlink: 0,
+      folders: 0,
+      rdev,
+      target,
+      version,
+      btime: ctime,
       ...wanted.attributes.kind === "symlink" ? { size: utf8.encode(target).byteLength } : {},
     }, wanted.id);
     this.#nameless.add(ino);
@@ -340,7 +348,13 @@ function fieldsOf({ row, attributes, version }: Wanted) {
   const held = version ?? (attributes.kind === "file" ? row.content : undefined);
   const size = held?.size ?? 0;
   return {
-    ...{ mode: modeOf(attributes), uid, gid, flags: flagsOf(row.xattrs), atime, ctime, size },
+    mode: modeOf(attributes),
+    uid,
+    gid,
+    flags: flagsOf(row.xattrs),
+    atime,
+    ctime,
+    size,
     mtime: version?.mtime ?? mtime,
     content: size === 0 ? null : held!.descriptor,
     author: held?.stamp.author ?? creatorOf(row.id),

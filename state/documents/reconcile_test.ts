@@ -18,22 +18,35 @@ function deepTree(): MemoryIndex {
   const tree = new MemoryIndex();
   for (let depth = 0; depth <= DEPTH; depth++) {
     tree.setNode({
-      ...{
-        id: directory(depth),
-        records: "",
-        home: undefined,
-        content: undefined,
-        isMerged: false,
-        kept: [],
-      },
+      id: directory(depth),
+      records: "",
+      home: undefined,
+      content: undefined,
+      isMerged: false,
+      kept: [],
       attributes: { ...common, kind: "directory", mode: 0o755 },
-      ...{ xattrs: new Map(), nlink: 1, shows: 1, alias: undefined, touched: undefined },
+      xattrs: new Map(),
+      nlink: 1,
+      shows: 1,
+      alias: undefined,
+      touched: undefined,
     });
     if (depth === 0) continue;
-    const [parent, name] = [directory(depth - 1), "d"];
+    const parent = directory(depth - 1);
+    const name = "d";
     const edge: EdgeRow = {
-      ...{ node: directory(depth), slot: "", version: undefined, parent, name, counter: 1, author },
-      ...{ directory: true, removed: false, displaced: false, alive: true, conflict: false },
+      node: directory(depth),
+      slot: "",
+      version: undefined,
+      parent,
+      name,
+      counter: 1,
+      author,
+      directory: true,
+      removed: false,
+      displaced: false,
+      alive: true,
+      conflict: false,
       shown: { parent, name },
     };
     tree.setEdge(edge);
@@ -49,8 +62,17 @@ Deno.test("reconcile makes a tree of any depth, also from its deepest directory 
     const index = new IndexWriter(db);
     index.begin();
     index.addNode({
-      ...{ ...common, ino: 1, mode: S.IFDIR | 0o755, muid: "me", flags: 0, nlink: 1, size: 0, folders: 0 },
-      ...{ version: 0, content: null, btime: time },
+      ...common,
+      ino: 1,
+      mode: S.IFDIR | 0o755,
+      muid: "me",
+      flags: 0,
+      nlink: 1,
+      size: 0,
+      folders: 0,
+      version: 0,
+      content: null,
+      btime: time,
     }, ROOT);
     let lastIno = 1;
     const options = { nextIno: () => lastIno += 2, version: 1, isHeld: () => false, forget: () => {} };

@@ -117,9 +117,11 @@ export class RemoteState {
   ): Generator<[DocId, Key, Uint8Array[]]> {
     const numbers = numbersOf(journal.authors);
     for (const id of new Set([...this.documents.ids(), ...own.ids()])) {
-      const [mine, theirs] = [own.get(id), this.documents.get(id)];
+      const mine = own.get(id);
+      const theirs = this.documents.get(id);
       for (const key of new Set([...mine?.keys() ?? [], ...theirs?.keys() ?? []])) {
-        const [before, there] = [heldIn(id, key, mine?.get(key)), heldIn(id, key, theirs?.get(key))];
+        const before = heldIn(id, key, mine?.get(key));
+        const there = heldIn(id, key, theirs?.get(key));
         for (const held of there) this.#check(id, key, held);
         // A value that the other side has seen but no longer has was overwritten or deleted there.
         const stays = (held: Held, seen: Numbers, others: readonly Held[]) =>

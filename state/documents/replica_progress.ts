@@ -71,7 +71,10 @@ export class ReplicaProgress {
     const nowSec = this.#options.nowSec();
     // This replica's own statement needs no signature here.
     const own: Statement = {
-      ...{ key: key.publicKey, author, numbers: here, time: nowSec },
+      key: key.publicKey,
+      author,
+      numbers: here,
+      time: nowSec,
       signature: new Uint8Array(),
     };
     const others = copies.statements().map(({ bytes, heard }) => ({ ...unpackStatement(bytes), time: heard }))
@@ -80,7 +83,10 @@ export class ReplicaProgress {
       const asOf = (nowSec: number) =>
         acknowledged({
           copies: copies.all().map(({ key, since }) => ({ key, sinceSec: since })),
-          ...{ statements: [own, ...others], here, nowSec, retentionSec },
+          statements: [own, ...others],
+          here,
+          nowSec,
+          retentionSec,
         });
       const found = asOf(nowSec);
       return journal.lastWithin((found.leftOut.length > 0 ? asOf(this.#options.believedSec()) : found).upTo);

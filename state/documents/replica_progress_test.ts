@@ -221,10 +221,8 @@ Deno.test("an unregistered copy of a home must rejoin if it lacks records that t
     assert.deepEqual(a.tree(), ["d/ 755", "d/kept = new 644"], "nothing was trimmed yet");
     await a[Symbol.asyncDispose]();
     copyFolder(a.folder, `${a.folder}-again`);
-    const [again, c] = [
-      copies[0] = await Volume.open(a.folder),
-      copies[2] = await Volume.open(`${a.folder}-again`),
-    ];
+    const again = copies[0] = await Volume.open(a.folder);
+    const c = copies[2] = await Volume.open(`${a.folder}-again`);
     await again.rm("d/kept");
     await meet(again, b);
     await again.store.collect();

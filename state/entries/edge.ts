@@ -96,7 +96,9 @@ export function unpackEdge(bytes: Uint8Array, node: NodeId): Edge {
   if (!isName(name)) throw new Malformed("A name is not valid in a directory");
   const removed = flags & REMOVED
     ? {
-      ...{ seen: unpackStamps(unpacker, creator), kept: unpackStamps(unpacker, creator), others },
+      seen: unpackStamps(unpacker, creator),
+      kept: unpackStamps(unpacker, creator),
+      others,
       ...flags & SAVED ? { saved: unpackStored(unpacker) } : {},
     }
     : undefined;

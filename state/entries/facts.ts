@@ -301,9 +301,11 @@ export interface VersionsByRemoval {
 }
 
 export function versionsByRemoval({ places, versions, lost }: Facts): VersionsByRemoval {
-  const [all, kept] = [[...versions, ...lost], new Set<VersionId>()];
+  const all = [...versions, ...lost];
+  const kept = new Set<VersionId>();
   /** A version is deleted if the remover of the last name had seen it, or the removers of all names had. */
-  const [atLast, ofPlaces] = [new Set<VersionId>(), [] as Set<VersionId>[]];
+  const atLast = new Set<VersionId>();
+  const ofPlaces = [] as Set<VersionId>[];
   for (const edges of places.values()) {
     const seen = new Set<VersionId>();
     for (const { removed, counter } of edges) {

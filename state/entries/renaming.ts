@@ -124,7 +124,8 @@ export class Renaming {
     }
     const parts = parseKey(key);
     if (parts === undefined) return payload;
-    const [before, node] = [parts.node, this.node(parts.node)];
+    const before = parts.node;
+    const node = this.node(parts.node);
     switch (parts.kind) {
       case "edge": {
         const edge = unpackEdge(payload, before);

@@ -167,7 +167,8 @@ export class DatabaseGuard implements Disposable {
       this.#unrecordedPages.add(page);
       highest = Math.max(highest, page);
     }
-    const [end, size] = [this.#groupAt(Math.ceil(highest / GROUP)), this.#guardFile().size()];
+    const end = this.#groupAt(Math.ceil(highest / GROUP));
+    const size = this.#guardFile().size();
     // Write zeros: merely extending the file would allocate no blocks.
     if (size < end) this.#guardFile().pwrite(new Uint8Array(end - size), size);
   }

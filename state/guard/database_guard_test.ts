@@ -21,8 +21,19 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
 
 function mkdir(store: VolumeStore, name: string): void {
   store.append({
-    ...{ kind: "create", by: "me", time, ino: store.nextIno(), parent: 1, eid: store.nextEid(), name },
-    ...{ mode: 0o40755, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time,
+    ino: store.nextIno(),
+    parent: 1,
+    eid: store.nextEid(),
+    name,
+    mode: 0o40755,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
 }
 
@@ -85,8 +96,19 @@ Deno.test("a missing database is not recreated beside existing packs", async () 
     const store = await VolumeStore.open(folder);
     const ino = store.nextIno();
     store.append({
-      ...{ kind: "create", by: "me", time, ino, parent: 1, eid: store.nextEid(), name: "file" },
-      ...{ mode: 0o100644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time,
+      ino,
+      parent: 1,
+      eid: store.nextEid(),
+      name: "file",
+      mode: 0o100644,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
     store.append({ kind: "write", by: "me", time, ino, offset: 0, bytes: new Uint8Array(9) });
     store.append({ kind: "settle", by: "me", time, ino });
@@ -299,7 +321,8 @@ Deno.test("damage reports a lost commit in the WAL, but no transaction that is u
       disk.open = (name) => {
         const file = open(name);
         if (name !== DATABASE_LOG || hasWritten) return file;
-        const [pread, end] = [file.pread.bind(file), 32 + readWal(file, true).frames * (24 + PAGE)];
+        const pread = file.pread.bind(file);
+        const end = 32 + readWal(file, true).frames * (24 + PAGE);
         file.pread = (into, at) => {
           const count = pread(into, at);
           if (at === end) insert(5 * PAGE);

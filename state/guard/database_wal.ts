@@ -68,7 +68,11 @@ export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
   const frameView = new DataView(frame.buffer);
   const pages = new Set<number>();
   let open: number[] = [];
-  let [frames, found, bad, size, lastCommit] = [0, 0, 0, 0, 0];
+  let frames = 0;
+  let found = 0;
+  let bad = 0;
+  let size = 0;
+  let lastCommit = 0;
   for (let at = HEADER; at + bytes <= end; at += bytes) {
     file.pread(frame, at);
     // If the next frame has the right salt, this frame's salt is damaged and the WAL goes on.
@@ -115,7 +119,8 @@ class WalSum {
 
   add(bytes: Uint8Array): this {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    let [first, second] = [this.#first, this.#second];
+    let first = this.#first;
+    let second = this.#second;
     for (let at = 0; at < bytes.byteLength; at += 8) {
       first = first + view.getUint32(at, this.#isLittle) + second | 0;
       second = second + view.getUint32(at + 4, this.#isLittle) + first | 0;

@@ -5,7 +5,8 @@ import { secretIn } from "./key_file.ts";
 Deno.test("a home has one key, which only its owner reads, and a copy of the home has another", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-key-" });
   try {
-    const [file, copied] = [`${folder}/key`, `${folder}/copied`];
+    const file = `${folder}/key`;
+    const copied = `${folder}/copied`;
     const secret = secretIn(file);
     assert.equal(secret.byteLength, 32);
     assert.deepEqual(secretIn(file), secret);

@@ -21,7 +21,8 @@ const FILES = {
 /** `first` has the chunks of a removed file, and those are collected between its reading and its operation. */
 async function ingest(copy: PowerLossCopy, acknowledged: Set<string>, seals: boolean): Promise<void> {
   const key = copy.index.meta("key") as Uint8Array;
-  const [spools, idOf] = [new LentSpools(copy.folder, copy.operations), chunkIds(key)];
+  const spools = new LentSpools(copy.folder, copy.operations);
+  const idOf = chunkIds(key);
   const { spool, path } = spools.lend();
   using writer = new SpoolWriter(spool, copy.disk.open(path));
   const tables = (["first", "second"] as const).map((name) => {

@@ -95,7 +95,8 @@ Deno.test("after a failed sync the log refuses records, and reopens with the rec
   await log.sync();
   fill(log, 5);
   disk.failSyncs = 1;
-  const [one, two] = [log.sync(), log.sync()];
+  const one = log.sync();
+  const two = log.sync();
   await assert.rejects(one, { code: "EIO" });
   await assert.rejects(two, { code: "EIO" });
   await assert.rejects(log.sync(), { code: "EIO" });

@@ -38,7 +38,8 @@ Deno.test("appendSpooled: the bodies of a stream lie back to back in a file of t
 Deno.test("after a loss of power the log has all synced records, and no record without its body", async () => {
   const lasts = new Set<number>();
   for (let seed = 0; seed < 200; seed++) {
-    const [disk, random] = [new SimulatedDisk({ seed }), seeded(seed)];
+    const disk = new SimulatedDisk({ seed });
+    const random = seeded(seed);
     const log = new Log(disk, "log", { segmentBytes: 400 });
     for (let i = 0; i < 10; i++) {
       spool(log, random.below(3));

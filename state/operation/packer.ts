@@ -52,7 +52,8 @@ export class Packer {
 
   text(value: string): this {
     this.#ensure(4 + value.length * 3);
-    const [bytes, at] = [this.#bytes, this.#length + 4];
+    const bytes = this.#bytes;
+    const at = this.#length + 4;
     let written = 0;
     // For short ASCII text, this loop is faster than a call of the encoder.
     if (value.length < SHORT_BYTES) {

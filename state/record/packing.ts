@@ -72,7 +72,13 @@ export function unpackRecord(bytes: Uint8Array): SignedRecord {
   const signature = unpacker.raw(SIGNATURE_BYTES);
   unpacker.end();
   const record: Record = {
-    ...{ author, number, previous, time, vouches, seen, changes },
+    author,
+    number,
+    previous,
+    time,
+    vouches,
+    seen,
+    changes,
     ...key.length > 0 ? { key } : {},
     ...extensions ? { extensions } : {},
   };
@@ -99,7 +105,8 @@ function addExtensions(packer: Packer, extensions: Extensions = new Map()): Pack
 
 function takeExtensions(unpacker: Unpacker): Extensions | undefined {
   const extensions = new Map<number, Uint8Array>();
-  let [last, bytesLeft] = [-1, EXTENSION_BYTES_MAX];
+  let last = -1;
+  let bytesLeft = EXTENSION_BYTES_MAX;
   for (let left = unpacker.number(EXTENSIONS_MAX); left > 0; left--) {
     const id = unpacker.number(EXTENSION_ID_MAX);
     if (id <= last) throw new Malformed(`Extension ${id} of a record comes after ${last}`);

@@ -16,8 +16,13 @@ const key = copyKey(new Uint8Array(32).fill(1));
 const other = copyKey(new Uint8Array(32).fill(2));
 const [author, seen] = [1, 2].map((byte) => authorOf(new Uint8Array(8).fill(byte)));
 const first: Record = {
-  ...{ author, number: 1, previous: new Uint8Array(32), time: 1_700_000_000, key: key.publicKey },
-  ...{ vouches: [other.publicKey], seen: [] },
+  author,
+  number: 1,
+  previous: new Uint8Array(32),
+  time: 1_700_000_000,
+  key: key.publicKey,
+  vouches: [other.publicKey],
+  seen: [],
   changes: new Map([[documentOf(ROOT), packPuts([])]]),
 };
 
@@ -39,11 +44,18 @@ Deno.test("a record round-trips, and every truncation is malformed", () => {
 
 Deno.test("everything in a record is in its hash", () => {
   const changes: Partial<Record>[] = [
-    ...[{ author: seen }, { number: 2 }, { previous: new Uint8Array(32).fill(1) }, { time: 1 }],
-    ...[{ key: other.publicKey }, { key: undefined }, { vouches: [] }, {
+    { author: seen },
+    { number: 2 },
+    { previous: new Uint8Array(32).fill(1) },
+    { time: 1 },
+    { key: other.publicKey },
+    { key: undefined },
+    { vouches: [] },
+    {
       seen: [{ author: seen, number: 1 }],
-    }],
-    ...[{ changes: new Map() }, { changes: new Map([[documentOf(ROOT), new Uint8Array([1])]]) }],
+    },
+    { changes: new Map() },
+    { changes: new Map([[documentOf(ROOT), new Uint8Array([1])]]) },
     ...[[1, 2], [1, 3], [2, 2]].map(([id, byte]) => ({
       extensions: new Map([[id, new Uint8Array([byte])]]),
     })),

@@ -43,9 +43,23 @@ export function newNode(
   version: number,
 ): NodeRow {
   return {
-    ...{ ino, mode, uid, gid, muid: uid, flags, nlink: 0, folders: 0, rdev, target, version },
+    ino,
+    mode,
+    uid,
+    gid,
+    muid: uid,
+    flags,
+    nlink: 0,
+    folders: 0,
+    rdev,
+    target,
+    version,
     size: (mode & S.IFMT) === S.IFLNK ? utf8.encode(target).byteLength : 0,
-    ...{ atime: time, mtime: time, ctime: time, btime: time, content: null },
+    atime: time,
+    mtime: time,
+    ctime: time,
+    btime: time,
+    content: null,
   };
 }
 

@@ -12,7 +12,10 @@ const key = (number: number) => new Uint8Array(32).fill(number);
 
 function said(number: number, numbers: Record<string, number>, time = NOW, by = number): Statement {
   return {
-    ...{ key: key(number), author: author(by), time, signature: new Uint8Array() },
+    key: key(number),
+    author: author(by),
+    time,
+    signature: new Uint8Array(),
     numbers: new Map(Object.entries(numbers)) as unknown as Numbers,
   };
 }
@@ -20,7 +23,9 @@ function said(number: number, numbers: Record<string, number>, time = NOW, by = 
 function judge(copies: number[], statements: Statement[], here: Record<string, number>) {
   const { upTo, leftOut } = acknowledged({
     copies: copies.map((number) => ({ key: key(number), sinceSec: NOW - 5 * DAY })),
-    ...{ statements, nowSec: NOW, retentionSec: 10 * DAY },
+    statements,
+    nowSec: NOW,
+    retentionSec: 10 * DAY,
     here: new Map(Object.entries(here)) as unknown as Numbers,
   });
   return { upTo: Object.fromEntries(upTo), leftOut: leftOut.map(([first]) => first) };
@@ -44,7 +49,9 @@ Deno.test("a long-silent replica is left out and reported", () => {
   const statements = [said(1, { [A]: 9 }), said(2, { [A]: 2 }, old)];
   const { upTo, leftOut } = acknowledged({
     copies: [1, 2, 3].map((number) => ({ key: key(number), sinceSec: old })),
-    ...{ statements, nowSec: NOW, retentionSec: 10 * DAY },
+    statements,
+    nowSec: NOW,
+    retentionSec: 10 * DAY,
     here: new Map([[A, 9]]),
   });
   assertEquals([[...upTo], leftOut.map(([first]) => first)], [[[A, 9]], [2, 3]]);

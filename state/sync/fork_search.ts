@@ -50,8 +50,10 @@ export class ForkSearch {
       if (number <= this.#same || number > this.#differs) continue;
       const own = this.#hashOf(this.author, number);
       if (!own) continue;
-      if (compareBytes(own, hash) !== 0) [this.#differs, this.#theirs] = [number, hash];
-      else if (number < this.#differs) this.#same = number;
+      if (compareBytes(own, hash) !== 0) {
+        this.#differs = number;
+        this.#theirs = hash;
+      } else if (number < this.#differs) this.#same = number;
     }
     return this.#differs - this.#same < before;
   }

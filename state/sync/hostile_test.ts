@@ -286,7 +286,8 @@ Deno.test("a fork by a copied home is found at the right record", async () => {
   const tree = b.tree.tree();
   const [mine, theirs] = await meet(copied, b);
   const fork = { kind: "fork", author: a.self.author, number: 102, isExact: true, isProven: true };
-  const [one, other] = [mine.ending, theirs.ending];
+  const one = mine.ending;
+  const other = theirs.ending;
   assert(one?.kind === "fork" && other?.kind === "fork");
   assertEquals(one, { ...fork, whose: "mine", lower: one.lower });
   assertEquals(other, { ...fork, whose: "theirs", lower: one.lower === "mine" ? "theirs" : "mine" });
@@ -307,8 +308,13 @@ Deno.test("a fork whose records were pruned is located as far as possible", asyn
   assert(b.prune() > 0);
   const [mine] = await meet(b, copied);
   assertEquals(mine.ending, {
-    ...{ kind: "fork", author: a.self.author, whose: "theirs", number: 3 },
-    ...{ isExact: false, isProven: false, lower: undefined },
+    kind: "fork",
+    author: a.self.author,
+    whose: "theirs",
+    number: 3,
+    isExact: false,
+    isProven: false,
+    lower: undefined,
   });
   await goOn(a, b);
 });
@@ -431,13 +437,17 @@ Deno.test("newer programs and other volumes get a readable refusal", async () =>
   const { a, b, liar } = await members();
   const [mine, theirs] = await meet(a, new Copy(3, { format: 4 }));
   assertEquals(mine.ending, {
-    ...{ kind: "refused", by: "us", code: "format" },
+    kind: "refused",
+    by: "us",
+    code: "format",
     reason: "The other copy has volume format 4, and this one 3: upgrade lux9 on this side",
   });
   assert(theirs.ending?.kind === "refused" && /on the other side/.test(theirs.ending.reason));
   const { session } = await speakTo(a, liar, { protocol: PROTOCOL + 1 }, []);
   assertEquals(session.ending, {
-    ...{ kind: "refused", by: "us", code: "protocol" },
+    kind: "refused",
+    by: "us",
+    code: "protocol",
     reason: "The other program uses sync protocol 2, and this one 1: upgrade lux9 on this side",
   });
   const other = await speakTo(a, liar, { volume: new Uint8Array(16) }, []);
@@ -593,7 +603,13 @@ async function speakTo(
   );
   const statements = words.isEqual ? digestOf(honest.statements()) : digestOf(liar.statements());
   await session.receive(packMessage({
-    ...{ kind: "hello", protocol: PROTOCOL, format, author, key, name, statements },
+    kind: "hello",
+    protocol: PROTOCOL,
+    format,
+    author,
+    key,
+    name,
+    statements,
     volume: words.volume ?? volume,
     vector: new Map([...heads, ...words.claimed ?? []]),
     ...words.protocol ? { protocol: words.protocol } : {},

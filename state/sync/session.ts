@@ -163,7 +163,14 @@ export class Session {
     this.#own = vectorOf(this.#store.authors());
     const statements = this.#gossip.digest();
     this.#urgent.unshift({
-      ...{ kind: "hello", protocol: PROTOCOL, format, volume, author, key, name, statements },
+      kind: "hello",
+      protocol: PROTOCOL,
+      format,
+      volume,
+      author,
+      key,
+      name,
+      statements,
       vector: this.#own,
     });
   }
@@ -241,11 +248,13 @@ export class Session {
     // The hello and the records must reflect the same state, even if the peer spoke first.
     if (!this.#own) this.#hello();
     const own = this.#own as Vector;
-    const [ownNumbers, peerNumbers] = [numbersOf(own), numbersOf(peer.vector)];
+    const ownNumbers = numbersOf(own);
+    const peerNumbers = numbersOf(peer.vector);
     this.#counters.toSend = countMissing(own, peer.vector);
     this.#counters.toReceive = countMissing(peer.vector, own);
     this.#meeting = {
-      ...{ peer, own },
+      peer,
+      own,
       sending: new Sending(this.#store, peerNumbers, ownNumbers, this.#limits),
       receiving: new Receiving(ownNumbers, peerNumbers, this.#limits.batchBytes),
     };
@@ -258,7 +267,8 @@ export class Session {
       // Only the side with the longer chain can see a fork, and a state merge refuses forks. So the peer's next message
       // decides. The empty acknowledgement is that message for a peer that waits in the same way.
       this.#pruned = gone;
-      return void this.#urgent.push({ kind: "ack", count: 0 });
+      this.#urgent.push({ kind: "ack", count: 0 });
+      return;
     }
     if (gone) return this.#gone(gone, "theirs");
     this.#gossip.compare(peer.statements);
@@ -336,7 +346,9 @@ export class Session {
       const why = store.refuses?.(each, authors);
       if (why === undefined) return true;
       this.#refuseRecord({
-        ...{ author, number, isLater: true },
+        author,
+        number,
+        isLater: true,
         reason: `Record ${number} of ${author}: ${why}`,
       });
       return false;
@@ -418,7 +430,12 @@ export class Session {
     const from = isExact ? `record ${number}` : `record ${number}, or before`;
     this.#say("fork", author, number, `Two copies have one identity, ${author}: they differ from ${from}`);
     this.#ending = {
-      ...{ kind: "fork", author, whose: this.#whose(author), number, isExact, isProven },
+      kind: "fork",
+      author,
+      whose: this.#whose(author),
+      number,
+      isExact,
+      isProven,
       lower: this.#forks.lower,
     };
   }

@@ -19,7 +19,8 @@ function fixture(): Copy {
 }
 
 Deno.test("two replicas converge in one session, and the next transfers nothing", async () => {
-  const [a, b] = [fixture(), new Copy(2)];
+  const a = fixture();
+  const b = new Copy(2);
   const sessions = await meet(a, b);
   assertEquals(kinds(sessions), DONE);
   assertEquals(sessions[1].summary.received.records, 4);
@@ -42,7 +43,8 @@ Deno.test("two replicas converge in one session, and the next transfers nothing"
 });
 
 Deno.test("the traffic between equal replicas does not grow with the tree", async () => {
-  const [a, b] = [fixture(), new Copy(2)];
+  const a = fixture();
+  const b = new Copy(2);
   const bytes: number[] = [];
   for (const count of [1, 300]) {
     for (let i = 0; i < count; i++) a.tree.write(`${count}-${i}`, `${i}`);
@@ -59,7 +61,8 @@ Deno.test("the traffic between equal replicas does not grow with the tree", asyn
 
 Deno.test("a session that is cut after any message resumes in the next, without duplicates", async () => {
   for (let cutAfter = 0;; cutAfter++) {
-    const [a, b] = [fixture(), new Copy(2)];
+    const a = fixture();
+    const b = new Copy(2);
     const limits = { fillBytes: 1, windowBytes: 300, batchBytes: 1 };
     const first = await meet(a, b, { cutAfter, limits });
     const second = await meet(a, b, { limits });
@@ -77,7 +80,8 @@ Deno.test("at most one window of records is in flight", async () => {
   const a = fixture();
   for (let i = 0; i < 50; i++) a.tree.mkdir(`many${i}`);
   a.flush();
-  let [open, most] = [0, 0];
+  let open = 0;
+  let most = 0;
   const carry = (underWay: Uint8Array[], message: Uint8Array) => {
     // A message of records begins with 3, and an acknowledgement with 4.
     if (message[0] === 3) open += message.length;
@@ -92,7 +96,9 @@ Deno.test("at most one window of records is in flight", async () => {
 });
 
 Deno.test("a third replica receives the first one's records through the second", async () => {
-  const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
+  const a = fixture();
+  const b = new Copy(2);
+  const c = new Copy(3);
   await meet(a, b);
   b.tree.write("from b", "b");
   b.flush();
@@ -103,7 +109,9 @@ Deno.test("a third replica receives the first one's records through the second",
 });
 
 Deno.test("contents with chunks that the peer lost are reported, and arrive later from another replica", async () => {
-  const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
+  const a = fixture();
+  const b = new Copy(2);
+  const c = new Copy(3);
   await meet(a, c);
   const lost = [...a.chunked.chunks].find(([, bytes]) => new TextDecoder().decode(bytes).includes("some"));
   a.chunked.chunks.delete(lost?.[0] as string);
@@ -122,7 +130,9 @@ Deno.test("contents with chunks that the peer lost are reported, and arrive late
 });
 
 Deno.test("a text whose base is unavailable is a conflict until a replica supplies it", async () => {
-  const [a, b, c] = [new Copy(1), new Copy(2), new Copy(3)];
+  const a = new Copy(1);
+  const b = new Copy(2);
+  const c = new Copy(3);
   a.tree.createRoot();
   a.tree.write("notes", "one\n\ntwo\n\nthree\n", true);
   a.flush();
@@ -177,7 +187,8 @@ Deno.test("a replica whose disk fills up reports it, stays unchanged, and resume
       return super.take(...given);
     }
   }
-  const [a, b] = [fixture(), new Full(2)];
+  const a = fixture();
+  const b = new Full(2);
   const [first, second] = await meet(a, b, { limits: { fillBytes: 1, batchBytes: 1 } });
   assertEquals([first.ending?.kind, second.ending?.kind], ["refused", "refused"]);
   const ending = second.ending as Ending & { kind: "refused" };
@@ -197,13 +208,16 @@ Deno.test("a batch that waits to be applied blocks only its session", async () =
       return await super.take(...given);
     }
   }
-  const [a, b] = [fixture(), new Slow(2)];
+  const a = fixture();
+  const b = new Slow(2);
   assertEquals(kinds(await meet(a, b, { limits: { fillBytes: 1, batchBytes: 1 } })), DONE);
   assertEquals(b.tree.tree(), a.tree.tree());
 });
 
 Deno.test("both sides learn that one lacks records which the other has pruned", async () => {
-  const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
+  const a = fixture();
+  const b = new Copy(2);
+  const c = new Copy(3);
   a.registered = b.registered = [1, 2];
   await meet(a, b);
   await meet(a, b);
@@ -255,7 +269,8 @@ Deno.test("a key that a record vouches for may write from then on", async () => 
 
 Deno.test("message() waits for something to send until the session is over", async () => {
   const { Session } = await import("./mod.ts");
-  const [a, b] = [new Session(fixture()), new Session(new Copy(2))];
+  const a = new Session(fixture());
+  const b = new Session(new Copy(2));
   const pump = async (source: Session, target: Session) => {
     for (let message; (message = await source.message());) await target.receive(message);
   };

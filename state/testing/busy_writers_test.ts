@@ -41,7 +41,8 @@ for (const use of ["private", "shared"] as const) {
         copy.uses.set(inos[side], use);
       });
       const { written, conflicts } = writeAndExchange(copies, (side, word) => {
-        const [copy, ino] = [copies[side], inos[side]];
+        const copy = copies[side];
+        const ino = inos[side];
         copy.log("write", { ino, offset: copy.index.node(ino)!.size, bytes: new TextEncoder().encode(word) });
         copy.log("settle", { ino });
         copy.apply();

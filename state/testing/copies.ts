@@ -88,7 +88,8 @@ export function meet(copies: readonly Copy[]): string[] {
 
 /** An exchange as in a mesh: both replicas send at once, and `meanwhile` runs while the records travel. */
 export function cross(a: Copy, b: Copy, meanwhile: () => void): void {
-  const [forA, forB] = [b.newsFor(a), a.newsFor(b)];
+  const forA = b.newsFor(a);
+  const forB = a.newsFor(b);
   meanwhile();
   a.take(forA);
   b.take(forB);
@@ -245,14 +246,18 @@ export class Copy {
   copy(path: string, text: string, sec: number): void {
     if (sec % 2 === 0 && text !== "") {
       return this.do("file", {
-        ...{
-          ino: this.#nextIno += 2,
-          eid: this.#nextEid += 2,
-          ...this.place(path),
-          bytes: utf8.encode(text),
-        },
-        ...{ mode: S.IFREG | 0o600, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
-        ...{ atime: { sec, nsec: 1 }, mtime: { sec, nsec: 1 } },
+        ino: this.#nextIno += 2,
+        eid: this.#nextEid += 2,
+        ...this.place(path),
+        bytes: utf8.encode(text),
+        mode: S.IFREG | 0o600,
+        uid: "me",
+        gid: "us",
+        flags: 0,
+        rdev: 0,
+        target: "",
+        atime: { sec, nsec: 1 },
+        mtime: { sec, nsec: 1 },
       });
     }
     const ino = this.create(path, S.IFREG | 0o644);

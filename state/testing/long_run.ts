@@ -22,7 +22,8 @@ const { values } = parseArgs({
     all: { type: "boolean", default: false },
   },
 });
-const [first, count] = [Number(values.first), Number(values.count)];
+const first = Number(values.first);
+const count = Number(values.count);
 if (!(first >= 0 && count > 0)) throw new Error("--first and --count are numbers of schedules");
 const budgetMs = Number(values.seconds) * 1000;
 if (!(budgetMs > 0)) throw new Error(`--seconds is a number above 0, not ${values.seconds}`);

@@ -99,7 +99,8 @@ export class PowerLossCopy extends Copy {
    * recovery if that takes more than `callsLeft` writing calls.
    */
   async restart(lossSeed?: number, callsLeft = Infinity): Promise<PowerLossCopy> {
-    const [last, synced] = [this.last, this.synced];
+    const last = this.last;
+    const synced = this.synced;
     this.abandon();
     let disk = this.disk.turnOn(lossSeed);
     disk.callsLeft = callsLeft;

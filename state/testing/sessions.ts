@@ -54,7 +54,9 @@ export class Sessions {
   async meet(pair: readonly number[], how: How, random: Random): Promise<[Side, Side]> {
     const { copies, log } = this.#options;
     const sides = pair.map((number, i): Side => ({
-      ...{ number, heard: [], records: [] },
+      number,
+      heard: [],
+      records: [],
       session: new Session(copies[number].store(i === 0 ? how.contents : undefined), how.limits),
     })) as [Side, Side];
     const names = pair.map((number) => number + 1).join(" and ");

@@ -57,7 +57,8 @@ export class Volume implements AsyncDisposable {
 
   async mv(path: string, to: string): Promise<void> {
     await this.store.behind();
-    const [{ parent, name, ino }, { parent: toParent, name: toName }] = [this.#find(path), this.#find(to)];
+    const { parent, name, ino } = this.#find(path);
+    const { parent: toParent, name: toName } = this.#find(to);
     const words = { ino: ino!, parent, name, toParent, toName, eid: this.store.nextEid(), held: false };
     this.store.append({ kind: "rename", by: "me", time: now(), ...words });
     await this.store.caughtUp();
@@ -107,10 +108,22 @@ export class Volume implements AsyncDisposable {
 
   #create(path: string, mode: number): number {
     const { parent, name } = this.#find(path);
-    const [ino, eid] = [this.store.nextIno(), this.store.nextEid()];
+    const ino = this.store.nextIno();
+    const eid = this.store.nextEid();
     this.store.append({
-      ...{ kind: "create", by: "me", time: now(), ino, parent, eid, name },
-      ...{ mode, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time: now(),
+      ino,
+      parent,
+      eid,
+      name,
+      mode,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
     return ino;
   }

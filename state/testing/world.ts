@@ -48,7 +48,8 @@ export class World {
     this.#groups = Array(count).fill(0);
     const { copies, isOnDemand } = this;
     this.meetings = new Sessions({
-      ...{ copies, log },
+      copies,
+      log,
       work: (number, random) => {
         const what = this.isOnDemand ? random(5) : 0;
         return what < 3
@@ -59,7 +60,9 @@ export class World {
       },
     });
     this.reads = new ReadsOnDemand({
-      ...{ copies, log, isOnDemand },
+      copies,
+      log,
+      isOnDemand,
       around: (number) => this.#around(number),
     });
   }

@@ -29,7 +29,8 @@ export function linesOf(text: string): string[] {
 export function changesOf(before: readonly string[], after: readonly string[]): LineChange[] {
   let head = 0;
   while (head < before.length && head < after.length && before[head] === after[head]) head++;
-  let [end, newEnd] = [before.length, after.length];
+  let end = before.length;
+  let newEnd = after.length;
   // The common suffix is not stripped first, so that each line pairs with its earliest match.
   let same = commonLines(before.slice(head), after.slice(head));
   if (same === undefined) {
@@ -40,10 +41,12 @@ export function changesOf(before: readonly string[], after: readonly string[]): 
     }
   }
   const changes: LineChange[] = [];
-  let [i, j] = [head, head];
+  let i = head;
+  let j = head;
   for (const [x, y] of [...same.map(([x, y]) => [x + head, y + head]), [end, newEnd]]) {
     if (x > i || y > j) changes.push({ start: i, end: x, lines: after.slice(j, y) });
-    [i, j] = [x + 1, y + 1];
+    i = x + 1;
+    j = y + 1;
   }
   return movedDown(before, changes);
 }
@@ -90,7 +93,8 @@ function slid(before: readonly string[], change: LineChange, limit: number): Lin
  * diagonal k, the furthest point that a path of D differences reaches.
  */
 function commonLines(a: readonly string[], b: readonly string[]): [number, number][] | undefined {
-  const [n, m] = [a.length, b.length];
+  const n = a.length;
+  const m = b.length;
   const max = Math.min(n + m, EDITS_MAX);
   const v = new Int32Array(2 * max + 2);
   const trace: Int32Array[] = [];
@@ -108,7 +112,8 @@ function commonLines(a: readonly string[], b: readonly string[]): [number, numbe
 
 function backtrack(trace: readonly Int32Array[], edits: number, n: number, m: number): [number, number][] {
   const pairs: [number, number][] = [];
-  let [x, y] = [n, m];
+  let x = n;
+  let y = m;
   for (let d = edits; d >= 0; d--) {
     // `trace[d]` is V as it was before step d, from diagonal −d on.
     const v = (k: number) => trace[d][k + d] ?? 0;
@@ -119,7 +124,8 @@ function backtrack(trace: readonly Int32Array[], edits: number, n: number, m: nu
     while (x > from && y > fromY && x > 0 && y > 0 && (d === 0 || x > (down ? from : from + 1))) {
       pairs.push([--x, --y]);
     }
-    [x, y] = [from, fromY];
+    x = from;
+    y = fromY;
   }
   return pairs.reverse();
 }

@@ -25,7 +25,8 @@ Deno.test("changesOf works on whole lines, and a missing final newline is a diff
 });
 
 Deno.test("changesOf places an insertion among repeated lines at one position, whatever else changed", () => {
-  const [one, two] = ["f() {\n}\n\n", "g() {\n}\n\n"];
+  const one = "f() {\n}\n\n";
+  const two = "g() {\n}\n\n";
   const added = { start: 4, end: 4, lines: ["g() {\n", "}\n", "\n"] };
   assertEquals(changes("x\n" + one, "x\n" + one + two), [added]);
   assertEquals(changes("x\n" + one, "y\n" + one + two), [{ start: 0, end: 1, lines: ["y\n"] }, added]);

@@ -141,7 +141,8 @@ Deno.test("a conflict file that is moved is a file of its own", () => {
 Deno.test("a name that two replicas gave to one file, and that a directory won, is free once the directory is removed", () => {
   const one = Copy.first(1);
   one.write("a", "text");
-  const [two, three] = [new Copy(2), new Copy(3)];
+  const two = new Copy(2);
+  const three = new Copy(3);
   for (const other of [two, three]) other.pull(one);
   one.ln("a", "c");
   two.mv("a", "c");

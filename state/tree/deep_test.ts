@@ -7,7 +7,8 @@ const time = { sec: 1_700_000_000, nsec: 0 };
 const common = { uid: "me", gid: "us", atime: time, mtime: time, ctime: time, target: "", rdev: 0 };
 
 Deno.test("revived directories 10,000 deep become permanent once a user works in the deepest", () => {
-  const [a, b] = [Copy.first(1), new Copy(2)];
+  const a = Copy.first(1);
+  const b = new Copy(2);
   const way: NodeId[] = [ROOT];
   for (let depth = 1; depth <= DEPTH; depth++) {
     const node = a.newNode();

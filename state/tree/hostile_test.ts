@@ -142,7 +142,8 @@ Deno.test("a directory that is put into itself stays where it was", () => {
 
 Deno.test("a cycle without a way out is shown in the root", () => {
   const { tree } = deceive((liar) => {
-    const [one, two] = [nodeId(liar.author, 1), nodeId(liar.author, 2)];
+    const one = nodeId(liar.author, 1);
+    const two = nodeId(liar.author, 2);
     const stamp = { at: 5, author: liar.author };
     const attributes = newAttributes({
       kind: "directory",

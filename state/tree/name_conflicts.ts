@@ -64,7 +64,8 @@ export function decideName(
   const sorted = [...rivals].sort(compareRivals);
   const directories = sorted.filter((row) => row.directory);
   const others = sorted.filter((row) => !row.directory);
-  const [files, duplicates]: [EdgeRow[], EdgeRow[]] = [[], []];
+  const files: EdgeRow[] = [];
+  const duplicates: EdgeRow[] = [];
   const isNewer = (row: EdgeRow, than: EdgeRow) =>
     supersedes(row, file(than.node)) && !supersedes(than, file(row.node));
   for (const row of others) {
@@ -102,7 +103,8 @@ export function represents(row: EdgeRow, other: EdgeRow, file: (node: NodeId) =>
 /** Whether two files are equal, apart from mode, owner and times. */
 export function areIdentical(a: File | undefined, b: File | undefined): boolean {
   if (!a?.attributes || !b?.attributes) return false;
-  const [one, two] = [a.attributes, b.attributes];
+  const one = a.attributes;
+  const two = b.attributes;
   return one.kind === two.kind && one.target === two.target && one.rdev === two.rdev &&
     isSameContent(a.content ?? NOTHING, b.content ?? NOTHING) && a.xattrs.size === b.xattrs.size &&
     a.xattrs.entries().every(([name, value]) => {

@@ -156,7 +156,8 @@ class Update {
       nodes.every((node) => this.rows.node(node) === undefined && this.rows.edges(node).length === 0) &&
       byParent.entries().every(([parent, files]) => {
         const names = new Set(files.map((node) => this.#candidates(node)[0].name));
-        const [row, place] = [this.rows.node(parent), this.#placeRow(parent)];
+        const row = this.rows.node(parent);
+        const place = this.#placeRow(parent);
         return row?.attributes?.kind === "directory" && row.alias === undefined && place?.alive !== false &&
           this.rows.aliases(parent).length === 0 && this.rows.conflicts(parent).length === 0 &&
           names.size === files.length && names.values().every((name) =>
@@ -440,7 +441,10 @@ class Update {
 
   /** Marks a row as a loser. It gets its conflict name at the end, when the free names are known. */
   #markLoser(row: EdgeRow, parent: NodeId): void {
-    if (row.conflict && row.shown?.parent === parent) return void this.#renamed.add(parent);
+    if (row.conflict && row.shown?.parent === parent) {
+      this.#renamed.add(parent);
+      return;
+    }
     this.#show(row, { parent, name: row.name }, true);
     this.#renamed.add(parent);
   }

@@ -244,7 +244,8 @@ class Verification {
       const { parent, ino } = edge;
       this.#names++;
       const what = this.#edgeSum(edge);
-      const [dir, file] = [this.#files.get(parent), this.#files.get(ino)];
+      const dir = this.#files.get(parent);
+      const file = this.#files.get(ino);
       if (dir === undefined) this.#problem(`${what}: directory ${parent} is missing`);
       else if (!dir.isDirectory) this.#problem(`${what}: file ${parent} is not a directory`);
       else dir.names++;

@@ -109,7 +109,9 @@ Deno.test("verify finds a file that more documents mention than the index knows"
       assert.ok(after, row.records);
       tree.write({
         nodes: [{ ...row, records: before }],
-        ...{ forgotten: [], edges: [], removed: [] },
+        forgotten: [],
+        edges: [],
+        removed: [],
       });
     });
     assert.match(wrong, /is of a node that the index has in another document only/);

@@ -8,9 +8,19 @@ const NAMES = 200;
 
 function mkdir(store: VolumeStore, name: string): void {
   store.append({
-    ...{ kind: "create", by: "me", time: { sec: 1_700_000_000, nsec: 5 } },
-    ...{ ino: store.nextIno(), parent: ROOT_INO, eid: store.nextEid(), name },
-    ...{ mode: S.IFDIR | 0o755, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time: { sec: 1_700_000_000, nsec: 5 },
+    ino: store.nextIno(),
+    parent: ROOT_INO,
+    eid: store.nextEid(),
+    name,
+    mode: S.IFDIR | 0o755,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
 }
 

@@ -33,7 +33,8 @@ export class FrameReader extends AnyFrameReader<Frame> {
     super({
       headBytes: HEAD_BYTES,
       payloadBytes(head) {
-        const [length, kind] = [head.getUint32(0, true), head.getUint8(4)];
+        const length = head.getUint32(0, true);
+        const kind = head.getUint8(4);
         if (length <= FRAME_BYTES_MAX && (kind === FRAME.message || kind === FRAME.word)) return length;
         throw new NineError(
           "EINVAL",

@@ -156,7 +156,11 @@ export class VolumeStore {
       onFetched: (bytes) => this.cache.add(bytes, true),
     });
     const parts = {
-      ...{ log, state, progress: this.#progress, gate: this.#gate, openWrites },
+      log,
+      state,
+      progress: this.#progress,
+      gate: this.#gate,
+      openWrites,
       index: () => this.index,
       append: (operation: Operation) => this.append(operation).number,
       caughtUp: (number?: number) => this.caughtUp(number),
@@ -172,7 +176,8 @@ export class VolumeStore {
       },
     });
     this.#shrinker = new LogShrinker({
-      ...{ ...parts, space },
+      ...parts,
+      space,
       begin: () => state.say({ kind: "shrink" }),
       dropped: () => state.isRunning && state.say({ kind: "dropped" }),
     });
@@ -184,7 +189,9 @@ export class VolumeStore {
     this.#nextEid = even(Number(index.lastEid()));
     this.#packs = new UsedPacks(folder);
     this.cache = new ContentCache({
-      ...{ state, packs: this.#packs, questions: this.#questions },
+      state,
+      packs: this.#packs,
+      questions: this.#questions,
       packBytes: () => packBytes(folder),
       freeBytes: () => space.left().free,
       compact: () => this.#collections.compact(),
@@ -200,7 +207,8 @@ export class VolumeStore {
       onDamaged: () => this.events.damaged.emit(),
     });
     this.#collections = new CollectionScheduler({
-      ...{ ...parts, space },
+      ...parts,
+      space,
       endSegment: () => log.endSegment(),
       shrink: (settles) => this.#shrinker.shrink(settles),
       begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
@@ -208,7 +216,11 @@ export class VolumeStore {
       isBoundedBySize: () => this.#retention.bytesMax !== undefined,
     });
     this.#listener = new WorkerListener({
-      ...{ state, space, options, events: this.events, contents: this.contents },
+      state,
+      space,
+      options,
+      events: this.events,
+      contents: this.contents,
       view: this.#view,
       progress: this.#progress,
       idleWatch: this.#idleWatch,
@@ -490,7 +502,9 @@ export class VolumeStore {
   status(): Record<string, unknown> {
     const { folder, index, log } = this;
     return statusOf({
-      ...{ folder, index, log },
+      folder,
+      index,
+      log,
       nowSec: now().sec,
       copyRetentionSec: (this.state.options.copyDays ?? COPY_DAYS) * DAY_SEC,
       isAtRest: this.state.worker === undefined,

@@ -13,8 +13,18 @@ async function put(store: VolumeStore, name: string, bytes: Uint8Array): Promise
   const ino = store.nextIno();
   const common = { by: "me", time };
   store.append({
-    ...{ kind: "create", ...common, ino, parent: ROOT_INO, eid: store.nextEid(), name },
-    ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    ...common,
+    ino,
+    parent: ROOT_INO,
+    eid: store.nextEid(),
+    name,
+    mode: S.IFREG | 0o644,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
   store.append({ kind: "write", ...common, ino, offset: 0, bytes });
   store.append({ kind: "settle", ...common, ino });
@@ -176,8 +186,19 @@ Deno.test("operations that were torn out of the log's end are gone, and those be
       const ino = store.nextIno();
       inos.push(ino);
       store.append({
-        ...{ kind: "create", by: "me", time, ino, parent: ROOT_INO, eid: store.nextEid(), name: `file ${i}` },
-        ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+        kind: "create",
+        by: "me",
+        time,
+        ino,
+        parent: ROOT_INO,
+        eid: store.nextEid(),
+        name: `file ${i}`,
+        mode: S.IFREG | 0o644,
+        uid: "me",
+        gid: "us",
+        flags: 0,
+        rdev: 0,
+        target: "",
       });
       store.append({ kind: "write", by: "me", time, ino, offset: 0, bytes: contents(i) });
     }
@@ -250,7 +271,8 @@ Deno.test("abandoning a volume during a sync reports no trouble", async () => {
 Deno.test("a failed start leaves the database consistent with its guard", async () => {
   const top = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {
-    const [folder, left] = [`${top}/volume`, `${top}/left`];
+    const folder = `${top}/volume`;
+    const left = `${top}/left`;
     Deno.mkdirSync(folder);
     await (await VolumeStore.open(folder)).close();
     const killed = await VolumeStore.open(folder);

@@ -111,7 +111,8 @@ export class ExclusiveWork {
       this.noteChanged(keeper);
       if (done === undefined) keeper.makeDurable();
       post({ kind: "received", changed: [...this.#changed], from: this.#changedFrom, mergedFrom });
-      [this.#changed, this.#changedFrom] = [new Set(), undefined];
+      this.#changed = new Set();
+      this.#changedFrom = undefined;
       done?.();
     } catch (thrown) {
       post({ kind: "received", changed: [] });

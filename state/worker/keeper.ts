@@ -129,7 +129,10 @@ export class Keeper implements Disposable {
     undone.defer(() => this.#contents.close());
     this.#contents.store.packs.fit(options.cacheBytes);
     this.#transactions = new Transactions({
-      ...{ db: this.#db, index: this.#index, contents: this.#contents, guard },
+      db: this.#db,
+      index: this.#index,
+      contents: this.#contents,
+      guard,
       begin: () => {
         this.#isShared = false;
         this.#incarnation.documents.begin(this.#index.seq, surroundings.nowSec());
@@ -178,7 +181,10 @@ export class Keeper implements Disposable {
     // A killed process's commits may be only in the page cache. Sync them before the log drops their
     // operations.
     this.#checkpoints = new Checkpoints({
-      ...{ disk, db: this.#db, guard, operationsMax: options.checkpointOperations },
+      disk,
+      db: this.#db,
+      guard,
+      operationsMax: options.checkpointOperations,
       applied: () => this.applied,
     });
     this.makeDurable();
@@ -375,8 +381,14 @@ export class Keeper implements Disposable {
   #newIncarnation(): Incarnation {
     const { journal, merge, copyDays } = this.#options;
     return new Incarnation({
-      ...{ db: this.#db, index: this.#index, contents: this.#contents, copies: this.#copies },
-      ...{ unsettled: this.#unsettled, journal, merge, copyDays },
+      db: this.#db,
+      index: this.#index,
+      contents: this.#contents,
+      copies: this.#copies,
+      unsettled: this.#unsettled,
+      journal,
+      merge,
+      copyDays,
       nowSec: () => this.#surroundings.nowSec(),
       rights: () => this.#rights,
       // Later operations are applied on a full disk too, so that files can be removed and history freed.

@@ -26,8 +26,19 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
 function create(store: VolumeStore, name: string): number {
   const ino = store.nextIno();
   store.append({
-    ...{ kind: "create", by: "me", time, ino, parent: ROOT_INO, eid: store.nextEid(), name },
-    ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time,
+    ino,
+    parent: ROOT_INO,
+    eid: store.nextEid(),
+    name,
+    mode: S.IFREG | 0o644,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
   return ino;
 }
@@ -197,7 +208,8 @@ Deno.test("a restore is durable before operations refer to the files that it num
     const { last } = store.log;
     store.abandon();
 
-    const [back, left] = [`${folder}/back`, `${folder}/left`];
+    const back = `${folder}/back`;
+    const left = `${folder}/left`;
     takeBack(folder, back, durable);
     Deno.mkdirSync(left);
     const disk = watched(back, (path) => {
@@ -434,7 +446,8 @@ Deno.test("if the removal of a reused name is lost, the name leads to the new fi
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (message) => told.push(message) });
     const name = `${"ä".repeat(127)}x`;
-    const [first, second] = [create(store, name), create(store, name)];
+    const first = create(store, name);
+    const second = create(store, name);
     await store.caughtUp();
     assert.equal(store.index.edge(ROOT_INO, name)!.ino, second);
     assert.equal(store.index.edge(ROOT_INO, `${"ä".repeat(124)}.lost-${first}`)!.ino, first);

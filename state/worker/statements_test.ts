@@ -8,7 +8,8 @@ const DAY = 24 * 3600;
 
 Deno.test("a replica's statements are limited to a few incarnations, and timed by the local clock", async () => {
   await World.with(2, (copies) => {
-    const [member, honest] = [copyKey(newCopyKey()), copyKey(newCopyKey())];
+    const member = copyKey(newCopyKey());
+    const honest = copyKey(newCopyKey());
     const now = Math.floor(Date.now() / 1000);
     const said = Array.from({ length: 40 }, (_, i) => {
       const author = authorOf(new Uint8Array(8).fill(100 + i));

@@ -90,7 +90,8 @@ function take(message: ToWorker): void {
       volume = message;
       guard = new DatabaseGuard(realDisk(volume.folder));
       checks = new PageChecks({
-        ...{ guard, folder: volume.folder },
+        guard,
+        folder: volume.folder,
         onFound: (damage) => scope.postMessage({ kind: "found", damage }),
         onChecked: () => {
           if (isResting) applySome();
@@ -124,7 +125,8 @@ function take(message: ToWorker): void {
       logged = message.last;
       return applySome();
     case "together":
-      return void together.push(message);
+      together.push(message);
+      return;
     case "renewed":
       return resume();
     case "collect":
@@ -135,10 +137,11 @@ function take(message: ToWorker): void {
     case "question":
       return answer(message);
     case "eviction":
-      return void Promise.try(() => runEvictionStep(message.step, currentKeeper(), exclusiveWork)).then(
+      Promise.try(() => runEvictionStep(message.step, currentKeeper(), exclusiveWork)).then(
         (report) => scope.postMessage({ kind: "answer", id: message.id, report }),
         (thrown) => scope.postMessage({ kind: "answer", id: message.id, error: errorMessage(thrown) }),
       );
+      return;
     case "compact":
       return beginRound(() => currentKeeper().compact());
     case "shrink":
@@ -182,7 +185,8 @@ function take(message: ToWorker): void {
     case "unheld":
       exclusiveWork.unheld(message);
       // The cause, such as a full disk, may last a while.
-      return void setTimeout(() => exclusiveWork.ask(), RETRY_MS);
+      setTimeout(() => exclusiveWork.ask(), RETRY_MS);
+      return;
     case "rest":
       isResting = true;
       return applySome();
@@ -398,7 +402,8 @@ function askRenewal(next: () => void): void {
 
 function postApplied(of: Keeper, waits: boolean): void {
   const { needless, pinned } = of;
-  const [lost, waiting] = [of.takeLost(), of.waiting()];
+  const lost = of.takeLost();
+  const waiting = of.waiting();
   scope.postMessage({ kind: "applied", needless, pinned, waits, damage, lost, waiting });
   damage = [];
 }

@@ -170,13 +170,22 @@ Deno.test(
           "ec_paramgen_curve:P-256",
           "-nodes",
         ] as const,
-        ...["-subj", "/CN=a.test", "-addext", "subjectAltName=DNS:a.test,IP:10.0.0.1", "-days", "3"],
-        ...["-keyout", key, "-out", cert],
+        "-subj",
+        "/CN=a.test",
+        "-addext",
+        "subjectAltName=DNS:a.test,IP:10.0.0.1",
+        "-days",
+        "3",
+        "-keyout",
+        key,
+        "-out",
+        cert,
       );
       const authority = newAuthority([]);
       const good = issue(authority, ["beta.local"]);
       await Deno.writeTextFile(signed, good.cert + good.key);
-      const [bought, request] = [`${folder}/bought.pem`, `${folder}/request.pem`];
+      const bought = `${folder}/bought.pem`;
+      const request = `${folder}/request.pem`;
       const ofCertbot = `${folder}/live/b.test/fullchain.pem`;
       const signing = [
         "openssl",

@@ -153,7 +153,8 @@ Deno.test("/agreed: other users only read, whatever a rule allows, and no export
   await using node = await ruledNode();
   await node.owner.writeFile("/agreed/x", "text", 0o666);
   await node.rule({ allow: "all", who: "eve", path: "/" });
-  const [eve, peer] = [await node.as("eve"), await node.as("node:beta")];
+  const eve = await node.as("eve");
+  const peer = await node.as("node:beta");
   await eve.readFile("/agreed/x");
   for (const name of ["x", "new", ".rpc", "policies/p.yaml"]) {
     await assert.rejects(eve.writeFile(`/agreed/${name}`, ""), { code: "EACCES" });
@@ -166,7 +167,8 @@ Deno.test("once: a job dies with a command that is killed at its very start, and
     await using _node = await new LocalNode(home).start();
     const once = (name: string, ...words: string[]) => lux9("once", "--home", home, name, "--", ...words);
     assert.equal((await once("a", `${home}/none`)).code, 127);
-    const [keeper, holder] = ["$PPID", "$(cut -d' ' -f4 /proc/$PPID/stat)"];
+    const keeper = "$PPID";
+    const holder = "$(cut -d' ' -f4 /proc/$PPID/stat)";
     for (const [name, victim] of [["a", keeper], ["b", holder]]) {
       const { out } = await once(
         name,

@@ -20,7 +20,8 @@ export class Clients {
   /** `theme` makes the clients of one schedule meet at the same thing more often. */
   act(node: SimulatedNode, theme: number): void {
     const { random } = this.world;
-    const [what, value] = [random.chance(0.6) ? theme : random.below(5), this.world.newId()];
+    const what = random.chance(0.6) ? theme : random.below(5);
+    const value = this.world.newId();
     if (what < 3) return this.#take(node, what < 2 ? "lock/l" : "once/j", value);
     const data = btoa(value);
     const swap = () => {
@@ -49,10 +50,16 @@ export class Clients {
     const take = { kind: "take", name: key, ttlMs: TTL_MS, keepMs: KEEP_MS, isRetry: false } as const;
     this.#ask(node, { key, kind: "take", value }, take, (operation, ledger, holder) => {
       const lease = ledger.get("leases", key);
-      if (lease?.holder !== holder) return void (operation.result = "unknown");
+      if (lease?.holder !== holder) {
+        operation.result = "unknown";
+        return;
+      }
       operation.fence = lease.fence;
       lapse.call = operation.call + (key === "once/j" ? KEEP_MS : TTL_MS);
-      if (key === "once/j") return void this.starts++;
+      if (key === "once/j") {
+        this.starts++;
+        return;
+      }
       // A holder that only renews stands for one that dies.
       const kind = world.random.chance(0.7) ? "release" : "renew";
       world.after(
@@ -74,14 +81,17 @@ export class Clients {
     unnamed: Unnamed,
     onDone?: (operation: Operation, ledger: Ledger, id: string) => void,
   ): void {
-    const [{ world }, { replica }] = [this, node];
+    const { world } = this;
+    const { replica } = node;
     if (!replica) return;
     const operation: Operation = { ...what, result: "unknown", call: world.now, end: 0 };
     this.operations.push(operation);
     let isWaiting = true;
     const change = node.submit(unnamed, (refusal, ledger) => {
       if (!isWaiting || refusal?.code === "EIO" || refusal?.code === "EACCES") return;
-      [isWaiting, operation.end, operation.result] = [false, world.now, refusal ? "refused" : "ok"];
+      isWaiting = false;
+      operation.end = world.now;
+      operation.result = refusal ? "refused" : "ok";
       if (!refusal) onDone?.(operation, ledger, change.id);
     });
     if (!isConditional(change)) return;

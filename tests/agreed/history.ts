@@ -35,7 +35,8 @@ export class Histories implements Disposable {
 
   /** The report has a line for each history that is not linearizable, and a sum. */
   async check(): Promise<{ readonly isLinearizable: boolean; readonly report: string }> {
-    const [program, cwd] = [`${this.#folder}/check`, new URL("porcupine", import.meta.url).pathname];
+    const program = `${this.#folder}/check`;
+    const cwd = new URL("porcupine", import.meta.url).pathname;
     await mustRun("go", ["build", "-buildvcs=false", "-o", program, "."], { cwd, timeoutMs: 240_000 });
     const { code, stdout, stderr } = await run(program, [`${this.#folder}/all`], { timeoutMs: 600_000 });
     return { isLinearizable: code === 0, report: (stdout + stderr).trim() };

@@ -18,7 +18,8 @@ export function makeLiar(node: SimulatedNode): void {
 
   node.tamper = {
     out(peer, message) {
-      const [{ era }, { height, ledger }] = [message, node.replica!.final];
+      const { era } = message;
+      const { height, ledger } = node.replica!.final;
       states.set(height + 1, ledger.hash(CRYPTO));
       if (!fooled.has(peer)) return message;
       if (message.kind === "part") return { ...message, rows: [...message.rows, ["counters", "fence", -1]] };

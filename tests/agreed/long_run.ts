@@ -19,7 +19,8 @@ const { values } = parseArgs({
 });
 using histories = new Histories();
 const sums: Record<string, number> = {};
-let [done, failed] = [0, 0];
+let done = 0;
+let failed = 0;
 for (; done < Number(values.count) && failed < FAILURES_MAX; done++) {
   const seed = Number(values.first) + done;
   try {

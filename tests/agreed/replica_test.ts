@@ -6,7 +6,8 @@ import { Ledger, type Unnamed } from "../../mesh/consensus/ledger/mod.ts";
 import { parseMessage } from "../../mesh/consensus/protocol/mod.ts";
 import { CRYPTO, formedWorld, signerOf, type SimulatedNode, World } from "./world.ts";
 
-const [MINUTE, DAY] = [60_000, 86_400_000];
+const MINUTE = 60_000;
+const DAY = 86_400_000;
 
 function write(path: string, text: string) {
   return { kind: "write", path, data: btoa(text), mode: 0o644, time: 0 } as const;
@@ -98,10 +99,8 @@ Deno.test("Replica: of 20,000 blocks at once it holds 1,024, and unknown parents
   for (const hasParents of [true, false]) {
     const world = formedWorld(1, 1, 3);
     const [a, b] = world.nodes;
-    let [last, taken] = [
-      block("c", [], { parents: hasParents ? [] : [{ key: "k", number: 9, id: "none" }] }),
-      0,
-    ];
+    let last = block("c", [], { parents: hasParents ? [] : [{ key: "k", number: 9, id: "none" }] });
+    let taken = 0;
     for (let number = 2; number <= (hasParents ? 20_001 : 1100); number++) {
       try {
         a.replica!.receive("c", { kind: "blocks", era: "mesh", blocks: [last] });
@@ -209,7 +208,8 @@ Deno.test("Replica: a single voter from a backup decides nothing before a member
   b.submit(write("x", "after the backup"));
   world.run(MINUTE);
   a.crash();
-  [a.journal, a.sides] = [[...backup, { kind: "forgotten" }], 2];
+  a.journal = [...backup, { kind: "forgotten" }];
+  a.sides = 2;
   a.start();
   a.submit(write("y", "restored"));
   world.run(MINUTE);
@@ -253,7 +253,8 @@ Deno.test("Replica: a mesh that does not use it writes no block, and has no time
 
 Deno.test("Replica: a former admin gains nothing by writing the mesh's first block with an old membership log", () => {
   const world = new World(1, 2);
-  const [[a], operations] = [world.nodes, [...world.log]];
+  const [a] = world.nodes;
+  const operations = [...world.log];
   world.setRole("b", "reader");
   for (const node of world.nodes) node.start();
   give(a, "b", block("b", [{ kind: "members", operations }, write("x", "1")]));

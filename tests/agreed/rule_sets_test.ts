@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { applyChange, CLAIMS_MAX, type Context, type Unnamed } from "../../mesh/consensus/ledger/mod.ts";
 import { CRYPTO, formedWorld, type SimulatedNode } from "./world.ts";
 
-const [MINUTE, DAY] = [60_000, 86_400_000];
+const MINUTE = 60_000;
+const DAY = 86_400_000;
 const TAKE = { kind: "take", name: "lock/l", ttlMs: DAY, keepMs: 0, isRetry: false } as const;
 
 function decide(node: SimulatedNode, change: Unnamed): string | undefined {

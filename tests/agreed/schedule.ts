@@ -131,7 +131,9 @@ class Schedule {
 
   #fault(): void {
     const { world, world: { random, nodes } } = this;
-    const [node, ms, kind] = [world.pick(nodes), random.below(this.#stormMs), random.below(6)];
+    const node = world.pick(nodes);
+    const ms = random.below(this.#stormMs);
+    const kind = random.below(6);
     if (kind === 0) return this.#sometime("pauses", () => node.pausedUntil = world.now + ms);
     if (kind === 1) return this.#sometime("slow disks", () => node.diskMs = 1500);
     if (kind < 4) {
@@ -150,9 +152,14 @@ class Schedule {
 
   /** Liars fall silent. All others reach each other, and must finish without them. */
   #calm(): void {
-    const [{ world }, honest] = [this, this.#honest];
-    [world.delayMs, world.loss] = [2, 0];
-    for (const node of world.nodes) [node.sides, node.diskMs] = [node.tamper ? 0 : 1, 1];
+    const { world } = this;
+    const honest = this.#honest;
+    world.delayMs = 2;
+    world.loss = 0;
+    for (const node of world.nodes) {
+      node.sides = node.tamper ? 0 : 1;
+      node.diskMs = 1;
+    }
     for (const node of honest) node.start();
     let isAnswered = false;
     const reader = honest.find((node) => !this.#faulty.has(node)) ?? honest[0];

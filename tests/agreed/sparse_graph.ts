@@ -21,7 +21,8 @@ export class SparseGraph {
   /** Chooses neighbours and placements anew, from the nodes that each one reaches. */
   renew(): void {
     const { nodes } = this.world;
-    [this.#neighbours, this.#placements] = [new Map(), new Map()];
+    this.#neighbours = new Map();
+    this.#placements = new Map();
     for (const node of nodes) {
       if (!node.replica || this.legacy.has(node)) continue;
       const there = nodes.filter((other) => node.canReach(other));

@@ -35,7 +35,8 @@ function spreadMs(writer: SimulatedNode, change: Unnamed): number {
 
 Deno.test("sparse: a node far from the voters takes a lock by gossip, and streams stay few", () => {
   const [world, graph] = ring();
-  const [far, before] = [world.nodes[9], graph.published];
+  const far = world.nodes[9];
+  const before = graph.published;
   assert.ok(spreadMs(far, TAKE) < PROMPT_MS);
   assert.equal(graph.published - before, 2, "one block and one checkpoint");
   assert.ok(far.replica!.reaches("a"));
@@ -100,7 +101,8 @@ Deno.test("sparse: forgeries are refused, and replays and strangers' blocks are 
   assert.ok(blocks.kind === "blocks" && checkpoints.kind === "checkpoints");
   const hear = (announcement: Announcement) => world.nodes[5].replica!.hear("e", announcement);
 
-  const [[block], [certificate]] = [blocks.blocks, checkpoints.certificates];
+  const [block] = blocks.blocks;
+  const [certificate] = checkpoints.certificates;
   assert.throws(() => hear({ ...blocks, blocks: [{ ...block, payload: "{}" }] }), /is forged/);
   const short = { ...certificate, signatures: certificate.signatures.slice(0, 1) };
   assert.throws(() => hear({ ...checkpoints, certificates: [short] }), /not signed by its voters/);

@@ -15,7 +15,8 @@ import type { SparseGraph } from "./sparse_graph.ts";
 
 /** cyrb53 (public domain) with 60 bits. SHA-256 and Ed25519 would take nearly all the time. */
 function hash(text: string): string {
-  let [a, b] = [0xdeadbeef | 0, 0x41c6ce57];
+  let a = 0xdeadbeef | 0;
+  let b = 0x41c6ce57;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
     a = Math.imul(a ^ code, 2654435761);
@@ -82,7 +83,8 @@ export class World {
   }
 
   after(ms: number, act: () => void): void {
-    const [events, at] = [this.#events, this.now + ms];
+    const events = this.#events;
+    const at = this.now + ms;
     let place = events.length;
     for (; place > 0 && events[place - 1].at <= at; place--) events[place] = events[place - 1];
     events[place] = { at, act };
@@ -139,7 +141,8 @@ export class World {
 
   /** The invariants: one state for each height, one holder for each fence. */
   observe({ era, height, ledger }: Replica["final"]): void {
-    const [place, state] = [`${era.id} ${height}`, ledger.hash(CRYPTO)];
+    const place = `${era.id} ${height}`;
+    const state = ledger.hash(CRYPTO);
     if (this.states.get(place) === state) return;
     assert.ok(!this.states.has(place), `Two final orders differ at ${place}`);
     this.states.set(place, state);
@@ -229,7 +232,8 @@ export class SimulatedNode {
 
   /** Messages of a link keep their order, and die with it. */
   send(peer: string, message: Message): void {
-    const [{ world }, link] = [this, this.links.get(peer)];
+    const { world } = this;
+    const link = this.links.get(peer);
     if (!link || world.loss > 0 && world.random.chance(world.loss)) return;
     const { to } = link;
     link.lastAt = Math.max(link.lastAt, to.pausedUntil, world.now + 1 + world.random.below(world.delayMs));
@@ -260,9 +264,13 @@ export class SimulatedNode {
   #drain(replica: Replica): void {
     const { world } = this;
     this.#hasNews = false;
-    const [output, { final }] = [this.#writing = replica.drain(), replica];
+    const output = this.#writing = replica.drain();
+    const { final } = replica;
     if (output.write.length === 0) return this.#release(output, final);
-    if (world.random.chance(0.01)) [output.write, output.replaces] = [replica.snapshot(), true];
+    if (world.random.chance(0.01)) {
+      output.write = replica.snapshot();
+      output.replaces = true;
+    }
     world.after(
       1 + world.random.below(this.diskMs),
       () => this.replica === replica && this.#release(output, final),
@@ -270,7 +278,8 @@ export class SimulatedNode {
   }
 
   #release(output: Output, final: Replica["final"]): void {
-    const [{ world }, { wake = Infinity }] = [this, output];
+    const { world } = this;
+    const { wake = Infinity } = output;
     this.#keep(output);
     this.#writing = undefined;
     const hasNewVoters = final.ledger.voters !== this.#observed?.ledger.voters;

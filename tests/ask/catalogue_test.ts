@@ -14,7 +14,8 @@ const NOT_PLANNED = ["ask", "notify"];
 const program = await rootCommand(() => true);
 
 function commandIn(argv: readonly string[]): { command: Command; rest: string[] } {
-  let [command, rest] = [program, usualArguments(argv, program)];
+  let command = program;
+  let rest = usualArguments(argv, program);
   for (let inner; (inner = command.commands.find((one) => one.name() === rest[0]));) {
     [command, rest] = [inner, rest.slice(1)];
   }

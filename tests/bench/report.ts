@@ -54,7 +54,8 @@ function comparison({ measured }: Report): string {
   if (hasEngine) head.push("engine alone /s");
   const rows = [...measured].map(([{ tree, what, depth, target, oneCore }, bySubject]) => {
     const rates = (name: string) => (bySubject.get(name) ?? []).map(({ opsPerSecond }) => opsPerSecond);
-    const [ours, theirs] = [rates("lux9"), rates("diod")];
+    const ours = rates("lux9");
+    const theirs = rates("diod");
     const ratio = median(ours.map((rate, round) => rate / theirs[round]));
     const isCompared = Number.isFinite(ratio);
     const row = [

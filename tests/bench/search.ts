@@ -33,7 +33,8 @@ function word(rank: number): string {
 /** Texts whose words follow Zipf's law, 200 in a folder. Returns their bytes. */
 function writeFiles(folder: string): number {
   const words = Array.from({ length: VOCABULARY + 1 }, (_, rank) => word(rank));
-  let [seed, bytes] = [1, 0];
+  let seed = 1;
+  let bytes = 0;
   const random = () => (seed = seed * 48271 % 2147483647) / 2147483647;
   for (let i = 0; i < count; i++) {
     const dir = `${folder}/${Math.floor(i / 200)}`;
@@ -70,7 +71,8 @@ async function caughtUp(tree: Tree, pid: number): Promise<string> {
     const fields = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
     return (Number(fields[11]) + Number(fields[12])) / 100;
   };
-  const [began, used] = [performance.now(), usedSec()];
+  const began = performance.now();
+  const used = usedSec();
   for (let found; !(found = await search(tree, { words: "needle" })).complete; await pause(500)) {
     assert.equal(found.trouble, undefined);
   }
@@ -80,7 +82,8 @@ async function caughtUp(tree: Tree, pid: number): Promise<string> {
 }
 
 await inFolder(async (folder) => {
-  const [home, files] = [`${folder}/home`, `${folder}/files`];
+  const home = `${folder}/home`;
+  const files = `${folder}/files`;
   const bytes = writeFiles(files);
   Deno.mkdirSync(home, { mode: 0o700 });
   const mounts = values.volume ? "" : `mounts: [{at: /files, host: ${files}}]`;

@@ -50,7 +50,8 @@ await inFolder(async (folder) => {
   for (let round = -WARM_ROUNDS; round < Number(rounds); round++) {
     for (const one of figures) {
       const [program, ...args] = one.words;
-      const [began, used] = [performance.now(), childrenMs()];
+      const began = performance.now();
+      const used = childrenMs();
       const { success, stderr } = new Deno.Command(program, { args }).outputSync();
       if (!success) throw new Error(`${one.name}: ${new TextDecoder().decode(stderr)}`);
       if (round < 0) continue;

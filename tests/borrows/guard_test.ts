@@ -163,10 +163,8 @@ Deno.test("borrows", async (t) => {
     for (const top of ["/data", "/volume", "/host"]) {
       await fill(owner, `${top}/r/`, `${top}/r/replaced`, `${top}/r/moved`);
       await using lent = await borrow(owner, `exclusive ${top}/r`);
-      const [writing, removing] = [
-        owner.writeFile(`${top}/r/replaced`, "late"),
-        outcome(owner.remove(`${top}/r/moved`)),
-      ];
+      const writing = owner.writeFile(`${top}/r/replaced`, "late");
+      const removing = outcome(owner.remove(`${top}/r/moved`));
       await waiters(node, 2);
       await (await holder(node, lent)).rename(`${top}/r/moved`, `${top}/r/replaced`);
       await lent.say("release");
@@ -272,7 +270,8 @@ Deno.test("borrows", async (t) => {
 
   await t.step("it begins when the writes in flight have ended", async () => {
     const inner = mem({ mode: 0o777 });
-    const [begun, disk] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const begun = Promise.withResolvers<void>();
+    const disk = Promise.withResolvers<void>();
     const write: typeof inner.write = async (file, handle, offset, data, call) => {
       const copy = data.slice();
       begun.resolve();

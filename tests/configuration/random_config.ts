@@ -80,7 +80,9 @@ export function nextConfig(random: Random, before: Keys): Keys {
       })),
     folders: () =>
       some(["p0", "p1"]).map((name) => ({
-        ...{ folder: `HOME.${name}`, path: `/data/${random.pick(FOLDERS)}`, paused: true },
+        folder: `HOME.${name}`,
+        path: `/data/${random.pick(FOLDERS)}`,
+        paused: true,
         direction: random.pick(["both", "send-only"]),
       })),
     update: () => ({ channel: "manual", soakSeconds: random.below(2) }),

@@ -15,7 +15,8 @@ import { startTreeMem, startTreeRoot } from "./subjects/tree.ts";
 import { startVolume } from "./subjects/volume.ts";
 
 const PAGE = new URL("../../docs/design/conformance.md", import.meta.url);
-const [START, END] = ["<!-- table: deno run -A tests/conformance/table.ts -->", "<!-- end of table -->"];
+const START = "<!-- table: deno run -A tests/conformance/table.ts -->";
+const END = "<!-- end of table -->";
 
 /** Lux9's servers, each from one or several runs. */
 const OURS: Record<string, (() => Promise<Started>)[]> = {
@@ -45,13 +46,15 @@ function sums(server: string, results: readonly Result[]): string {
 }
 
 function cell(results: readonly Result[]): string {
-  const [passed, failed] = [count(results, "pass"), count(results, "FAIL")];
+  const passed = count(results, "pass");
+  const failed = count(results, "FAIL");
   if (failed > 0) return `fails ${failed} of ${passed + failed}`;
   return passed > 0 ? "pass" : "not run";
 }
 
 const page = await Deno.readTextFile(PAGE);
-const [from, to] = [page.indexOf(START), page.indexOf(END)];
+const from = page.indexOf(START);
+const to = page.indexOf(END);
 if (from < 0 || to < from) throw new Error(`${PAGE.pathname} lost its marks ${START} and ${END}`);
 const before = page.slice(from, to).split("\n");
 /** The row that begins with this cell, as it was. */

@@ -55,10 +55,12 @@ export class CutDisk {
       case "syncBegins": {
         const entry = this.#entry(step.path);
         const mark = entry.mark();
-        return void this.#syncs.set(step.thread, () => entry.keep(mark));
+        this.#syncs.set(step.thread, () => entry.keep(mark));
+        return;
       }
       case "rename": {
-        const [from, to] = [this.#place(step.path), this.#place(step.to)];
+        const from = this.#place(step.path);
+        const to = this.#place(step.to);
         if (from.folder !== to.folder) throw new Error(`${step.path} and ${step.to} are in two folders`);
         const entry = this.#entry(step.path);
         return from.folder.change((names) => {

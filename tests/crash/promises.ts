@@ -37,7 +37,8 @@ export class Promises {
         this.#answeredMs[client].set(first, ms);
         return;
       case "syncs":
-        return void this.#syncs.set(client, [...this.#answered]);
+        this.#syncs.set(client, [...this.#answered]);
+        return;
       case "synced":
         for (const [other, state] of this.#syncs.get(client)!.entries()) {
           this.#durable[other] = Math.max(this.#durable[other], state);

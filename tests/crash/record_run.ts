@@ -46,7 +46,10 @@ export async function recordRun(folder: string, base: string, random: Random): P
   });
   const { success, stderr } = await new Deno.Command("strace", {
     args: [...straceArgs(join(folder, "trace")), "sh", "-c", processes.join("\n")],
-    ...{ stdin: "null", stdout: "inherit", stderr: "piped", env: { TMPDIR: folder } },
+    stdin: "null",
+    stdout: "inherit",
+    stderr: "piped",
+    env: { TMPDIR: folder },
   }).output();
   if (!success) throw new Error(`Recording in ${folder} failed:\n${new TextDecoder().decode(stderr)}`);
 }

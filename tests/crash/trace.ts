@@ -24,10 +24,40 @@ export interface TraceOptions {
 
 /** All system calls that change files or make them durable. Those that no store makes are here to be found out. */
 const CALLS = [
-  ...["open", "openat", "openat2", "creat", "write", "writev", "pwrite64", "pwritev", "pwritev2"],
-  ...["truncate", "ftruncate", "fallocate", "fsync", "fdatasync", "sync_file_range", "syncfs", "sync"],
-  ...["rename", "renameat", "renameat2", "unlink", "unlinkat", "mkdir", "mkdirat", "rmdir", "link", "linkat"],
-  ...["symlink", "symlinkat", "mmap", "copy_file_range", "sendfile", "splice", "io_uring_setup"],
+  "open",
+  "openat",
+  "openat2",
+  "creat",
+  "write",
+  "writev",
+  "pwrite64",
+  "pwritev",
+  "pwritev2",
+  "truncate",
+  "ftruncate",
+  "fallocate",
+  "fsync",
+  "fdatasync",
+  "sync_file_range",
+  "syncfs",
+  "sync",
+  "rename",
+  "renameat",
+  "renameat2",
+  "unlink",
+  "unlinkat",
+  "mkdir",
+  "mkdirat",
+  "rmdir",
+  "link",
+  "linkat",
+  "symlink",
+  "symlinkat",
+  "mmap",
+  "copy_file_range",
+  "sendfile",
+  "splice",
+  "io_uring_setup",
 ];
 /** Longer than any write. */
 const STRING_MAX = 64 << 20;
@@ -88,7 +118,8 @@ function* steps(
       const path = within(descriptorOf(line.slice(tail + ") = ".length).trimStart()), options.root);
       const flags = /, (O_[A-Z_|]+)/.exec(args)?.[1].split("|") ?? [];
       if (path === undefined || flags.includes("O_DIRECTORY")) return;
-      const [create, truncate] = [flags.includes("O_CREAT"), flags.includes("O_TRUNC")];
+      const create = flags.includes("O_CREAT");
+      const truncate = flags.includes("O_TRUNC");
       if (create || truncate) yield { kind: "open", path, create, truncate, ms };
       return;
     }

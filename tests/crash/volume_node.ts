@@ -24,7 +24,8 @@ export interface VolumeNode {
 export async function startVolumeNode(folder: string, options: VolumeStoreOptions = {}): Promise<VolumeNode> {
   const troubles: string[] = [];
   const store = await VolumeStore.open(folder, {
-    ...{ owned: OWNED, retention: RETENTION },
+    owned: OWNED,
+    retention: RETENTION,
     ...options,
     onTrouble: (message) => troubles.push(message),
   });

@@ -174,7 +174,7 @@ export class CrashWorker {
     const { random } = this;
     const { tree, snapshots } = this.state;
     const path = this.#pathOf(random.pick(["", ...this.#paths("dir")]), random.pick(NAMES));
-    const [file] = [random.pick([...this.#paths("file"), undefined])];
+    const file = random.pick([...this.#paths("file"), undefined]);
     switch (operation) {
       case "create": {
         if (tree.has(path)) return;
@@ -414,7 +414,8 @@ export class CrashWorker {
   }
 
   #mayMove(from: string, to: string): boolean {
-    const [moving, onto] = [this.state.tree.get(from)!, this.state.tree.get(to)];
+    const moving = this.state.tree.get(from)!;
+    const onto = this.state.tree.get(to);
     if (from === to || to.startsWith(`${from}/`) || this.#hasBelow(to)) return false;
     if (moving.kind === "dir" && from.split("/").length + to.split("/").length > 7) return false;
     return onto === undefined || (onto.id !== moving.id && (onto.kind === "dir") === (moving.kind === "dir"));

@@ -24,7 +24,8 @@ interopTest("devices: pymodbus and mbpoll", rigMissing("socat", "mbpoll") ?? pym
   await using tree = await Tree.dial(rig.address);
   const run = (script: string) => sh(`cd "$1"; ${script}`, `${mount.directory}/dev`);
   const json = async (path: string) => JSON.parse(await tree.readText(path));
-  const [near, far] = [`${rig.folder}/near`, `${rig.folder}/far`];
+  const near = `${rig.folder}/near`;
+  const far = `${rig.folder}/far`;
   async function plugIn(): Promise<AsyncDisposable> {
     const stack = new AsyncDisposableStack();
     stack.use(await cable(near, far));

@@ -84,12 +84,13 @@ Deno.test("plain folders", async (t) => {
       f.write("kind/below", "b");
     });
     await f.has({
-      ...{
-        "m.md": "one\n2\n3\n4\nfive\n",
-        "c.md": text.replace("1", "eins"),
-        "c.md.conflict": text.replace("1", "one"),
-      },
-      ...{ kept: "b", back: "b", "d/new": "b", "kind/below": "b" },
+      "m.md": "one\n2\n3\n4\nfive\n",
+      "c.md": text.replace("1", "eins"),
+      "c.md.conflict": text.replace("1", "one"),
+      kept: "b",
+      back: "b",
+      "d/new": "b",
+      "kind/below": "b",
     });
     assert.ok((await f.history("m.md")).includes(text.replace("1", "one")));
   });
@@ -449,7 +450,10 @@ Deno.test("plain folders", async (t) => {
     const asked: IncomingChange[] = [];
     let approved = "";
     const running = await lab.node.tree.services.get(folders).start({
-      ...{ name: "single", folder: `${folder}/.rc`, path: `${path}/rc`, isSingle: true },
+      name: "single",
+      folder: `${folder}/.rc`,
+      path: `${path}/rc`,
+      isSingle: true,
       admit: (change) => (asked.push(change), change.stamp === approved),
     });
     await running.settled();

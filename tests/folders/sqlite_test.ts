@@ -24,7 +24,8 @@ interopTest("a database and its journals are one in plain folders", missing, asy
   }
 
   await t.step("journals and lock files pass a held deletion, and other files join it", async () => {
-    const [locks, others] = [["app.lock", ".~lock.a.odt#"], ["Cargo.lock", "trip-journal"]];
+    const locks = ["app.lock", ".~lock.a.odt#"];
+    const others = ["Cargo.lock", "trip-journal"];
     const [f, g] = await pair({
       ...numbered(12, "old/"),
       ...Object.fromEntries([...locks, ...others].map((name) => [name, "x"])),
@@ -177,7 +178,8 @@ interopTest("a database and its journals are one in plain folders", missing, asy
   });
 
   await t.step("a linked database has its log with it", async () => {
-    const [f, g] = [lab.folder(), lab.folder()];
+    const f = lab.folder();
+    const g = lab.folder();
     await sql(f.at("db"), `pragma journal_mode=wal; ${CREATE}`);
     const links = [];
     for (const [i, one] of [f, g].entries()) {

@@ -49,11 +49,9 @@ async function play(
   for (let step = 0; step < amount(250, 500); step++) {
     const kind = random.weighted(STEPS);
     const i = random.below(machines.length);
-    const [machine, leftBytes, gapMs] = [
-      machines[i],
-      random.pick([0, 100_000]),
-      random.pick([0, 0, 3, 20, 100]),
-    ];
+    const machine = machines[i];
+    const leftBytes = random.pick([0, 100_000]);
+    const gapMs = random.pick([0, 0, 3, 20, 100]);
     const steps: Record<typeof kind, () => unknown> = {
       work: () => folders.users[i].work(),
       rest: () => machine.isUp && folders.rest(machine.node),

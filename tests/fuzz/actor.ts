@@ -173,7 +173,8 @@ export class Actor {
   }
 
   async walk(): Promise<void> {
-    const [fid, newfid] = [this.random.once(3) ? 0 : this.#fid(), this.#ownFid()];
+    const fid = this.random.once(3) ? 0 : this.#fid();
+    const newfid = this.#ownFid();
     const pickName = () => this.random.once(6) ? ".." : this.#name();
     const wname = Array.from({ length: this.random.below(4) }, pickName).filter((name) => name !== ".");
     this.#say("walk", { fid, newfid, wname });
@@ -255,7 +256,8 @@ export class Actor {
 
   async read(): Promise<void> {
     const number = this.#fid();
-    const [offset, count] = [this.random.below(OFFSET_MAX), this.random.below(5000)];
+    const offset = this.random.below(OFFSET_MAX);
+    const count = this.random.below(5000);
     this.#say("read", { number, offset, count });
     const { fid, problems } = this.#known(number);
     if (!fid?.access || fid.access === "w") problems.push("EBADF");
@@ -379,7 +381,8 @@ export class Actor {
   async wstat(): Promise<void> {
     if (this.client.isLinux) return;
     const number = this.#ownFid();
-    const [name, length] = [this.random.pick(NAMES), 1 + this.random.below(OFFSET_MAX)];
+    const name = this.random.pick(NAMES);
+    const length = 1 + this.random.below(OFFSET_MAX);
     const mode = 0o600 + this.random.below(0o200);
     this.#say("wstat", { number, name, length, mode });
     const { fid, problems } = this.#known(number);
@@ -437,10 +440,13 @@ export class Actor {
 
   async renameat(): Promise<void> {
     if (!this.client.isLinux) return;
-    const [olddirfid, newdirfid] = [this.#fid(), this.#fid()];
-    const [oldname, newname] = [this.#name(), this.#name()];
+    const olddirfid = this.#fid();
+    const newdirfid = this.#fid();
+    const oldname = this.#name();
+    const newname = this.#name();
     this.#say("renameat", { olddirfid, oldname, newdirfid, newname });
-    const [from, to] = [this.#known(olddirfid), this.#known(newdirfid)];
+    const from = this.#known(olddirfid);
+    const to = this.#known(newdirfid);
     const problems = [...from.problems, ...to.problems];
     const place = from.fid?.place.file.children.get(oldname);
     if (BAD_NAMES.includes(oldname) || BAD_NAMES.includes(newname)) problems.push("EINVAL");
@@ -454,10 +460,12 @@ export class Actor {
 
   async link(): Promise<void> {
     if (!this.client.isLinux) return;
-    const [number, dfid] = [this.#fid(), this.#fid()];
+    const number = this.#fid();
+    const dfid = this.#fid();
     const name = this.#name();
     this.#say("link", { number, dfid, name });
-    const [{ fid, problems }, dir] = [this.#known(number), this.#known(dfid)];
+    const { fid, problems } = this.#known(number);
+    const dir = this.#known(dfid);
     problems.push(...dir.problems);
     if (dir.fid) problems.push(...this.model.makeProblems(dir.fid.place, name));
     if (fid?.place.file.kind === "dir") problems.push("EPERM");

@@ -136,7 +136,8 @@ export class TreeModel {
     for (let at: Place | undefined = dir; at; at = at.parent) if (at === place) problems.push("EINVAL");
     const onto = dir.file.children.get(name);
     if (!onto || onto.file === place.file) return problems;
-    const [from, to] = [place.file.kind === "dir", onto.file.kind === "dir"];
+    const from = place.file.kind === "dir";
+    const to = onto.file.kind === "dir";
     if (to && !from) problems.push("EISDIR");
     if (from && !to) problems.push("ENOTDIR");
     if (onto.file.children.size > 0) problems.push("ENOTEMPTY");

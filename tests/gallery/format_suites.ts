@@ -124,7 +124,8 @@ async function* thumbnail(node: GalleryNode, folder: string): AsyncIterable<Resu
     const pairs: [string, string][] = [];
     for (const path of files(join(folder, place), /\.(png|jpg)$/)) {
       const came = await node.read(`/x/thumbnail:${size}${await node.put(await Deno.readFile(path))}`);
-      const [name, refusal] = [basename(path), came instanceof Refusal ? came.message : undefined];
+      const name = basename(path);
+      const refusal = came instanceof Refusal ? came.message : undefined;
       if (name.startsWith("x")) yield [`${suite}, to refuse`, name, refusal ? undefined : "accepted"];
       else if (came instanceof Refusal) yield [suite, name, refusal];
       else pairs.push([path, came.toBase64()]);

@@ -86,10 +86,8 @@ Deno.test("zip archives and share links", async (t) => {
       400,
       rig.fetch("/api/v1/links", { json: { path: "/data", expires: "2020-01-01T00:00:00Z" } }),
     );
-    const [owners, link] = [
-      await share({ path: "/data" }),
-      await share({ path: "/data/trip/mine.txt" }, token),
-    ];
+    const owners = await share({ path: "/data" });
+    const link = await share({ path: "/data/trip/mine.txt" }, token);
     assert.equal(link.expires, expires.toISOString());
     assert.deepEqual([await listed(token), await listed(alice)], [[link.id], []]);
     await expect(404, rig.fetch(`/api/v1/links/${owners.id}`, { token, method: "DELETE" }));

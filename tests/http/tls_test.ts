@@ -48,7 +48,8 @@ Deno.test("one authority serves two nodes, and a replaced certificate is taken u
   inFolder(async (folder) => {
     if (!skipUnless(name, program("curl"))) return;
     await using alpha = await HttpRig.start({ data: "folder", httpOptions: ",mesh-ca,name=alpha.lan" });
-    const [root, pem] = [`${folder}/root`, `${folder}/beta.lan.pem`];
+    const root = `${folder}/root`;
+    const pem = `${folder}/beta.lan.pem`;
     const shown = await ok("certificate", "--home", alpha.node.home);
     await Deno.writeTextFile(root, shown);
     assert.ok(shown.endsWith(await curl(alpha, "alpha.lan", root, "/trust/lux9.crt")));

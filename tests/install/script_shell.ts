@@ -9,12 +9,23 @@ export interface ScriptShell extends AsyncDisposable {
 export function scriptShell(name: string, folder: string, ...more: string[]): ScriptShell {
   const child = new Deno.Command(which("unshare")!, {
     args: [
-      ...["--net", "--pid", "--kill-child", "--mount-proc"],
-      ...["/bin/sh", `${ROOT}/tests/install/${name}`, folder, ROOT, ...more],
+      "--net",
+      "--pid",
+      "--kill-child",
+      "--mount-proc",
+      "/bin/sh",
+      `${ROOT}/tests/install/${name}`,
+      folder,
+      ROOT,
+      ...more,
     ],
-    ...{ clearEnv: true, env: { LC_ALL: "C.UTF-8", ...runnerMarks() }, stdin: "piped", stdout: "piped" },
+    clearEnv: true,
+    env: { LC_ALL: "C.UTF-8", ...runnerMarks() },
+    stdin: "piped",
+    stdout: "piped",
   }).spawn();
-  const [scripts, codes] = [child.stdin.getWriter(), child.stdout.getReader()];
+  const scripts = child.stdin.getWriter();
+  const codes = child.stdout.getReader();
   return {
     async run(script) {
       Deno.writeTextFileSync(`${folder}/script`, `${script}\n`);

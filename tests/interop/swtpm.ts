@@ -12,10 +12,20 @@ export async function startSwtpm(folder: string): Promise<AsyncDisposable & { re
   await Deno.mkdir(folder, { recursive: true });
   const child = new Deno.Command("swtpm", {
     args: [
-      ...["socket", "--tpm2", "--tpmstate", `dir=${folder}`, "--flags", "not-need-init,startup-clear"],
-      ...["--server", `type=unixio,path=${path}`, "--ctrl", `type=unixio,path=${path}.ctrl`],
+      "socket",
+      "--tpm2",
+      "--tpmstate",
+      `dir=${folder}`,
+      "--flags",
+      "not-need-init,startup-clear",
+      "--server",
+      `type=unixio,path=${path}`,
+      "--ctrl",
+      `type=unixio,path=${path}.ctrl`,
     ],
-    ...{ stdin: "null", stdout: "null", stderr: "null" },
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
   }).spawn();
   let isStopped = false;
   const stop = async () => {

@@ -32,16 +32,14 @@ interopTest("quotes of swtpm", SWTPM_MISSING, async (t) => {
     }
     const check = (report: string) =>
       run("tpm2_checkquote", [
-        ...[
-          "-u",
-          `${folder}/key`,
-          "-m",
-          `${folder}/msg`,
-          "-s",
-          `${folder}/sig`,
-          "-q",
-          quotedHash(report).toHex(),
-        ],
+        "-u",
+        `${folder}/key`,
+        "-m",
+        `${folder}/msg`,
+        "-s",
+        `${folder}/sig`,
+        "-q",
+        quotedHash(report).toHex(),
       ]);
     const { code, stderr } = await check(evidence.report);
     assert.equal(code, 0, stderr);

@@ -17,7 +17,8 @@ for (const who of ["root", "a user"]) {
   Deno.test(name, { ignore: !needs.every((ability) => skipUnless(name, ability)) }, async (t) => {
     await using scene = await setScene(isOther ? USER : Deno.uid()!);
     const servers = Object.fromEntries(ROLES.flatMap((role) => {
-      const [native, module] = [scene.cast(role), scene.cast(role)];
+      const native = scene.cast(role);
+      const module = scene.cast(role);
       return [
         [`native-${role}`, { exec: [scene.native, ...native.words], grants: native.grants }],
         [`module-${role}`, { module: scene.module, options: { words: module.words }, grants: module.grants }],

@@ -43,7 +43,9 @@ export async function setScene(uid: number): Promise<Scene> {
   own(root);
   await run("cc", "-pthread", "-o", `${root}/probe`, testdata("probe.c"));
   Deno.copyFileSync(testdata("probe/main.ts"), `${folder(`${root}/module`)}/main.ts`);
-  const [port, otherPort, nodePort] = [freePort(), freePort(), freePort()];
+  const port = freePort();
+  const otherPort = freePort();
+  const nodePort = freePort();
   stack.use(Deno.listen({ hostname: "127.0.0.1", port }));
   stack.use(Deno.listen({ hostname: "127.0.0.2", port }));
   stack.use(Deno.listen({ hostname: "127.0.0.1", port: otherPort }));

@@ -38,8 +38,20 @@ export class Box {
     const line = (await this.admin.run("invite", "--expires", "1d")).trim();
     console.log(
       await mustRun(LAUNCHER, [
-        ...["image", "build", this.image, "--join", line, "--name", "box", "--arch", this.arch],
-        ...["--config", this.fileWith(config), "--packages", cacheFolder("image"), ...options],
+        "image",
+        "build",
+        this.image,
+        "--join",
+        line,
+        "--name",
+        "box",
+        "--arch",
+        this.arch,
+        "--config",
+        this.fileWith(config),
+        "--packages",
+        cacheFolder("image"),
+        ...options,
       ], { timeoutMs: STEP_MS }),
     );
   }
@@ -66,10 +78,31 @@ export class Box {
   boot(firmware: string, netdev: string, ...more: string[]): Console {
     const { machine, emulatedCpu } = ARCHITECTURES[this.arch].qemu;
     return this.start(
-      ...[`qemu-system-${this.arch}`, "-nodefaults", "-display", "none", "-serial", "stdio", "-m", "1024"],
-      ...["-accel", "tcg", "-machine", machine, "-cpu", emulatedCpu, "-bios", firmware],
-      ...["-drive", `file=${this.image}/disk.img,format=raw,if=virtio`, "-device", "virtio-rng-pci"],
-      ...["-netdev", `${netdev},id=net0`, "-device", "virtio-net-pci,netdev=net0,romfile=", ...more],
+      `qemu-system-${this.arch}`,
+      "-nodefaults",
+      "-display",
+      "none",
+      "-serial",
+      "stdio",
+      "-m",
+      "1024",
+      "-accel",
+      "tcg",
+      "-machine",
+      machine,
+      "-cpu",
+      emulatedCpu,
+      "-bios",
+      firmware,
+      "-drive",
+      `file=${this.image}/disk.img,format=raw,if=virtio`,
+      "-device",
+      "virtio-rng-pci",
+      "-netdev",
+      `${netdev},id=net0`,
+      "-device",
+      "virtio-net-pci,netdev=net0,romfile=",
+      ...more,
     );
   }
 

@@ -32,7 +32,10 @@ interopTest("an image for aarch64 boots from the network", missing, async (t) =>
   await using machine = box.boot(
     U_BOOT,
     "tap,ifname=tap0,script=no,downscript=no",
-    ...["-rtc", "base=2000-01-01", "-monitor", `unix:${monitor},server=on,wait=off`],
+    "-rtc",
+    "base=2000-01-01",
+    "-monitor",
+    `unix:${monitor},server=on,wait=off`,
     "-machine",
     "acpi=off",
   );

@@ -76,7 +76,8 @@ Deno.test("MCP", async (t) => {
 
   await t.step("undo last takes back the last writer, and an undo can be undone", async () => {
     await tree.writeFile("/data/mine", "mine");
-    const [first, second] = [await startSession(rig), await startSession(rig)];
+    const first = await startSession(rig);
+    const second = await startSession(rig);
     await second.call("write", { path: "/data/good", content: "work" });
     await first.call("write", { path: "/data/mine", content: "oops" });
     await first.call("write", { path: "/data/made/deep/a", content: "a" });

@@ -110,10 +110,8 @@ interopTest("bounded copies beside a whole one", await networkMissing(), async (
   await t.step(
     "a declaration of whole contents, and the end of the subscription, name the bound",
     async () => {
-      const [file, entry] = [
-        `${alpha.home}/lux9.yaml`,
-        "\nsubscriptions: [{volume: data, contents: whole}]\n",
-      ];
+      const file = `${alpha.home}/lux9.yaml`;
+      const entry = "\nsubscriptions: [{volume: data, contents: whole}]\n";
       await Deno.writeTextFile(file, entry, { append: true });
       await refuses(alpha, /this copy has a bound: remove that key/, "apply");
       await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(entry, ""));

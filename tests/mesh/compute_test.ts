@@ -76,7 +76,8 @@ interopTest("translators run where the contents are", missing, async (t) => {
   });
 
   await t.step("paths, recipes, chains, trees and failures leave the contents there", async () => {
-    const [a, b] = [randomBytes(3_000_000), randomBytes(BYTES)];
+    const a = randomBytes(3_000_000);
+    const b = randomBytes(BYTES);
     kept.set("/x/sha256/data/a", await put(lab, "/data/a", a));
     await put(lab, "/data/b", b);
     await put(lab, "/data/both.fn", "from: [a, b]\npipe: gzip\n");

@@ -22,7 +22,10 @@ export class Files implements Disposable {
   async write(path: string, text: string | Uint8Array): Promise<void> {
     await this.#inFolderOf(path, async (folder, name) => {
       try {
-        if (!await this.client.has(folder, name)) return void await this.client.put(folder, name, text);
+        if (!await this.client.has(folder, name)) {
+          await this.client.put(folder, name, text);
+          return;
+        }
       } catch (thrown) {
         // Another node's file of that name may have arrived meanwhile.
         if (!(thrown instanceof Refused) || thrown.errno !== Errno.EEXIST) throw thrown;

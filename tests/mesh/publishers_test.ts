@@ -17,7 +17,8 @@ interopTest("translators reach the nodes that trust their publisher", await netw
   const moduleOn = (node: LabNode, name: string) => `${node.home}/translators/${name}/module.wasm`;
   const publish = (...words: string[]) => alpha.run("translator", "install", "--mesh", ...words);
   const refusal = async (node: LabNode, ...words: string[]) => (await node.try("translator", ...words)).err;
-  const [head, wc] = [galleryFolder("head"), galleryFolder("wc")];
+  const head = galleryFolder("head");
+  const wc = galleryFolder("wc");
   function shout(code: string): Promise<string> {
     Deno.writeTextFileSync(`${folder}/shout.ts`, `export default (input: Lux9.Input) => ${code};\n`);
     return publish(`${folder}/shout.ts`);

@@ -17,8 +17,10 @@ export function usageOf(nodes: readonly LabNode[], minutes: number): Usage {
 /** How fast a node's memory grows: the line through all points with the least squares. */
 export function mibPerMinute(name: string, usages: readonly Usage[]): number {
   const mean = (numbers: readonly number[]) => numbers.reduce((sum, one) => sum + one, 0) / numbers.length;
-  const [x, y] = [usages.map(({ minutes }) => minutes), usages.map(({ of }) => of[name].mib)];
-  const [xMean, yMean] = [mean(x), mean(y)];
+  const x = usages.map(({ minutes }) => minutes);
+  const y = usages.map(({ of }) => of[name].mib);
+  const xMean = mean(x);
+  const yMean = mean(y);
   const spread = mean(x.map((one) => (one - xMean) ** 2));
   return spread === 0 ? 0 : mean(x.map((one, i) => (one - xMean) * (y[i] - yMean))) / spread;
 }

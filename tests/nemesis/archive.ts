@@ -49,8 +49,10 @@ export class Archive {
   /** One step, which may fail, but never reads wrong bytes. Returns a line for the log. */
   async work(): Promise<string> {
     const { random } = this;
-    const [kind, name] = [random.weighted(WORK), `file${random.below(FILES)}`];
-    const [word, size] = [`${random.below(WORDS)}`, random.pick(SIZES)];
+    const kind = random.weighted(WORK);
+    const name = `file${random.below(FILES)}`;
+    const word = `${random.below(WORDS)}`;
+    const size = random.pick(SIZES);
     await using tree = await this.#connect();
     if (tree === undefined) return "is down";
     const acts: Record<typeof kind, () => Promise<unknown>> = {
@@ -84,7 +86,8 @@ export class Archive {
 
   /** Ends the bucket's faults. The node, and a restore in another home, must then have the files and the snapshot. */
   async check(): Promise<void> {
-    const [{ node }, { rescuer, key }] = [this.machine, this.vault];
+    const { node } = this.machine;
+    const { rescuer, key } = this.vault;
     this.bucket.set("none");
     await using tree = await node.tree();
     await mustBecomeNone("The bounded volume lacks writes", () => this.#wrongIn(tree, "archive"));
@@ -117,7 +120,8 @@ export class Archive {
   }
 
   async #save(tree: Tree, name: string, bytes: Uint8Array): Promise<void> {
-    const [part, digest] = [`/vol/archive/new${this.#saves++}`, digestOf(bytes)];
+    const part = `/vol/archive/new${this.#saves++}`;
+    const digest = digestOf(bytes);
     await tree.writeFile(part, "");
     await using file = await tree.open(part, O.WRONLY);
     await writeAll(file, 0, bytes);

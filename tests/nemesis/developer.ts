@@ -10,13 +10,13 @@ import type { Machine } from "./machine.ts";
 
 const WORK = { commit: 4, rebase: 1, gc: 1, insert: 5, checkpoint: 1, close: 2, insertShared: 2, build: 1 };
 const GIT = {
-  ...{ GIT_CONFIG_GLOBAL: "/dev/null", GIT_CONFIG_NOSYSTEM: "1", GIT_OPTIONAL_LOCKS: "0" },
-  ...{
-    GIT_AUTHOR_NAME: "a",
-    GIT_AUTHOR_EMAIL: "a@example.org",
-    GIT_COMMITTER_NAME: "a",
-    GIT_COMMITTER_EMAIL: "a@example.org",
-  },
+  GIT_CONFIG_GLOBAL: "/dev/null",
+  GIT_CONFIG_NOSYSTEM: "1",
+  GIT_OPTIONAL_LOCKS: "0",
+  GIT_AUTHOR_NAME: "a",
+  GIT_AUTHOR_EMAIL: "a@example.org",
+  GIT_COMMITTER_NAME: "a",
+  GIT_COMMITTER_EMAIL: "a@example.org",
 };
 /** After a full disk, the first lines also clear away a command that stopped halfway. */
 const ON_MAIN = "cd repo; rm -rf .git/rebase-merge; git checkout -qf main;";
@@ -52,7 +52,9 @@ export class Developer {
   /** Does one step, which may fail on a full disk. `shared` has the rows of the database that all write to. */
   async work(shared: Ledger): Promise<string> {
     const { name, projects } = this.machine;
-    const [kind, file, word] = [this.random.weighted(WORK), this.random.below(4), `${name}-${++this.#count}`];
+    const kind = this.random.weighted(WORK);
+    const file = this.random.below(4);
+    const word = `${name}-${++this.#count}`;
     const insert = `PRAGMA journal_mode=wal; CREATE TABLE IF NOT EXISTS words(word PRIMARY KEY, pad);
       INSERT INTO words VALUES('${word}', randomblob(1000));`;
     let isDone = true;
@@ -88,7 +90,8 @@ export class Developer {
       await git("fsck", "--full", "--no-dangling"),
       ...withDiff ? [await run("diff", ["-rq", ...local, this.#own, copy])] : [],
     ];
-    const [tree, subjects] = [treeIn(copy), new Set(log.stdout.split("\n"))];
+    const tree = treeIn(copy);
+    const subjects = new Set(log.stdout.split("\n"));
     return [
       ...results.flatMap(({ code, stdout, stderr }) => code === 0 ? [] : [stdout + stderr]),
       ...this.#commits.filter((subject) => !subjects.has(subject)).map((subject) =>

@@ -11,7 +11,8 @@ const { values } = parseArgs({
     release: { type: "string" },
   },
 });
-const [minutes, seed] = [Number(values.minutes), Number(values.seed ?? anySeed())];
+const minutes = Number(values.minutes);
+const seed = Number(values.seed ?? anySeed());
 const trouble = minutes >= 0 && Number.isInteger(seed)
   ? await nemesisMissing()
   : "--minutes takes a number, and --seed a whole number";

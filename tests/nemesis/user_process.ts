@@ -41,7 +41,8 @@ for await (const line of createInterface({ input: process.stdin })) {
 function perform(call: Call): Answer | void {
   switch (call.do) {
     case "mkdir":
-      return void fs.mkdirSync(call.path, { recursive: true });
+      fs.mkdirSync(call.path, { recursive: true });
+      return;
     case "remove":
       return fs.rmSync(call.path, { recursive: true });
     case "read":
@@ -95,7 +96,8 @@ function insert(path: string, word: string, journal: string): void {
 }
 
 function abandon(path: string): void {
-  const [log, db] = [logs.get(path), databases.get(path)];
+  const log = logs.get(path);
+  const db = databases.get(path);
   logs.delete(path);
   databases.delete(path);
   try {

@@ -48,7 +48,9 @@ interopTest("/net", which("python3") ? undefined : "needs python3", async (t) =>
   await using echoing = await server("echo");
   await using another = await server("echo");
   await using deaf = await server("deaf");
-  const [own, free, second] = [freePort(), freePort(), freePort()];
+  const own = freePort();
+  const free = freePort();
+  const second = freePort();
   const [toEcho, toOther] = [echoing, another].map(({ port }) => `connect 127.0.0.1!${port}`);
   const yaml = (alpha: string) => `
 listen: ["tcp!127.0.0.1!${own}"]

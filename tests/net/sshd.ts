@@ -23,8 +23,16 @@ export async function startSshd(
   await sshd.says(/listening/);
   return {
     options: [
-      ...["-F", "none", "-i", `${folder}/key`, "-o", `UserKnownHostsFile=${folder}/hosts`],
-      ...["-o", "StrictHostKeyChecking=accept-new", "-o", "BatchMode=yes"],
+      "-F",
+      "none",
+      "-i",
+      `${folder}/key`,
+      "-o",
+      `UserKnownHostsFile=${folder}/hosts`,
+      "-o",
+      "StrictHostKeyChecking=accept-new",
+      "-o",
+      "BatchMode=yes",
     ],
     [Symbol.asyncDispose]: () => sshd[Symbol.asyncDispose](),
   };

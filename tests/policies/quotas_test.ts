@@ -111,7 +111,8 @@ Deno.test("quotas: what is counted is what a listing adds up to, through random 
 
 async function sums(tree: Tree): Promise<number[]> {
   const seen = new Set();
-  let [bytes, eves] = [0, 0];
+  let bytes = 0;
+  let eves = 0;
   for await (const { name } of tree.list("/data")) {
     const { qid, size, uid, mode } = await tree.stat(`/data/${name}`);
     if (seen.has(qid.path) || (mode & S.IFMT) !== S.IFREG) continue;

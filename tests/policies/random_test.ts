@@ -23,7 +23,8 @@ Deno.test(`may: 1,000 rules decide as the reference does (seed ${SEED})`, () => 
   const policy = new Policy(parsePolicy("p", JSON.stringify({ rules })).rules, ROLES);
   const seen = new Set();
   for (let i = 0; i < REQUESTS * 3; i++) {
-    const [user, action] = [random.pick(Object.keys(NAMES)), random.pick(ALL_ACTIONS)];
+    const user = random.pick(Object.keys(NAMES));
+    const action = random.pick(ALL_ACTIONS);
     const subject = {
       ...standIn(user),
       groups: new Set(NAMES[user].includes("group:staff") ? ["staff"] : []),
@@ -77,11 +78,9 @@ Deno.test(`1,000 rules hold as the reference says, through every way in which a 
   };
   const counts = Object.fromEntries(Object.keys(ways).map((way) => [way, { ok: 0, EACCES: 0 }]));
   for (let i = 0; i < REQUESTS; i++) {
-    const [way, user, file] = [
-      random.pick(Object.keys(ways)),
-      random.pick(Object.keys(NAMES)),
-      random.pick(FILES),
-    ];
+    const way = random.pick(Object.keys(ways));
+    const user = random.pick(Object.keys(NAMES));
+    const file = random.pick(FILES);
     const action = PLACES.includes(way)
       ? random.pick(["read", "write", "setattr", "create", "remove"])
       : "read";

@@ -51,7 +51,10 @@ export async function ruledNode(
   const owner = stack.use(await Tree.dial(address, { uname: "0" }));
   const kept = stack.move();
   return {
-    ...{ home, address, owner, policies: tree.policies },
+    home,
+    address,
+    owner,
+    policies: tree.policies,
     as: async (uname, aname) => kept.use(await Tree.dial(address, { uname, aname })),
     rule: (...rules) => owner.writeFile("/policies/p.yaml", JSON.stringify({ rules })),
     text: async (path) => new TextDecoder().decode(await owner.readFile(path)),

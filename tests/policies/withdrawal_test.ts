@@ -18,7 +18,8 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
   Deno.mkdirSync(home);
   await run("mount", "-t", "tmpfs", "-o", "size=160m,mode=700", "lux9-full", home);
   stack.defer(() => run("umount", "-l", home));
-  const [alpha, beta] = [await lab.add("alpha", { host: "beta" }), lab.node("beta")];
+  const alpha = await lab.add("alpha", { host: "beta" });
+  const beta = lab.node("beta");
   await alpha.run("mesh", "init", "lab", "--name", "alpha");
   await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
   const here = stack.use(await Tree.dial(alpha.node.socket));
@@ -40,7 +41,8 @@ interopTest("a right is taken back on a full disk", missing, async (t) => {
   await order("share data with=beta read-only");
   await lab.subscribe(beta);
   await until("beta reads", () => reads("a"));
-  const [hash, grants] = ["0".repeat(64), () => new Grants(`${home}/grants.json`)];
+  const hash = "0".repeat(64);
+  const grants = () => new Grants(`${home}/grants.json`);
   grants().set(hash, [{ read: "/data" }]);
 
   await t.step("a read-only copy does not block a change that cannot be undone", async () => {

@@ -14,7 +14,8 @@ interopTest(`the rules of /agreed with a voter of ${MESH_RELEASE}`, missing, asy
   const today = lab.node("today");
   const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
 
-  const [policy, stored] = [`${lab.network.folder}/borrow.yaml`, "/agreed/policies/borrow.yaml"];
+  const policy = `${lab.network.folder}/borrow.yaml`;
+  const stored = "/agreed/policies/borrow.yaml";
   await Deno.writeTextFile(policy, "rules: [{ deny: borrow, who: everyone, path: /data }]");
 
   await test.step("it cannot join while a policy has the action borrow", async () => {

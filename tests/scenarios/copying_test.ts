@@ -24,7 +24,8 @@ Deno.test("cp, mv, get and put lose no file to itself, and keep what cp and mv k
   const umask = Deno.umask(0o027);
   try {
     await using node = await serveHere({ config: `mounts: [${mounts}]\n` });
-    const [addr, socket] = ["--addr", node.socket];
+    const addr = "--addr";
+    const socket = node.socket;
     const sh = (line: string) =>
       new Deno.Command("sh", { args: ["-c", `${LAUNCHER} ${line}`], cwd: folder }).output();
     for (

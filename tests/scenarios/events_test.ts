@@ -155,7 +155,8 @@ Deno.test("two listeners get everything, and who comes later gets what is later"
   await using node = await start();
   const client = await node.connect();
   const dir = await client.walk(client.root, "mem");
-  const [first, second] = [await Listener.of(await node.connect()), await Listener.of(await node.connect())];
+  const first = await Listener.of(await node.connect());
+  const second = await Listener.of(await node.connect());
   await client.mkdir(dir, "a");
   const third = await Listener.of(await node.connect());
   await client.mkdir(dir, "b");

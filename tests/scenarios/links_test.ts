@@ -5,7 +5,9 @@ import { lux9 } from "../support/program.ts";
 
 Deno.test("a restart approves no change of a link, and forgets a link that was removed meanwhile", () =>
   inFolder(async (folder) => {
-    const [home, rc, other] = [`${folder}/home`, `${folder}/rc`, `${folder}/other`];
+    const home = `${folder}/home`;
+    const rc = `${folder}/rc`;
+    const other = `${folder}/other`;
     await Deno.mkdir(home);
     const start = () => TestNode.start({ home, data: "volume", env: { HOME: folder } });
     async function ok(words: string[], input?: string): Promise<string> {

@@ -190,7 +190,8 @@ Deno.test("a listing of a union that changes meanwhile shows each name that stay
       "mounts: [{at: /a, mem: {}}, {at: /b, mem: {}}, {at: /u, bind: /a}, {at: /u, bind: /b, order: after}]\n",
   });
   await node.asOwner(async (client) => {
-    const [a, b] = [await walk(client, "/a"), await walk(client, "/b")];
+    const a = await walk(client, "/a");
+    const b = await walk(client, "/b");
     for (let i = 0; i < 300; i++) {
       await client.clunk(await client.mkdir(a, `a${i}`));
       await client.clunk(await client.mkdir(b, `b${i}`));

@@ -36,8 +36,14 @@ Deno.test("one file has one qid and one identity, by whatever mount, bind, impor
     const file = await identify(tree, "/whole/sub/file");
     for (
       const path of [
-        ...["/whole/other", "/part/file", "/bound/file", "/n/self/part/file", "/n/self/n/self/whole/other"],
-        ...["/n/far/part/file", "/n/far/again/other", "/n/far/n/near/bound/file"],
+        "/whole/other",
+        "/part/file",
+        "/bound/file",
+        "/n/self/part/file",
+        "/n/self/n/self/whole/other",
+        "/n/far/part/file",
+        "/n/far/again/other",
+        "/n/far/n/near/bound/file",
       ]
     ) assert.deepEqual(await identify(tree, path), file, path);
 

@@ -27,7 +27,9 @@ const LISTEN = [
   "tcp!127.0.0.1!PORT,users=none",
   "tcp!127.0.0.1!PORT,users=owner",
 ];
-const [TRUST, NONE, OWNER] = [0, 1, 2];
+const TRUST = 0;
+const NONE = 1;
+const OWNER = 2;
 
 const start = () => TestNode.start({ yaml: YAML, listen: LISTEN });
 
@@ -272,7 +274,8 @@ for (const where of ["data", "mem"]) {
         await refuses("EPERM", link(alice, sticky.alice, fid, "mine"), name);
       }
       await put(bob, sticky.bob, "bobs", TEAM, 0o660);
-      const [hers, his] = [await alice.walk(sticky.alice, "bobs"), await bob.walk(sticky.bob, "bobs")];
+      const hers = await alice.walk(sticky.alice, "bobs");
+      const his = await bob.walk(sticky.bob, "bobs");
       const made = async () => {
         await alice.rpc("Tlink", { dfid: sticky.alice, fid: hers, name: "mine" });
         await bob.unlink(sticky.bob, "mine");

@@ -93,7 +93,8 @@ export async function allBecomeOne(world: World): Promise<void> {
   const truth = unionOf(membersOf(world));
   const remaining = world.honest.filter(({ key, hasLeft }) => !hasLeft && isMember(truth.membership, key));
   const [first] = remaining;
-  const [text, tree] = [textOf(truth), treeOf(first)];
+  const text = textOf(truth);
+  const tree = treeOf(first);
   for (const node of remaining) {
     assert.equal(textOf(node.member.operations), text, `${node.name} sees another mesh`);
     assert.deepEqual(treeOf(node), tree, `${node.name} and ${first.name} show other trees`);

@@ -23,7 +23,8 @@ const { values } = parseArgs({
     held: { type: "boolean", default: false },
   },
 });
-const [first, count] = [Number(values.first), Number(values.count)];
+const first = Number(values.first);
+const count = Number(values.count);
 if (!(first >= 0 && count > 0)) throw new Error("--first and --count are numbers of schedules");
 const neglects = values.neglects as Neglect | undefined;
 rememberValidSignatures();

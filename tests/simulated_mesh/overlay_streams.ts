@@ -131,7 +131,8 @@ export class OverlayStreams {
   #exchange(link: Link, node: SimulatedNode, other: SimulatedNode): void {
     const stream = this.#streams.get(link)!;
     if (stream.exchange !== undefined) throw new Error("Two exchanges at once");
-    const [leader, follower] = [this.#holder(node), this.#holder(other)];
+    const leader = this.#holder(node);
+    const follower = this.#holder(other);
     const hint = { has: node.has, told: leader.schedule.toldWith(follower.key), lacks: false };
     const exchange = stream.exchange = this.#options.exchange(link, (isDone) => {
       stream.exchange = undefined;

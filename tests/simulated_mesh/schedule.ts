@@ -74,7 +74,8 @@ function nodesOf(random: Random): Joining[] {
 }
 
 async function act(world: World, random: Random): Promise<void> {
-  const [node, other] = [random.pick(world.nodes), random.pick(world.nodes)];
+  const node = random.pick(world.nodes);
+  const other = random.pick(world.nodes);
   const common = { work: 14, part: 5, heal: 1, crash: 2, remove: 1, leave: 1, role: 1, join: 1, share: 1 };
   switch (random.weighted({ ...common, lie: node.isHonest ? 0 : 5, forge: node.isHonest ? 0 : 1 })) {
     case "work":
@@ -107,7 +108,11 @@ async function act(world: World, random: Random): Promise<void> {
       if (changes === undefined) return;
       const some = world.nodes.filter(() => !random.once(3)).map(({ key }) => key);
       return await say(world, node, {
-        ...{ kind: "share", volume: VOLUME, changes, name: "notes", isReadOnly: random.once(4) },
+        kind: "share",
+        volume: VOLUME,
+        changes,
+        name: "notes",
+        isReadOnly: random.once(4),
         ...random.once(2) && { with: some },
       });
     }

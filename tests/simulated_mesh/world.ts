@@ -57,12 +57,10 @@ export class World {
     this.#options = options;
     this.network = new Network(() => this.#fraction());
     this.#overlay = options.degree === undefined ? undefined : new OverlayStreams({
-      ...{
-        network: this.network,
-        links: this.#links,
-        degree: options.degree,
-        random: () => this.#fraction(),
-      },
+      network: this.network,
+      links: this.#links,
+      degree: options.degree,
+      random: () => this.#fraction(),
       exchange: (link, onEnded) => this.#session(link, onEnded),
     });
     const [first, ...others] = options.nodes;
@@ -89,7 +87,11 @@ export class World {
     // Some clocks are years off.
     const offSec = random.once(4) ? random.pick([-90_000_000, -7200, 7200, 90_000_000]) : 0;
     const node = new SimulatedNode({
-      ...{ number: this.nodes.length + 1, member, isHonest, offSec, random: () => this.#fraction() },
+      number: this.nodes.length + 1,
+      member,
+      isHonest,
+      offSec,
+      random: () => this.#fraction(),
       ...keyOf && { keyNumber: keyOf.number },
     });
     for (const other of this.nodes) this.#links.push(this.network.link(other, node));
@@ -296,7 +298,11 @@ export class World {
   #session(link: Link, onEnded: (isDone: boolean) => void): VolumeExchange {
     const { random, neglects } = this.#options;
     return new VolumeExchange({
-      ...{ network: this.network, link, isSmall: random.once(2), hasRights: neglects !== "rights", onEnded },
+      network: this.network,
+      link,
+      isSmall: random.once(2),
+      hasRights: neglects !== "rights",
+      onEnded,
       onTaken: (author, number) => this.taken.set(author, Math.max(this.taken.get(author) ?? 0, number)),
       onMoved: (node) => this.moved(node),
     });

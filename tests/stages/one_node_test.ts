@@ -21,7 +21,8 @@ Deno.test("from a folder to a vault", async (t) => {
   }
   const vaultState = async () => (await node.json("/vaults.json")).vaults[0].state;
   const f = await folders.folder(numbered(20, "old/")).add();
-  const [usb, key] = [`${scratch}/usb`, `${scratch}/key`];
+  const usb = `${scratch}/usb`;
+  const key = `${scratch}/key`;
 
   await t.step("a clone on demand is no second copy", async () => {
     await ok("volume", "clone", node.home, "data", "--contents", "on-demand", "--home", `${scratch}/phone`);

@@ -33,7 +33,9 @@ export function workloads(folder: string): Record<string, Workload> {
 
 /** Writes through one file that stays open, and reads large ones, which go by pages. */
 function counter(folder: string, name: string, isDurable: boolean): Workload {
-  let [versions, sent, acknowledged] = [0, 0, 0];
+  let versions = 0;
+  let sent = 0;
+  let acknowledged = 0;
   const add = new KeptOpen(`/${name}/add`, O.WRONLY);
   function next(): object {
     const module = `${folder}/${name}.ts`;

@@ -43,8 +43,12 @@ async function asUser(act: (terminal: Terminal, user: string) => Promise<void>):
     await Deno.writeTextFile(`${user}/bin/loginctl`, LOGINCTL, { mode: 0o755 });
     await Deno.symlink(LAUNCHER, `${user}/bin/lux9`);
     const env = {
-      ...{ HOME: user, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "", XDG_RUNTIME_DIR: user },
-      ...{ DBUS_SESSION_BUS_ADDRESS: "", PATH: `${user}/bin:${Deno.env.get("PATH")}` },
+      HOME: user,
+      XDG_CONFIG_HOME: "",
+      XDG_DATA_HOME: "",
+      XDG_RUNTIME_DIR: user,
+      DBUS_SESSION_BUS_ADDRESS: "",
+      PATH: `${user}/bin:${Deno.env.get("PATH")}`,
     };
     await using terminal = await Terminal.open(user, env, ["unshare", "--net", "sh", "-c", NETWORK, "sh"]);
     try {

@@ -15,8 +15,22 @@ export class Terminal implements AsyncDisposable {
   static async open(folder: string, env: Record<string, string>, before: string[] = []): Promise<Terminal> {
     const socket = `${folder}/tmux`;
     const [program, ...args] = [
-      ...[...before, "tmux", "-S", socket, "-u", "-f", "/dev/null"],
-      ...["new-session", "-d", "-x", "80", "-y", "24", "-c", folder, "env PS1='$ ' sh"],
+      ...before,
+      "tmux",
+      "-S",
+      socket,
+      "-u",
+      "-f",
+      "/dev/null",
+      "new-session",
+      "-d",
+      "-x",
+      "80",
+      "-y",
+      "24",
+      "-c",
+      folder,
+      "env PS1='$ ' sh",
     ];
     const command = new Deno.Command(program, { args, env: { LANG: "C.UTF-8", TMUX: "", ...env } });
     assert.ok((await command.output()).success);

@@ -10,7 +10,8 @@ export function zipParts(files: Files, gapBytes = 0): [members: Uint8Array, dire
   const directory: Uint8Array[] = [];
   let offset = 0;
   for (const [path, contents] of Object.entries(files)) {
-    const [name, data] = [Buffer.from(path), Buffer.from(contents)];
+    const name = Buffer.from(path);
+    const data = Buffer.from(contents);
     const packed = deflateRawSync(data);
     // version[2] flags[2] method[2] time[2] date[2] crc[4] packed[4] size[4] name[2] extra[2]
     const common = fields(

@@ -104,7 +104,8 @@ test(
   async ({ tree }) => {
     for (let i = 0; i < 20; i++) {
       await tree.writeFile(`/data/${i}.fn`, "text: x\npipe: sort\n");
-      const [recipe, output] = [await tree.stat(`/data/${i}.fn`), await tree.stat(`/data/${i}`)];
+      const recipe = await tree.stat(`/data/${i}.fn`);
+      const output = await tree.stat(`/data/${i}`);
       ok(output.qid.path < recipe.qid.path, `${output.qid.path} is not below ${recipe.qid.path}`);
     }
   },

@@ -271,10 +271,8 @@ Deno.test({ name: "tree translators", ignore: reason !== undefined }, async ({ s
     Deno.mkdirSync(module);
     Deno.writeTextFileSync(join(module, "manifest.yaml"), "name: echo\ntree: true\ncompanions: [-more]\n");
     Deno.writeFileSync(join(module, "module.wasm"), wasmOf(theLibrary().symbols, ECHO));
-    const [main, more] = [
-      '{"path": "a"}\n',
-      '{"path": "b", "size": 1}\n{"path": "c", "size": 9, "at": 999}\n',
-    ];
+    const main = '{"path": "a"}\n';
+    const more = '{"path": "b", "size": 1}\n{"path": "c", "size": 9, "at": 999}\n';
     await owner.writeFile("/data/list", main);
     deepStrictEqual(await names(owner, "/x/echo/data/list"), ["a"]);
     await owner.writeFile("/data/list-more", more);

@@ -37,7 +37,8 @@ async function startClient(node: LabNode) {
   client.done = (async () => {
     try {
       for (let count = 1; !client.isStopped; count++) {
-        const [line, beganMs] = [`${count}\n`, performance.now()];
+        const line = `${count}\n`;
+        const beganMs = performance.now();
         await file.write(new TextEncoder().encode(line));
         client.text += line;
         if (count % SYNC_EVERY === 0) await file.sync();

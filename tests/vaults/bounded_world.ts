@@ -73,7 +73,9 @@ export class Member {
   /** Step 2n is just before request n, and 2n + 1 just after it. Returns whether the update came that far. */
   async update(more: Partial<UpdateJob> = {}, killAt = Infinity): Promise<boolean> {
     const { world, bucket } = this.all;
-    let [steps, memory, released] = [0, undefined as Copy["memory"] | undefined, Promise.resolve()];
+    let steps = 0;
+    let memory = undefined as Copy["memory"] | undefined;
+    let released = Promise.resolve();
     const step = () => {
       if (steps++ < killAt) return;
       memory ??= this.copy.memory;
@@ -102,7 +104,8 @@ export class Member {
     const { store, store: { cache, state }, memory, secret } = this.copy;
     if (!this.isBounded || memory.isFreeing || memory.damaged) return false;
     await cache.configure({ bytesMax: 1, vault: "bucket" });
-    const [killed, say] = [Promise.withResolvers<true>(), state.say];
+    const killed = Promise.withResolvers<true>();
+    const say = state.say;
     const isKilled = await this.#reading(async (has) => {
       let steps = 0;
       state.say = (message) => steps++ < killAt ? say.call(state, message) : killed.resolve(true);
@@ -169,7 +172,8 @@ export class Member {
     // A kill can end `act` in the middle of a question, when nothing waits for `ask`.
     const ended = Promise.withResolvers<undefined>();
     const served = serveReads({ secrets: [secret], work: `${store.folder}-work` }, {
-      ...{ store: vault, replica: replicaOf(store) },
+      store: vault,
+      replica: replicaOf(store),
       known: () => Promise.resolve({ seen: memory.head, writers: undefined, self: incarnationOf(store) }),
       nextQuestion: (last) => {
         const question = Promise.withResolvers<readonly Uint8Array[]>();

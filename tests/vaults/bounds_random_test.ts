@@ -16,7 +16,8 @@ for (let seed = FIRST; seed < FIRST + SCHEDULES; seed++) {
     for (const isBounded of [true, true, false]) await all.add(isBounded);
     for (let step = 0; step < 120; step++) {
       const member = all.members[below(5) % 3];
-      const [file, snapshot] = [`${all.members.indexOf(member)}-${below(2)}.bin`, `s${below(2)}`];
+      const file = `${all.members.indexOf(member)}-${below(2)}.bin`;
+      const snapshot = `s${below(2)}`;
       const write = () => member.copy.write(file, contentOf(SIZES[below(SIZES.length)]));
       const update = () => member.update(chance(0.6) ? NOW : {}, chance(0.2) ? below(30) : Infinity);
       const purge = async () => {
@@ -24,13 +25,18 @@ for (let seed = FIRST; seed < FIRST + SCHEDULES; seed++) {
         await member.copy.store.purge([]);
       };
       const acts = [
-        ...[write, write, update, update, update, update, purge, purge],
-        ...[
-          () => member.evict(),
-          () => member.evict(chance(0.2) ? below(16) : Infinity),
-          () => all.sweep(member),
-          () => member.check(),
-        ],
+        write,
+        write,
+        update,
+        update,
+        update,
+        update,
+        purge,
+        purge,
+        () => member.evict(),
+        () => member.evict(chance(0.2) ? below(16) : Infinity),
+        () => all.sweep(member),
+        () => member.check(),
         () => member.snapshots.has(snapshot) ? member.unsnapshot(snapshot) : member.snapshot(snapshot),
       ];
       await acts[below(acts.length)]();

@@ -17,7 +17,9 @@ const FOLDER = folderName("0".repeat(32));
 /** A world whose vault has a prefix of its own. `aheadMs` moves the provider's time for leases and the trash. */
 function inBucket(server: S3Server) {
   server.fault = () => {};
-  const [world, prefix, released] = [new World(), crypto.randomUUID(), [] as Promise<void>[]];
+  const world = new World();
+  const prefix = crypto.randomUUID();
+  const released = [] as Promise<void>[];
   const time = { aheadMs: 0 };
   const s3Of = (writer: string, silentMs?: number) =>
     new S3({ bucket: `s3://tests/${prefix}`, endpoint: server.endpoint, keys: KEYS, writer }, silentMs);
@@ -57,7 +59,8 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     await bucket.update(one);
     const other = await bucket.restored();
     await bucket.update(other);
-    const [paused, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const paused = Promise.withResolvers<void>();
+    const resumed = Promise.withResolvers<void>();
     let hasUploaded = false;
     server.fault = async ({ method, url }) => {
       hasUploaded ||= method === "PUT" && !url!.endsWith("/state");
@@ -223,11 +226,9 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
   await t.step("the commands: wrong settings, a backup, a new home, and a single writer", async () => {
     await using bucket = inBucket(server);
     await using node = await TestNode.start({ data: "volume" });
-    const [url, at, { root }] = [
-      `s3://tests/${bucket.prefix}`,
-      ["--endpoint", server.endpoint],
-      bucket.world,
-    ];
+    const url = `s3://tests/${bucket.prefix}`;
+    const at = ["--endpoint", server.endpoint];
+    const { root } = bucket.world;
     async function lux9(code: number, words: string[], { home = node.home, secret = KEYS.secret } = {}) {
       const env = { AWS_ACCESS_KEY_ID: secret && KEYS.id, AWS_SECRET_ACCESS_KEY: secret };
       const said = await run(LAUNCHER, [...words, "--home", home], { env, timeoutMs: 120_000 });
@@ -248,7 +249,8 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
       `${root}/key`,
       /AGE-SECRET\S+/.exec(await lux9(0, [...add, url, ...at, "--single-writer"]))![0],
     );
-    const [key, home] = [["--key", `${root}/key`], `${root}/new`];
+    const key = ["--key", `${root}/key`];
+    const home = `${root}/new`;
     assert.match(await lux9(0, ["vault", "ls"]), /current.*\n.*requests since the node's start: \d\d/);
     assert.match(await lux9(0, ["vault", "check", ...key], { secret: "" }), /can be restored/);
     const ignoresConditions = server.fault;

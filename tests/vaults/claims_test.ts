@@ -42,7 +42,8 @@ Deno.test("a kill at each step of evicting, and of freeing", async () => {
 
 Deno.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {
   await using all = new BoundedWorld();
-  const [one, other] = [await all.add(true), await all.add(true)];
+  const one = await all.add(true);
+  const other = await all.add(true);
   const forgetAll = async (name: string) => {
     for (const member of [one, other, one, other, one]) await member.purge(name).then(() => member.update());
     for (const member of [one, other]) await member.copy.store.collect();
@@ -83,7 +84,9 @@ Deno.test("a lost pack is no problem once all of it is stored again, although an
 
 Deno.test("a vault that loses its state, or a pack for a while", async (t) => {
   await using all = new BoundedWorld();
-  const [one, whole, { objects }] = [await all.add(true), await all.add(false), all.bucket];
+  const one = await all.add(true);
+  const whole = await all.add(false);
+  const { objects } = all.bucket;
   const heads = () => [...objects].filter(([key]) => /state|spare/.test(key));
 
   await t.step("an old head", async () => {

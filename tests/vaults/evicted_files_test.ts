@@ -19,7 +19,8 @@ Deno.test("evicted files", async (t) => {
   const said = (...words: string[]) =>
     lux9(...words, "--home", home).then(({ code, out, err }) => `${code} ${out}${err}`);
   const text = (word: string) => `${word} ${randomBytes(50_000).toHex()}\n`;
-  const [old, gone] = [randomBytes(MB), randomBytes(MB)];
+  const old = randomBytes(MB);
+  const gone = randomBytes(MB);
   async function evict(path: string): Promise<void> {
     await until(`${path} has left`, async () => {
       await client.writeFile("/data/filler", randomBytes(12 * MB));

@@ -61,25 +61,21 @@ export class S3Server implements AsyncDisposable {
       ) => [[`${part}.port`, part === "s3" ? this.#port : freePort()], [`${part}.port.grpc`, freePort()]]),
     );
     const weed = new Background([
-      ...[
-        "env",
-        "-C",
-        folder,
-        `AWS_ACCESS_KEY_ID=${KEYS.id}`,
-        `AWS_SECRET_ACCESS_KEY=${KEYS.secret}`,
-        WEED!,
-        `-logdir=${folder}`,
-        "server",
-        "-s3",
-        `-dir=${folder}`,
-      ],
-      ...[
-        "-ip=127.0.0.1",
-        "-master.telemetry=false",
-        "-s3.port.iceberg=0",
-        "-volume.max=32",
-        "-volume.minFreeSpace=0",
-      ],
+      "env",
+      "-C",
+      folder,
+      `AWS_ACCESS_KEY_ID=${KEYS.id}`,
+      `AWS_SECRET_ACCESS_KEY=${KEYS.secret}`,
+      WEED!,
+      `-logdir=${folder}`,
+      "server",
+      "-s3",
+      `-dir=${folder}`,
+      "-ip=127.0.0.1",
+      "-master.telemetry=false",
+      "-s3.port.iceberg=0",
+      "-volume.max=32",
+      "-volume.minFreeSpace=0",
       ...Array.from(ports, ([name, port]) => `-${name}=${port}`),
     ]);
     this.#stack.defer(async () => {
@@ -101,9 +97,10 @@ export class S3Server implements AsyncDisposable {
     const before = JSON.stringify([asked.url, asked.headers]);
     const fault = await this.fault(asked);
     if (typeof fault === "object") {
-      return void answer.writeHead(fault.status, fault.headers).end(
+      answer.writeHead(fault.status, fault.headers).end(
         `<Error><Code>${fault.code}</Code></Error>`,
       );
+      return;
     }
     const { method, url: path } = asked;
     let { headers } = asked;

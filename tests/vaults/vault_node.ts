@@ -20,7 +20,9 @@ export async function startNode(): Promise<VaultNode> {
   const key = `${home}/a/key`;
   Deno.writeTextFileSync(key, await newPaperKey());
   return {
-    ...{ ...node, usb: `${home}/a/usb`, key: ["--key", key] },
+    ...node,
+    usb: `${home}/a/usb`,
+    key: ["--key", key],
     on: (...words: string[]) => ok(...words, "--home", home),
     async fails(reason: RegExp, ...words: string[]): Promise<void> {
       const { code, out, err } = await lux9(...words, "--home", home);

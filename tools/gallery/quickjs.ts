@@ -17,8 +17,13 @@ const UNITS = ["quickjs", "dtoa", "libregexp", "libunicode"];
 /** In linear memory. It decides how deep calls can nest: see STACK_BYTES_MAX in js.c. */
 const STACK_BYTES = 1664 * 1024;
 const FLAGS = [
-  ...["-target", "wasm32-wasi", "-O2", "-g0", "-D_GNU_SOURCE"],
-  ...["-D_WASI_EMULATED_PROCESS_CLOCKS", "-D_WASI_EMULATED_SIGNAL"],
+  "-target",
+  "wasm32-wasi",
+  "-O2",
+  "-g0",
+  "-D_GNU_SOURCE",
+  "-D_WASI_EMULATED_PROCESS_CLOCKS",
+  "-D_WASI_EMULATED_SIGNAL",
 ];
 
 export async function buildQuickJs(name: string, place: Place): Promise<string> {
@@ -39,19 +44,25 @@ export async function buildQuickJs(name: string, place: Place): Promise<string> 
   for (const unit of UNITS) {
     const text = patched(unit, await Deno.readTextFile(join(folder, `${unit}.c`)));
     // Compiling takes half a minute, and most changes are to the JavaScript.
-    const [stamp, inputs] = [
-      join(folder, `${unit}.built`),
-      [environment.PYTHONPATH, ...FLAGS, text].join(" "),
-    ];
+    const stamp = join(folder, `${unit}.built`);
+    const inputs = [environment.PYTHONPATH, ...FLAGS, text].join(" ");
     if (await Deno.readTextFile(stamp).catch(() => "") === inputs) continue;
     await Deno.writeTextFile(join(folder, `${unit}.patched.c`), text);
     await cc("-w", "-c", `${unit}.patched.c`, "-o", `${unit}.o`);
     await Deno.writeTextFile(stamp, inputs);
   }
   await cc(
-    ...["-std=gnu23", "-Wall", "-Werror", "-s", "-mexec-model=reactor", "-o", "cold.wasm"],
-    ...[`-DSTACK_BYTES=${STACK_BYTES}`, `-Wl,-z,stack-size=${STACK_BYTES}`],
-    ...["js.c", ...UNITS.map((unit) => `${unit}.o`)],
+    "-std=gnu23",
+    "-Wall",
+    "-Werror",
+    "-s",
+    "-mexec-model=reactor",
+    "-o",
+    "cold.wasm",
+    `-DSTACK_BYTES=${STACK_BYTES}`,
+    `-Wl,-z,stack-size=${STACK_BYTES}`,
+    "js.c",
+    ...UNITS.map((unit) => `${unit}.o`),
   );
   const module = join(place.work, `${name}.wasm`);
   const cold = await Deno.readFile(join(folder, "cold.wasm"));

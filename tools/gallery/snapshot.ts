@@ -6,7 +6,9 @@ import { createHash } from "node:crypto";
 import { concatenate } from "../../lib/concatenate.ts";
 import { leb128, readLeb128, section, vector } from "../../translators/script/mod.ts";
 
-const [MEMORY, DATA, DATA_COUNT] = [5, 11, 12];
+const MEMORY = 5;
+const DATA = 11;
+const DATA_COUNT = 12;
 const PAGE_BYTES = 64 * 1024;
 /** Fewer zeros than this are shorter than the head of a new segment. */
 const GAP_BYTES_MIN = 16;
@@ -59,7 +61,8 @@ function memoryAfter(wasm: Uint8Array<ArrayBuffer>, initialise: string): Uint8Ar
 }
 
 function segmentsOf(memory: Uint8Array): Uint8Array[] {
-  const [I32_CONST, END] = [0x41, 0x0b];
+  const I32_CONST = 0x41;
+  const END = 0x0b;
   const segments: Uint8Array[] = [];
   for (let start = 0; start < memory.length; start++) {
     if (memory[start] === 0) continue;

@@ -90,7 +90,8 @@ Deno.test("plan: a commit always chooses the same, and every heavy suite that fi
 
 Deno.test("chooseHeavy: changed tests come first, then those whose folders changed, and the rotation keeps a part", () => {
   const others = Array.from({ length: 50 }, (_, i) => `tests/new/${i}_test.ts`);
-  const [own, watching] = ["tests/other/new_test.ts", "tests/mcp/new_test.ts"];
+  const own = "tests/other/new_test.ts";
+  const watching = "tests/mcp/new_test.ts";
   for (const commit of "abcde") {
     const chosen = chooseHeavy(
       [...others, watching, own],

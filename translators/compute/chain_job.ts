@@ -61,7 +61,10 @@ export class ChainJob {
       evaluation = await compute.evaluate(path, chain.stages, inputs, call, start && isWorthIt);
       await evaluation?.result(call.signal);
     } catch (thrown) {
-      if (thrown === NOT_TAKEN || call.signal.aborted) return void evaluation?.release();
+      if (thrown === NOT_TAKEN || call.signal.aborted) {
+        evaluation?.release();
+        return undefined;
+      }
     } finally {
       inputs.release();
     }

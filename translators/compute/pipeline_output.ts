@@ -128,7 +128,8 @@ export class PathOutput extends GivenOutput {
   }
 
   protected add(request: Request, companions?: readonly string[]): Later<boolean> {
-    const [outputs, target] = [this.outputs, this.target()];
+    const outputs = this.outputs;
+    const target = this.target();
     return outputs.add(request, target, pathOf(outputs.options.files, target), companions);
   }
 }

@@ -16,7 +16,8 @@ engineTest({
     await using test = testEngine({ workersMax: 1, terms });
     const { engine, request } = test;
     const cat = command(CAT);
-    const [reading, input] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
+    const reading = Promise.withResolvers<void>();
+    const input = Promise.withResolvers<number>();
     const read = () => (reading.resolve(), input.promise);
     const first = engine.run(request(cat, { caller: "first", stdin: { kind: "stream", read } }));
     await reading.promise;

@@ -259,7 +259,8 @@ compare("gunzip", "gunzip", (run) => {
     ];
     const cut = [whole.subarray(0, random(whole.length)), whole.subarray(0, -1)];
     for (const data of [...ends.map((end) => Uint8Array.from([...whole, ...end])), ...damaged, ...cut]) {
-      const [came, expected] = [run([], data), native(["gunzip"], data)];
+      const came = run([], data);
+      const expected = native(["gunzip"], data);
       equal(
         came.exitCode !== 0,
         expected.exitCode !== 0,

@@ -62,7 +62,8 @@ Deno.test("yaml2json: any value can be replaced, removed or inserted, as another
   for (const path of pathsOf(JSON.parse(view))) {
     for (const edit of ["replace", "replace", "replace", "remove", "insert"]) {
       const wanted = JSON.parse(view);
-      const [key, value] = [path.at(-1)!, VALUES[count++ % VALUES.length]];
+      const key = path.at(-1)!;
+      const value = VALUES[count++ % VALUES.length];
       const parent = path.slice(0, -1).reduce((at, name) => at[name] as Container, wanted as Container);
       if (edit === "replace") parent[key] = value;
       else if (Array.isArray(parent)) {
@@ -72,10 +73,8 @@ Deno.test("yaml2json: any value can be replaced, removed or inserted, as another
       const stdin = utf8.encode(SOURCE + JSON.stringify(wanted));
       const env = [...INVERSE, ["LUX9_INPUTS", `0-${length},${length}-${stdin.length}`] as const];
       const { exitCode, stdout, stderr } = await runOnV8(module, [], stdin, { env });
-      const [yaml, about] = [
-        new TextDecoder().decode(stdout),
-        `${edit} ${path.join("/")} ${JSON.stringify(value)}`,
-      ];
+      const yaml = new TextDecoder().decode(stdout);
+      const about = `${edit} ${path.join("/")} ${JSON.stringify(value)}`;
       const partsAlias = path[0] === "base" && (edit !== "insert" || path.length > 1) ||
         edit === "remove" && /^(web|same),(image|ports)$/.test(`${path}`);
       if (partsAlias) {

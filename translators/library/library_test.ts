@@ -54,7 +54,8 @@ Deno.test("Library sees a changed module and a changed manifest at the next look
 Deno.test("Library has built-in modules, and an installed one of the same name wins as long as it is there", async () => {
   const home = await Deno.makeTempDir();
   try {
-    const [installed, included] = [join(home, "translators", "a"), join(home, "program", "a")];
+    const installed = join(home, "translators", "a");
+    const included = join(home, "program", "a");
     for (const folder of [installed, included]) Deno.mkdirSync(folder, { recursive: true });
     Deno.writeTextFileSync(join(included, "module.wasm"), "built in");
     const builtIn = (name: string) => name === "a" ? included : undefined;

@@ -31,7 +31,11 @@ export interface Member {
 }
 
 /** The values of a name. `LINE` is one more than the offset of its line. A directory without a line has zeros. */
-const [LINE, TYPE, SIZE, MTIME, EXECUTABLE] = [0, 1, 2, 3, 4];
+const LINE = 0;
+const TYPE = 1;
+const SIZE = 2;
+const MTIME = 3;
+const EXECUTABLE = 4;
 const COLUMNS = [LINE, TYPE, SIZE, MTIME, EXECUTABLE];
 const TYPES = ["directory", "file", "symlink"] as const;
 /** For a size or a time that is not listed. */
@@ -170,7 +174,8 @@ export class Listing {
   }
 
   #blockBefore(offset: number): string | undefined {
-    let [low, high] = [0, this.#blocks.length];
+    let low = 0;
+    let high = this.#blocks.length;
     while (low < high) {
       const middle = low + high >> 1;
       if (this.#blocks[middle].offset < offset) low = middle + 1;

@@ -1,5 +1,9 @@
 /** The columns of a row. */
-const [PARENT, HASH, FIRST, LAST, NEXT] = [0, 1, 2, 3, 4];
+const PARENT = 0;
+const HASH = 1;
+const FIRST = 2;
+const LAST = 3;
+const NEXT = 4;
 const COLUMNS = 5;
 
 /**

@@ -4,7 +4,12 @@ const utf8 = (text: string) => new TextEncoder().encode(text);
 
 /** The sections of `_start() { fd_write(2, …); proc_exit(1) }`, for an engine that does not know a kind of script. */
 export function refusal(message: string): Uint8Array[] {
-  const [I32, FUNCTION_TYPE, I32_CONST, CALL, DROP, END] = [0x7f, 0x60, 0x41, 0x10, 0x1a, 0x0b];
+  const I32 = 0x7f;
+  const FUNCTION_TYPE = 0x60;
+  const I32_CONST = 0x41;
+  const CALL = 0x10;
+  const DROP = 0x1a;
+  const END = 0x0b;
   const name = (text: string) => vector(utf8(text));
   const wasi = name("wasi_snapshot_preview1");
   const words = utf8(`${message}\n`);

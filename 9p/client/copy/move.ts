@@ -113,7 +113,8 @@ async function checkTarget(source: Place, target: Place, signal?: AbortSignal): 
   ]);
   if (!from || !to) return;
   const isSame = await isSamePlace(source, target, false, signal);
-  const [path, there] = [JSON.stringify(source.path), JSON.stringify(target.path)];
+  const path = JSON.stringify(source.path);
+  const there = JSON.stringify(target.path);
   if (isSame) throw new NineError("EINVAL", `${path} and ${there} are the same file`);
   const isDir = isFolder({ attr: to });
   if (isDir !== isFolder({ attr: from })) {

@@ -67,7 +67,8 @@ Deno.test("a copy of a large file that is disturbed midway", async (t) => {
 
   for (const isLinked of [false, true]) {
     await t.step(`keeps a file above 256 MiB${isLinked ? " with two names" : ""}`, async () => {
-      const [path, target] = [`${here.folder}/huge`, here.at("/top/huge")];
+      const path = `${here.folder}/huge`;
+      const target = here.at("/top/huge");
       Deno.writeTextFileSync(path, "precious", { mode: 0o640 });
       Deno.truncateSync(path, 2 ** 28 + 1);
       if (isLinked) Deno.linkSync(path, `${path}.link`);

@@ -30,7 +30,12 @@ export interface CopyAttr {
 export function copyAttr(attr: Attr): CopyAttr {
   const { mode, uid, gid, size, rdev, nlink, qid, blocks } = attr;
   return {
-    ...{ mode, uid, gid, size, rdev, nlink },
+    mode,
+    uid,
+    gid,
+    size,
+    rdev,
+    nlink,
     atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },
     mtime: { sec: attr.mtimeSec, nsec: attr.mtimeNsec },
     id: qid.path,

@@ -48,7 +48,8 @@ export class SmallFiles {
 
   /** Holds a directory of each side. Undefined where a side has no fast path, or its directory cannot be opened. */
   async open(source: string, target: string): Promise<FolderPair | undefined> {
-    const [openSource, openTarget] = [openers.get(this.from), openers.get(this.to)];
+    const openSource = openers.get(this.from);
+    const openTarget = openers.get(this.to);
     if (!openSource || !openTarget) return undefined;
     const [from, to] = await Promise.all(
       [openSource(source, this.signal), openTarget(target, this.signal)].map((one) => one.catch(nothing)),

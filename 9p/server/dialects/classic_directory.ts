@@ -112,7 +112,8 @@ class Page {
       const errno = errnoOf(thrown);
       if (errno === Errno.EINTR) throw thrown;
       if (errno !== Errno.ENOENT && errno !== Errno.ESTALE) {
-        const [uid, gid] = [principals.user(NOBODY), principals.group(NOBODY)];
+        const uid = principals.user(NOBODY);
+        const gid = principals.group(NOBODY);
         return this.#put(entry, plainAttr(entry.qid, entry.mode & S.IFMT, uid, gid), "");
       }
       this.cookie = entry.cookie;

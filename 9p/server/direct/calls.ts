@@ -113,7 +113,12 @@ export class Calls {
     let result: Later<T> | undefined;
     let held: PromiseWithResolvers<T> | undefined;
     const job: Job = {
-      ...{ name, user: this.user, account: this.account, fids, bytes, size: subject.keep ? bytes : 0 },
+      name,
+      user: this.user,
+      account: this.account,
+      fids,
+      bytes,
+      size: subject.keep ? bytes : 0,
       path: () => this.#pathOf(subject),
       keep() {
         subject.keep?.();
@@ -171,7 +176,8 @@ export class Calls {
 
   #reported(subject: Subject, thrown: unknown): unknown {
     const { engine, user } = this;
-    const [{ request }, path] = [subject, this.#pathOf(subject)];
+    const { request } = subject;
+    const path = this.#pathOf(subject);
     engine.report({ user, request, path, errno: errnoOf(thrown), reason: reasonOf(thrown), thrown });
     return thrown;
   }

@@ -45,7 +45,8 @@ Deno.test("directSession: acts as its user, and reports failures with their path
 
 Deno.test("directSession: locks and exclusive use hold against others, until the session ends", async () => {
   const { sessions, a, b, file, state } = await two();
-  const [ours, theirs] = [await a.open(file, O.RDWR, call), await b.open(file, O.RDWR, call)];
+  const ours = await a.open(file, O.RDWR, call);
+  const theirs = await b.open(file, O.RDWR, call);
   assert.ok(await a.locks(file, ours)!.lock(WRITE, call));
   assert.ok(!await b.locks(file, theirs)!.lock(WRITE, call));
   assert.deepEqual(await b.locks(file, theirs)!.getlock(WRITE, call), WRITE);

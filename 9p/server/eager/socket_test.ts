@@ -128,8 +128,10 @@ Deno.test({
 
 Deno.test("Attention.isAlone is false for a while after another socket was active", async () => {
   const attention = new Attention();
-  const [one, two] = [await pair(), await pair()];
-  const [first, second] = [new EagerSocket(one[0], attention), new EagerSocket(two[0], attention)];
+  const one = await pair();
+  const two = await pair();
+  const first = new EagerSocket(one[0], attention);
+  const second = new EagerSocket(two[0], attention);
   attention.note(first, 100);
   assert.deepEqual([attention.isAlone(first, 105), attention.isAlone(first, 111)], [false, true]);
   attention.note(second, 112);

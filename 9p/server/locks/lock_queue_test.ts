@@ -3,7 +3,8 @@ import { LockQueue } from "./lock_queue.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { type Lock, type LockOwner, LockType } from "./lock_table.ts";
 
-const [FILE, OTHER] = [7, 8];
+const FILE = 7;
+const OTHER = 8;
 const session = { name: "a session" };
 const { READ, WRITE } = LockType;
 

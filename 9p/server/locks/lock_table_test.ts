@@ -15,7 +15,8 @@ function lock(by: LockOwner, type: Lock["type"], start: number, end: number, thr
   return { type, start, end, owner: by, through };
 }
 
-const [ONE, TWO] = [owner(1), owner(2)];
+const ONE = owner(1);
+const TWO = owner(2);
 const { READ, WRITE } = LockType;
 
 Deno.test("LockTable.take refuses what another owner holds, and changes nothing then", () => {

@@ -16,11 +16,9 @@ const READERS: Readonly<Record<string, (view: DataView, at: number) => number>> 
 export function speechIn(bytes: Uint8Array): Float32Array | undefined {
   const { "fmt ": format, data } = chunksOf(bytes);
   if (!format || !data || format.byteLength < 16) return undefined;
-  const [channels, rate, bits] = [
-    format.getUint16(2, true),
-    format.getUint32(4, true),
-    format.getUint16(14, true),
-  ];
+  const channels = format.getUint16(2, true);
+  const rate = format.getUint32(4, true);
+  const bits = format.getUint16(14, true);
   const tag = format.getUint16(
     format.getUint16(0, true) === EXTENSIBLE && format.byteLength >= 26 ? 24 : 0,
     true,

@@ -17,15 +17,19 @@ async function layerOf(members: readonly Member[]): Promise<Uint8Array> {
   for (const [kind, path, text = ""] of members) {
     const bytes = Buffer.from(kind === "file" ? text : "");
     await writer.entry({
-      ...{
-        kind,
-        path,
-        target: kind === "file" ? "" : text,
-        size: bytes.length,
-        mode: 0o4555,
-        xattrs: new Map(),
-      },
-      ...{ uid: 0, gid: 0, uname: "", gname: "", major: 1, minor: 3, mtime: { sec: 1, nsec: 0 } },
+      kind,
+      path,
+      target: kind === "file" ? "" : text,
+      size: bytes.length,
+      mode: 0o4555,
+      xattrs: new Map(),
+      uid: 0,
+      gid: 0,
+      uname: "",
+      gname: "",
+      major: 1,
+      minor: 3,
+      mtime: { sec: 1, nsec: 0 },
     });
     if (bytes.length > 0) await writer.content(bytes);
   }

@@ -33,7 +33,8 @@ export function inRegistry(
     for (let failures = 0;;) {
       try {
         for await (const piece of fetchFrom(url, headers, from)) {
-          [from, failures] = [from + piece.length, 0];
+          from = from + piece.length;
+          failures = 0;
           yield piece;
         }
         return;

@@ -8,7 +8,8 @@ import { piecesOf } from "./blobs.ts";
 const BYTES_MAX = 64 * 2 ** 30;
 const ENTRIES_MAX = 2_000_000;
 const SYMLINKS_MAX = 40;
-const [WHITEOUT, OPAQUE] = [".wh.", ".wh..wh..opq"];
+const WHITEOUT = ".wh.";
+const OPAQUE = ".wh..wh..opq";
 
 /** All files become the user's. Devices, fifos, extended attributes and setuid bits are left out. */
 export class Unpacker {

@@ -32,8 +32,11 @@ async function dag({ json, svg, ...where }: Options): Promise<void> {
   if (svg) return print(dagSvg(blocks));
   if (blocks.length === 0) return print("No blocks since the node started");
   const rows = blocks.map(({ id, author, number, colour, height, changes }) => [
-    ...[id.slice(0, 8), `${author} ${number}`, colour],
-    ...[height === undefined ? "provisional" : `final ${height}`, plural(changes, "change")],
+    id.slice(0, 8),
+    `${author} ${number}`,
+    colour,
+    height === undefined ? "provisional" : `final ${height}`,
+    plural(changes, "change"),
   ]);
   for (const line of table(rows)) print(visible(line));
 }

@@ -18,7 +18,8 @@ const ENOKEY = 126;
 /** The start of fscrypt_policy_v2: version 2, AES-256-XTS for contents, AES-256-CTS for names, padded to 32 bytes. */
 const POLICY = [2, 1, 4, 3, 0, 0, 0, 0];
 const KEY_SPEC_TYPE_IDENTIFIER = 2;
-const [KEY_BYTES, IDENTIFIER_BYTES] = [64, 16];
+const KEY_BYTES = 64;
+const IDENTIFIER_BYTES = 16;
 const REMOVAL = { FILES_BUSY: 1, OTHER_USERS: 2 } as const;
 
 export const fscrypt: Method = {

@@ -9,7 +9,8 @@ import { MASTER_KEY_BYTES } from "./recovery_key.ts";
 /** With r = 8 this takes 128 MiB, twice the default of gocryptfs. */
 const LOG_N = 17;
 const FILE_BYTES_MAX = 64 * 1024;
-const [SALT_BYTES, TAG_BYTES] = [16, 16];
+const SALT_BYTES = 16;
+const TAG_BYTES = 16;
 /** Each salt gives a key that seals once, so the nonce can be fixed, as in age. */
 const NONCE = new Uint8Array(12);
 

@@ -32,7 +32,8 @@ export function graphSvg(root: Vertex, flow: "to root" | "from root"): string {
     column.forEach((vertex, i) => boxes.set(vertex, { x, y: PADDING + (top + i) * (HEIGHT + GAP.y), width }));
     x += width + GAP.x;
   }
-  const [width, height] = [x - GAP.x + PADDING, rows * (HEIGHT + GAP.y) - GAP.y + 2 * PADDING];
+  const width = x - GAP.x + PADDING;
+  const height = rows * (HEIGHT + GAP.y) - GAP.y + 2 * PADDING;
   const arrows = [...boxes].flatMap(([{ next }, box]) =>
     next.map((other) => flow === "to root" ? arrow(boxes.get(other)!, box) : arrow(box, boxes.get(other)!))
   );
@@ -70,7 +71,9 @@ function columnsOf(root: Vertex): Vertex[][] {
 }
 
 function arrow(from: Box, to: Box): string {
-  const [x, y, endY] = [from.x + from.width, from.y + HEIGHT / 2, to.y + HEIGHT / 2];
+  const x = from.x + from.width;
+  const y = from.y + HEIGHT / 2;
+  const endY = to.y + HEIGHT / 2;
   const bend = to.x - GAP.x / 2;
   return `<path d="M${x} ${y}C${bend} ${y} ${bend} ${endY} ${to.x} ${endY}" fill="none" stroke="#555" marker-end="url(#tip)"/>`;
 }

@@ -70,7 +70,10 @@ export async function computeAll(
 
   async function finish(path: string, made: Made): Promise<void> {
     const { failure, isOverQuota, inputs, isCached, node, hash, contents, size = 0 } = made;
-    if (isOverQuota) return void (report.stopped = failure);
+    if (isOverQuota) {
+      report.stopped = failure;
+      return;
+    }
     if (failure !== undefined) return fail(path, failure, inputs);
     const notes = [...await upstreamNotes.of(path, made), ...made.notes ?? []];
     if (!addNotes(path, notes)) return;

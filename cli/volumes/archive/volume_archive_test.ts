@@ -8,8 +8,19 @@ import { exportTree } from "./volume_export.ts";
 import { importTree } from "./volume_import.ts";
 
 const plain: TarEntry = {
-  ...{ kind: "file", path: "f", mode: 0o640, uid: 1000, gid: 50, uname: "", gname: "", size: 0 },
-  ...{ mtime: { sec: 1_700_000_000, nsec: 0 }, atime: undefined, target: "", major: 0, minor: 0 },
+  kind: "file",
+  path: "f",
+  mode: 0o640,
+  uid: 1000,
+  gid: 50,
+  uname: "",
+  gname: "",
+  size: 0,
+  mtime: { sec: 1_700_000_000, nsec: 0 },
+  atime: undefined,
+  target: "",
+  major: 0,
+  minor: 0,
   xattrs: new Map(),
 };
 
@@ -90,7 +101,10 @@ Deno.test("an archive that lies in the volume is not replaced by what it holds u
   const { qid } = await tree.stat("/vol/all.tar");
   const left: string[] = [];
   await importTree(await tree.walk("/vol"), archive, {
-    ...{ principals: new Principals(), signal, onProgress: () => {}, onError: (path) => left.push(path) },
+    principals: new Principals(),
+    signal,
+    onProgress: () => {},
+    onError: (path) => left.push(path),
     // As a mount of the tree shows it.
     archive: { store: "mount", file: `${qid.path}`, isRelayed: true },
   });

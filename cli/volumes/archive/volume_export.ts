@@ -40,7 +40,8 @@ export async function exportTree(
 ): Promise<{ files: number; bytes: number }> {
   const { principals, signal } = options;
   const firstNames = new Map<number | bigint, string>();
-  let [files, bytes] = [0, 0];
+  let files = 0;
+  let bytes = 0;
 
   async function member(file: RemoteFile, path: string): Promise<void> {
     const attr = await file.getattr(signal);

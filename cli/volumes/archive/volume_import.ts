@@ -142,7 +142,8 @@ class Importing {
     };
     const dir = names.slice(0, -1).join("/");
     if (this.#inherited?.dir !== dir) this.#inherited = { dir, attr: at((file) => file.getattr()) };
-    const [made, { uid, gid }] = [await this.#inherited.attr, this.#change(entry)];
+    const made = await this.#inherited.attr;
+    const { uid, gid } = this.#change(entry);
     if (made.uid !== uid || made.gid !== gid) await at((file) => file.setattr({ uid, gid }));
     this.#files++;
     this.#bytes += entry.size;

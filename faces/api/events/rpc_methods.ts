@@ -76,7 +76,11 @@ export function methodsOf({ paths, components }: ApiDocument): Method[] {
         const answer = Object.entries(responses).find(([status]) => status.startsWith("2"))?.[1].content;
         const givesBytes = answer !== undefined && !answer[JSON_TYPE] && !answer["text/event-stream"];
         return {
-          ...{ name: operationId, summary, verb: verb.toUpperCase(), path, givesBytes },
+          name: operationId,
+          summary,
+          verb: verb.toUpperCase(),
+          path,
+          givesBytes,
           parameters: [...parameters, ...requestBody && !body ? BYTES_IN : fields],
           takesJson: body !== undefined,
           result: givesBytes ? BYTES_OUT : answer?.[JSON_TYPE]?.schema ?? { type: "null" },
@@ -97,7 +101,8 @@ export function requestOf(
     const known = parameters.map(({ name }) => name).join(", ") || "no parameters";
     throw new NineError("EINVAL", `${name} takes ${known}, not ${JSON.stringify(unknown.slice(0, 100))}`);
   }
-  const [query, headers] = [new URLSearchParams(), new Headers()];
+  const query = new URLSearchParams();
+  const headers = new Headers();
   const fields: Record<string, unknown> = {};
   let body: BodyInit | undefined;
   for (const { name, in: place, required } of parameters) {
@@ -122,7 +127,9 @@ export function requestOf(
   }
   if (takesJson) headers.set("content-type", JSON_TYPE);
   return new Request(`${origin}${path}?${query}`, {
-    ...{ method: verb, headers, signal },
+    method: verb,
+    headers,
+    signal,
     body: takesJson ? JSON.stringify(fields) : body,
   });
 }
@@ -133,7 +140,9 @@ export function openRpcOf({ info, components }: ApiDocument, methods: readonly M
     openrpc: "1.3.2",
     info,
     methods: methods.map(({ name, summary, parameters, result }) => ({
-      ...{ name, summary, paramStructure: "by-name" },
+      name,
+      summary,
+      paramStructure: "by-name",
       // The specification wants the required ones first.
       params: parameters.map(({ name, required = false, schema }) => ({ name, required, schema }))
         .sort((a, b) => Number(b.required) - Number(a.required)),

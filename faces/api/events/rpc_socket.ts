@@ -36,7 +36,8 @@ interface Server {
 function serverOf(node: FaceNode): Server {
   const document = openApiDocument(node) as unknown as ApiDocument;
   const methods = methodsOf(document);
-  const [routes, files] = [api(node), fileRoutes()];
+  const routes = api(node);
+  const files = fileRoutes();
   return {
     methods: new Map(methods.map((method) => [method.name, method])),
     description: openRpcOf(document, methods),
@@ -170,7 +171,8 @@ async function resultOf({ givesBytes }: Method, response: Response, signal: Abor
     }
     parts.push(piece);
   }
-  const [type, etag] = [headers.get("content-type") ?? undefined, headers.get("etag") ?? undefined];
+  const type = headers.get("content-type") ?? undefined;
+  const etag = headers.get("etag") ?? undefined;
   return { base64: concatenate(parts).toBase64(), type, etag };
 }
 

@@ -100,11 +100,9 @@ export function computeRoutes(api: Api): void {
   });
   api.openapi(RUN_FILE, async (c) => {
     const { refuseFetch, run } = await load("run");
-    const [{ tree }, { pipeline }, { path, fetch }] = [
-      c.env.caller.files,
-      c.req.valid("param"),
-      c.req.valid("query"),
-    ];
+    const { tree } = c.env.caller.files;
+    const { pipeline } = c.req.valid("param");
+    const { path, fetch } = c.req.valid("query");
     if (fetch === "false") await refuseFetch(tree, pipeline, path);
     return await run(tree, pipeline, path, c.req.raw);
   });

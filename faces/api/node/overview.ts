@@ -7,7 +7,10 @@ const text = z.string();
 const level = z.enum(["attention", "working", "unknown", "ok"]);
 
 const Line = z.looseObject({
-  ...{ kind: text, name: text, level, text },
+  kind: text,
+  name: text,
+  level,
+  text,
   command: text.optional().describe("The next step"),
   succeeded: text.optional().describe("When it was last confirmed to have all changes"),
 }).openapi("OverviewLine");

@@ -74,7 +74,8 @@ export function snapshotRoutes(api: Api): void {
   });
   api.openapi(RESTORE, async (c) => {
     const { volume, name } = c.req.valid("param");
-    const [{ tree }, { path = "" }] = [c.env.caller.files, c.req.valid("json")];
+    const { tree } = c.env.caller.files;
+    const { path = "" } = c.req.valid("json");
     const { checkSnapshotContents } = await load("client/history");
     await checkSnapshotContents(tree, volume, name, `/${insideOf(path, (await volumeOf(tree, volume)).at)}`);
     const { before } = await restoreSnapshot(tree, volume, name, path);

@@ -38,14 +38,24 @@ export async function extentOf(
 async function count(top: string, look: Look): Promise<string | undefined> {
   const signal = AbortSignal.timeout(COUNT_MS_MAX);
   const waiting = [top];
-  let [files, bytes, isWhole, exists] = [0, 0, true, true];
+  let files = 0;
+  let bytes = 0;
+  let isWhole = true;
+  let exists = true;
   while (waiting.length > 0 && !signal.aborted) {
     await mapConcurrently(waiting.splice(-PATHS_AT_ONCE), PATHS_AT_ONCE, async (path) => {
       try {
         const found = await look(path, signal);
-        if (typeof found === "number") return void ([files, bytes] = [files + 1, bytes + found]);
+        if (typeof found === "number") {
+          files = files + 1;
+          bytes = bytes + found;
+          return;
+        }
         for await (const { name } of found) {
-          if (waiting.push(joinPath(path, name)) > ENTRIES_MAX) return void (isWhole = false);
+          if (waiting.push(joinPath(path, name)) > ENTRIES_MAX) {
+            isWhole = false;
+            return;
+          }
         }
       } catch (thrown) {
         if (path === top && errnoOf(thrown) === Errno.ENOENT) exists = false;

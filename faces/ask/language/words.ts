@@ -83,7 +83,8 @@ export function slipsBetween(a: string, b: string, bound: number): number {
       }
     }
     if (Math.min(...row) > bound) return bound + 1;
-    [before, last] = [last, row];
+    before = last;
+    last = row;
   }
   return last[b.length];
 }

@@ -71,7 +71,8 @@ export const VALUE_SLOTS: Readonly<Record<string, Slot>> = {
   BOUND: {
     placeholder: "--bytes=SIZE",
     fill(situation: Situation): Filling | undefined {
-      const [bytes, priority] = [size(situation), matching(situation, /^(low|high)$/)];
+      const bytes = size(situation);
+      const priority = matching(situation, /^(low|high)$/);
       const isRate = /bandwidth|throttle|per second|\/s\b|speed/.test(textOf(situation));
       if (bytes !== undefined) return { words: [isRate ? "--bandwidth" : "--bytes", bytes] };
       return priority === undefined ? undefined : { words: ["--priority", priority] };

@@ -36,11 +36,9 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
   },
   RETENTION: {
     fill(situation: Situation): Filling | undefined {
-      const [name, days, size] = [
-        volume(situation),
-        VALUE_SLOTS.DAYS.fill(situation),
-        VALUE_SLOTS.SIZE.fill(situation),
-      ];
+      const name = volume(situation);
+      const days = VALUE_SLOTS.DAYS.fill(situation);
+      const size = VALUE_SLOTS.SIZE.fill(situation);
       const bounds = [...days ? ["--daily", ...days.words] : [], ...size ? ["--size", ...size.words] : []];
       return name && bounds.length > 0 ? { ...name, words: [...name.words, ...bounds] } : undefined;
     },
@@ -59,7 +57,8 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
   PAST: {
     fill(situation: Situation): Filling | undefined {
       const previous = objects(situation)[0]?.entries?.[0].earlier;
-      const [file, then] = [restored(situation), moment(situation, previous)];
+      const file = restored(situation);
+      const then = moment(situation, previous);
       return file && then?.expects &&
         {
           ...then,
@@ -87,7 +86,8 @@ function presentShare(situation: Situation): Share | undefined {
 }
 
 function recipients(situation: Situation): Filling | undefined {
-  const [nodes, share] = [named(situation, "node"), presentShare(situation)];
+  const nodes = named(situation, "node");
+  const share = presentShare(situation);
   const isForAll = ["others", "mesh"].some((concept) => situation.features.has(concept));
   if (!nodes && (isForAll || !share?.with?.length)) return undefined;
   return {

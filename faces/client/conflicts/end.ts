@@ -15,7 +15,8 @@ const READ_BYTES = 1024 * 1024;
 export async function nodeEnd(tree: Tree, volume: string): Promise<End> {
   const file = await tree.open(`/sync/${volume}`, O.RDWR);
   const buffer = new Uint8Array(READ_BYTES);
-  let [readAt, writtenAt] = [0, 0];
+  let readAt = 0;
+  let writtenAt = 0;
   return {
     read: framesOf(async (signal) => {
       const count = await file.read(readAt, buffer, signal);

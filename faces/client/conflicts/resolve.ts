@@ -15,7 +15,8 @@ export async function discard(tree: Tree, path: string): Promise<void> {
 /** Moves a conflict file. An SQLite database takes its journal or log along, and those at its new name are removed. */
 export async function replaceWith(tree: Tree, path: string, to: string): Promise<void> {
   await checkReplaceable(tree, to);
-  const [own, others] = [await companionsOf(tree, path), await companionsOf(tree, to)];
+  const own = await companionsOf(tree, path);
+  const others = await companionsOf(tree, to);
   // In this order no database is ever beside the other one's journal.
   for (const suffix of others) await tree.remove(to + suffix);
   await tree.rename(path, to);

@@ -47,7 +47,10 @@ export async function createInvitation(
   if (only !== undefined) terms.push(`only=${only}`);
   await order(tree, ["mesh", "invite", invitationSigner(secret).key, ...terms], "/ctl");
   return invitationLine({
-    ...{ mesh: id, inviter: key, secret, expires: until },
+    mesh: id,
+    inviter: key,
+    secret,
+    expires: until,
     addresses: [...addresses.slice(0, ADDRESSES_MAX), ...entrances],
   });
 }

@@ -31,11 +31,15 @@ for await (const line of createInterface({ input: process.stdin })) {
 
 function replay(fd: number, { does, isDirectory, name: bytes }: Order): void {
   const name = Uint8Array.of(...bytes, 0);
-  if (does === "remove") return void c.unlinkat(fd, name, isDirectory ? AT.REMOVEDIR : 0);
+  if (does === "remove") {
+    c.unlinkat(fd, name, isDirectory ? AT.REMOVEDIR : 0);
+    return;
+  }
   // An event tells only whether the file is a directory.
   if (does === "create" && (isDirectory ? c.mkdirat : c.mkfifoat)(fd, name, 0) === 0) {
     // The lookup gives the real directory its name back, for a program that works in it already.
-    return void (isDirectory && c.faccessat(fd, name, constants.F_OK, 0));
+    isDirectory && c.faccessat(fd, name, constants.F_OK, 0);
+    return;
   }
   c.utimensat(fd, name, TIMES, AT.SYMLINK_NOFOLLOW);
 }

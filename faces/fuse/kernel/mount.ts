@@ -74,7 +74,9 @@ async function byFusermount(point: MountPoint, options: string): Promise<number>
 
 /** cmsg(3). One block holds all that recvmsg looks at; the constants are offsets in bytes. */
 function receiveDescriptor(socket: number): number {
-  const [IOVEC, CONTROL, DATA] = [56, 72, 96];
+  const IOVEC = 56;
+  const CONTROL = 72;
+  const DATA = 96;
   const block = new BigUint64Array(new ArrayBuffer(DATA + 8));
   const address = (offset: number) => Deno.UnsafePointer.value(Deno.UnsafePointer.of(block)) + BigInt(offset);
   const msghdr = [0n, 0n, address(IOVEC), 1n, address(CONTROL), BigInt(DATA - CONTROL), 0n];

@@ -88,7 +88,8 @@ export class Poller {
     }
     if (performance.now() - this.#rowSinceMs > ROW_MS_MAX) {
       // Only a nap lets the runtime look at its sockets.
-      return void (this.#hasClients ? nap().then(this.#resume) : setImmediate(this.#resume));
+      this.#hasClients ? nap().then(this.#resume) : setImmediate(this.#resume);
+      return;
     }
     const needsLoop = this.elsewhere > 0 || this.isShared && this.isAnswering;
     this.readyCount = c.poll(fds, sources.length, needsLoop ? 0 : LINGER_MS);
@@ -103,7 +104,10 @@ export class Poller {
   /** Leaves the waiting to a thread. One waits for all descriptors, since Deno has only a few dozen for blocking calls. */
   #rest(): void {
     const watched = this.#watched;
-    if (watched === undefined) return void this.#watch();
+    if (watched === undefined) {
+      this.#watch();
+      return;
+    }
     const missing = [...this.#sources].filter((source) => source.prepare(true) !== watched.get(source));
     if (missing.length > 0) this.#ring();
   }

@@ -25,7 +25,8 @@ export class NewContents {
   /** The server has taken a write, whose start and end both count in `inode.writes`. */
   wrote(offset: number, data: Uint8Array): void {
     this.#writes += 2;
-    const [before, end] = [this.bytes, offset + data.length];
+    const before = this.bytes;
+    const end = offset + data.length;
     this.#bytes = before && end <= BYTES_MAX ? new Uint8Array(Math.max(before.length, end)) : undefined;
     this.#bytes?.set(before!);
     this.#bytes?.set(data, offset);

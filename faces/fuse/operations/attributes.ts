@@ -136,7 +136,8 @@ export function attributeOperations(fs: FileSystem): Operations {
       return (out) => out.put(abi.kstatfs, { ...statfs, frsize: statfs.bsize });
     },
     async GETXATTR(request, inode) {
-      const [{ size }, name] = [request.take(abi.getxattr_in), request.name()];
+      const { size } = request.take(abi.getxattr_in);
+      const name = request.name();
       if (name === CAPABILITY_XATTR) throw NO_CAPABILITY;
       if (PROBED.test(name) && (await fs.attributeNames.of(inode.node))?.includes(name) === false) {
         throw NO_SUCH;

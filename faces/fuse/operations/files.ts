@@ -183,7 +183,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     },
 
     async CREATE(request, dir) {
-      const [{ flags, mode }, name] = [request.take(abi.create_in), request.name()];
+      const { flags, mode } = request.take(abi.create_in);
+      const name = request.name();
       const { epoch } = cache;
       const kept = flags & OPEN_FLAGS;
       // In /agreed an exclusive create waits for a quorum.

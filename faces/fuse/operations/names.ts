@@ -91,7 +91,9 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     if (flags & ~RENAME_NOREPLACE) {
       throw new NineError("EINVAL", `Rename flags ${flags}: only RENAME_NOREPLACE works`);
     }
-    const [oldName, name, dir] = [request.name(), request.name(), inodes.get(newdir)];
+    const oldName = request.name();
+    const name = request.name();
+    const dir = inodes.get(newdir);
     dir.changing++;
     await change(request, source, oldName, async (node) => {
       // The kernel moves the inode that it has cached.
@@ -120,7 +122,8 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
       return make(request, dir, request.name(), mode, { rdev });
     },
     SYMLINK(request, dir) {
-      const [name, target] = [request.name(), pathOfBytes(request.string())];
+      const name = request.name();
+      const target = pathOfBytes(request.string());
       if (target === undefined) throw new NineError("ENAMETOOLONG", "The target is too long as UTF-8");
       return make(request, dir, name, S.IFLNK | 0o777, { target });
     },

@@ -59,7 +59,8 @@ async function fetchKept(path: string): Promise<Response> {
 }
 
 async function runModule(module: WebAssembly.Module, args: string[], input: Uint8Array) {
-  const [stdout, stderr] = [gathered(OUTPUT_BYTES_MAX, true), gathered(NOTES_BYTES_MAX, false)];
+  const stdout = gathered(OUTPUT_BYTES_MAX, true);
+  const stderr = gathered(NOTES_BYTES_MAX, false);
   const clock = new RunClock();
   const process = new WasiProcess({
     args,

@@ -111,7 +111,8 @@ async function takeDelegation(): Promise<{ folder: string; controllers: string[]
 
 /** Being able to write is not enough: root can write every cgroup, and a user those of the desktop. systemd marks delegated ones. */
 function isDelegated(folder: string): boolean {
-  const [path, value] = [Buffer.from(`${folder}\0`), Buffer.alloc(1)];
+  const path = Buffer.from(`${folder}\0`);
+  const value = Buffer.alloc(1);
   return Deno.env.get("LUX9_CGROUPS") === "1" ||
     ["user", "trusted"].some((space) =>
       c.getxattr(path, Buffer.from(`${space}.delegate\0`), value, 1) === 1 && value.toString() === "1"

@@ -65,7 +65,8 @@ Deno.test("a process that passes a limit is killed, and the reason names the lim
 
 Deno.test("a server reaches a host that was granted by name or by *, and is reached where it listens", async () => {
   using here = place();
-  const [port, otherPort] = [freePort(), freePort()];
+  const port = freePort();
+  const otherPort = freePort();
   // The test's own listener would count as the node's.
   const server = await startConfined({
     ...here.options,

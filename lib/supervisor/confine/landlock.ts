@@ -67,7 +67,8 @@ export function addLandlock(
   // Binding and connecting TCP; abstract unix sockets and signals. An older kernel takes fields that it lacks if they are zero.
   const attributes = words(8, files, from(SINCE.tcp, 0b11), from(SINCE.scopes, 0b11));
   steps.add("Make a Landlock ruleset", "landlock_create_ruleset", attributes, attributes.length, 0);
-  const [RULE_PATH_BENEATH, RESOLVE_NO_SYMLINKS] = [1, 0x04];
+  const RULE_PATH_BENEATH = 1;
+  const RESOLVE_NO_SYMLINKS = 0x04;
   // The path was checked as it is. A symlink that has appeared in it since could lead anywhere.
   const how = steps.place(words(8, OPEN.PATH | OPEN.CLOEXEC, 0, RESOLVE_NO_SYMLINKS));
   for (const { path, isFolder, use } of rules) {

@@ -19,10 +19,15 @@ import { CHANNEL, launcherFile, type Steps, words } from "./launcher.ts";
 import { DESCRIPTOR_MAX, hasCloseRange } from "./probes.ts";
 import { reap } from "./reap.ts";
 
-const [MFD_CLOEXEC, MFD_EXEC] = [0x01, 0x10];
-const [F_SETOWN, F_SETSIG, O_ASYNC] = [8, 10, 0o20000];
+const MFD_CLOEXEC = 0x01;
+const MFD_EXEC = 0x10;
+const F_SETOWN = 8;
+const F_SETSIG = 10;
+const O_ASYNC = 0o20000;
 /** Of <spawn.h>. */
-const [SETSIGDEF, SETSIGMASK, SETSID] = [0x04, 0x08, 0x80];
+const SETSIGDEF = 0x04;
+const SETSIGMASK = 0x08;
+const SETSID = 0x80;
 /** More than `posix_spawnattr_t` and `posix_spawn_file_actions_t` have. */
 const OPAQUE_BYTES = 512;
 
@@ -196,7 +201,8 @@ function makeLauncher(): number {
 async function spawn(descriptors: ReadonlyMap<number, number>, isOnThisThread: boolean): Promise<number> {
   const path = Buffer.from(new ArrayBuffer(32));
   path.write(`/proc/self/fd/${launcherDescriptor()}`);
-  const [actions, attributes] = [new Uint8Array(OPAQUE_BYTES), new Uint8Array(OPAQUE_BYTES)];
+  const actions = new Uint8Array(OPAQUE_BYTES);
+  const attributes = new Uint8Array(OPAQUE_BYTES);
   c.posix_spawn_file_actions_init(actions);
   try {
     for (const [there, here] of descriptors) {
@@ -210,7 +216,8 @@ async function spawn(descriptors: ReadonlyMap<number, number>, isOnThisThread: b
     // The pid, then argv, whose NULL is also the empty environment.
     const memory = new BigUint64Array(new ArrayBuffer(24));
     memory[1] = Deno.UnsafePointer.value(Deno.UnsafePointer.of(path));
-    const [argv, envp] = [memory.subarray(1), memory.subarray(2)];
+    const argv = memory.subarray(1);
+    const envp = memory.subarray(2);
     const number = isOnThisThread
       ? c.posix_spawn(memory, path, Deno.UnsafePointer.of(actions), attributes, argv, envp)
       : await c.posix_spawnInThread(memory, path, actions, attributes, argv, envp);

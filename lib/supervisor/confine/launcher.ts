@@ -83,9 +83,15 @@ export const CODE: Record<Architecture, readonly (readonly [string, string])[]> 
 
 /** The launcher as an executable file, by elf(5). */
 export function launcherFile(architecture: Architecture = Deno.build.arch): Uint8Array<ArrayBuffer> {
-  const [HEADER_BYTES, SEGMENT_BYTES, SEGMENTS] = [64, 56, 3];
-  const [ET_EXEC, PT_LOAD, PT_GNU_STACK] = [2, 1, 0x6474e551];
-  const [EXECUTE, WRITE, READ] = [1, 2, 4];
+  const HEADER_BYTES = 64;
+  const SEGMENT_BYTES = 56;
+  const SEGMENTS = 3;
+  const ET_EXEC = 2;
+  const PT_LOAD = 1;
+  const PT_GNU_STACK = 0x6474e551;
+  const EXECUTE = 1;
+  const WRITE = 2;
+  const READ = 4;
   const entry = HEADER_BYTES + SEGMENTS * SEGMENT_BYTES;
   const segment = (type: number, flags: number, offset: number, at: number, stored: number, size: number) =>
     Buffer.concat([words(4, type, flags), words(8, offset, at, at, stored, size, PAGE_BYTES)]);

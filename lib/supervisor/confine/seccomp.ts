@@ -82,7 +82,11 @@ type Instruction = readonly [number, number, number, number];
 /** Instructions that end by returning an action. */
 type Verdict = readonly Instruction[];
 
-const [LOAD, AND, IF_EQUAL, IF_ABOVE, RETURN] = [0x20, 0x54, 0x15, 0x25, 0x06];
+const LOAD = 0x20;
+const AND = 0x54;
+const IF_EQUAL = 0x15;
+const IF_ABOVE = 0x25;
+const RETURN = 0x06;
 const returning = (action: number): Verdict => [[RETURN, 0, 0, action]];
 const ALLOW = returning(ACTION.ALLOW);
 const REFUSE = returning(ACTION.ERRNO | Errno.EPERM);

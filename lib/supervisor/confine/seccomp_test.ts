@@ -6,7 +6,8 @@ import { type Call, numberOf } from "./syscalls.ts";
 
 const PID = 4321;
 const NOTHING = { hasFolders: false, writesFolders: false, hasDevices: false, hasAddresses: false };
-const [REFUSED, UNKNOWN] = [ACTION.ERRNO | Errno.EPERM, ACTION.ERRNO | Errno.ENOSYS];
+const REFUSED = ACTION.ERRNO | Errno.EPERM;
+const UNKNOWN = ACTION.ERRNO | Errno.ENOSYS;
 
 function judge(filter: Uint8Array, arch: number, number: number, ...args: number[]): number {
   const data = [number, arch, 0, 0, ...args.flatMap((arg) => [arg, 0])];
@@ -14,7 +15,9 @@ function judge(filter: Uint8Array, arch: number, number: number, ...args: number
   let value = 0;
   for (let at = 0;; at++) {
     const [head, k] = program.subarray(2 * at);
-    const [code, yes, no] = [head & 0xffff, head >> 16 & 0xff, head >>> 24];
+    const code = head & 0xffff;
+    const yes = head >> 16 & 0xff;
+    const no = head >>> 24;
     if (code === 0x06) return k;
     else if (code === 0x20) value = data[k / 4] ?? 0;
     else if (code === 0x54) value = (value & k) >>> 0;
@@ -49,7 +52,10 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
     assert.equal(plain("ioctl", 0, 0x5402), REFUSED);
 
     const granted = of(seccompFilter({ ...options, hasDevices: true, hasAddresses: true }, architecture));
-    const [TCSETS, FIOSETOWN, FS_IOC_SETFLAGS, MPTCP] = [0x5402, 0x8901, 0x40086602, 262];
+    const TCSETS = 0x5402;
+    const FIOSETOWN = 0x8901;
+    const FS_IOC_SETFLAGS = 0x40086602;
+    const MPTCP = 262;
     assert.equal(granted("ioctl", 0, TCSETS), ACTION.ALLOW);
     for (const request of [ARGUMENT.TIOCSTI, FIOSETOWN, FS_IOC_SETFLAGS]) {
       assert.equal(granted("ioctl", 0, request), REFUSED);
@@ -60,7 +66,9 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
     ]);
 
     const withUdp = of(seccompFilter({ ...options, hasAddresses: true, hasUdp: true }, architecture));
-    const [DGRAM, RAW, ICMP] = [2, 3, 1];
+    const DGRAM = 2;
+    const RAW = 3;
+    const ICMP = 1;
     assert.equal(withUdp("socket", 2, DGRAM, 0), ACTION.ALLOW);
     assert.deepEqual(
       [

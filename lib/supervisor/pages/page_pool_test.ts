@@ -18,7 +18,8 @@ function isMapped({ ino }: Deno.FileInfo): boolean {
 
 Deno.test("both ends see the same pages, and only those of their pool", () => {
   const pools = new PagePools();
-  const [pool, other] = [pools.open()!, pools.open()!];
+  const pool = pools.open()!;
+  const other = pools.open()!;
   const server = mapPages(c.fcntl(pool.fd, F_DUPFD_CLOEXEC, 0))!;
   for (const value of [1, 2]) {
     const page = pool.take()!;
@@ -71,7 +72,8 @@ Deno.test("a closed pool stays mapped until its last page is back", async () => 
   const pools = new PagePools();
   const pool = pools.open()!;
   const file = fileOf(pool.fd);
-  const [held, sent] = [pool.take()!, pool.take()!];
+  const held = pool.take()!;
+  const sent = pool.take()!;
   const { number } = sent;
   give(sent, "peer");
   pool.close();

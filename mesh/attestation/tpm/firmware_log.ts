@@ -32,7 +32,9 @@ export function parseFirmwareLog(bytes: Uint8Array): FirmwareEvent[] {
   for (let number = 1; !log.isAtEnd; number++) {
     if (number > EVENTS_MAX) throw malformed(`has more than ${EVENTS_MAX} events`);
     // A TCG_PCR_EVENT2.
-    const [pcr, type, count] = [log.littleEndian(4), log.littleEndian(4), log.littleEndian(4)];
+    const pcr = log.littleEndian(4);
+    const type = log.littleEndian(4);
+    const count = log.littleEndian(4);
     const digests = new Map<number, Uint8Array>();
     while (digests.size < count) {
       const bank = log.littleEndian(2);
@@ -52,12 +54,15 @@ export function parseFirmwareLog(bytes: Uint8Array): FirmwareEvent[] {
 
 /** The first event has the form of TPM 1.2. Its data gives the digest size of each bank. */
 function readHeader(log: Reader): Map<number, number> {
-  const [_pcr, type, _digest] = [log.littleEndian(4), log.littleEndian(4), log.take(SHA1_BYTES)];
+  const _pcr = log.littleEndian(4);
+  const type = log.littleEndian(4);
+  const _digest = log.take(SHA1_BYTES);
   const header = new Reader(log.take(log.littleEndian(4)));
   if (type !== TYPE.noAction || new TextDecoder().decode(header.take(SIGNATURE.length)) !== SIGNATURE) {
     throw malformed("is not in the format of TPM 2.0");
   }
-  const [_platformAndVersion, count] = [header.take(8), header.littleEndian(4)];
+  const _platformAndVersion = header.take(8);
+  const count = header.littleEndian(4);
   if (count > BANKS_MAX) throw malformed(`has ${count} banks; the limit is ${BANKS_MAX}`);
   const sizes = new Map(
     Array.from({ length: count }, () => [header.littleEndian(2), header.littleEndian(2)]),

@@ -41,7 +41,8 @@ export function checkQuote({ key, pcrs, message, signature }: Quote, data: Uint8
   }
   const fields = new Reader(signed);
   if (fields.take(6).toHex() !== QUOTE_MAGIC) throw refusal("was not made by TPM2_Quote");
-  const [_signer, extraData] = [fields.sized(), fields.sized()];
+  const _signer = fields.sized();
+  const extraData = fields.sized();
   if (extraData.toHex() !== data.toHex()) {
     throw refusal("is of another report: it was replayed, or the report was altered");
   }

@@ -19,7 +19,10 @@ const KEY_ATTRIBUTES = 0x50472;
 
 /** A TPMT_PUBLIC without its point. */
 const KEY_PARAMETERS = concatenate([
-  ...[u16(ALG.ecc), u16(ALG.sha256), u32(KEY_ATTRIBUTES), sized()],
+  u16(ALG.ecc),
+  u16(ALG.sha256),
+  u32(KEY_ATTRIBUTES),
+  sized(),
   ...[ALG.null, ALG.ecdsa, ALG.sha256, NIST_P256, ALG.null].map(u16),
 ]);
 /** A TPM derives a primary key from its seed and the template. Another template would void every pin. */
@@ -58,13 +61,16 @@ export function extendPrograms(path: string, digest: string): Promise<void> {
 }
 
 async function sign(device: Device, data: Uint8Array, mask: number): Promise<Omit<Quote, "pcrs">> {
-  const [noSecret, noOutsideInfo, noPcrs] = [sized(sized(), sized()), sized(), u32(0)];
+  const noSecret = sized(sized(), sized());
+  const noOutsideInfo = sized();
+  const noPcrs = u32(0);
   const created = await device.run(
     COMMAND.createPrimary,
     [noSecret, KEY_TEMPLATE, noOutsideInfo, noPcrs],
     ENDORSEMENT_HIERARCHY,
   );
-  const [handle, _parameterBytes] = [created.number(4), created.number(4)];
+  const handle = created.number(4);
+  const _parameterBytes = created.number(4);
   try {
     const area = new Reader(created.sized());
     area.take(KEY_PARAMETERS.length);
@@ -87,7 +93,8 @@ async function readPcrs(device: Device, mask: number): Promise<string[]> {
   for (let pcr = 0; mask >> pcr !== 0; pcr++) {
     if ((mask >> pcr & 1) === 0) continue;
     const answer = await device.run(COMMAND.pcrRead, [selection(1 << pcr)]);
-    const [_updates, banks] = [answer.number(4), answer.number(4)];
+    const _updates = answer.number(4);
+    const banks = answer.number(4);
     if (banks === 1) answer.take(selection(0).length - 4);
     if (answer.number(4) !== 1) {
       throw new NineError("EOPNOTSUPP", "it has no SHA-256 bank; the firmware's setup turns that on");

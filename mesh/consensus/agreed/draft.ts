@@ -38,6 +38,8 @@ export class Draft {
     // Readers may hold the old bytes.
     const bytes = Buffer.alloc(size);
     this.bytes.copy(bytes);
-    [this.bytes, this.state, this.time] = [bytes, "changed", Date.now()];
+    this.bytes = bytes;
+    this.state = "changed";
+    this.time = Date.now();
   }
 }

@@ -57,7 +57,8 @@ export function agreedFiles(
     pathIn(dir, name) === RPC ? rpc : folder.childrenOf(dir).get(name);
 
   function qid(place: Place): Qid {
-    const [file, draft] = [folder.fileAt(place), folder.changedDraft(place)];
+    const file = folder.fileAt(place);
+    const draft = folder.changedDraft(place);
     let version = file ? folder.isFinal(place) ? file.version : provisionalVersion(file) : 0;
     if (draft) version = provisionalVersion({ stamp: `${draft.serial} ${draft.time} ${draft.bytes.length}` });
     return { type: place.isDirectory ? Qt.DIR : Qt.FILE, version, path: place.id };
@@ -103,7 +104,10 @@ export function agreedFiles(
       ? Date.now()
       : mtime && Math.max(0, mtime.sec * 1000 + Math.floor(mtime.nsec / 1e6));
     const draft = folder.changedDraft(place);
-    if (draft) [draft.mode, draft.time] = [mode ?? draft.mode, time ?? draft.time];
+    if (draft) {
+      draft.mode = mode ?? draft.mode;
+      draft.time = time ?? draft.time;
+    }
     if (draft ? mode === undefined || !folder.fileAt(place) : mode === undefined && time === undefined) {
       return;
     }
@@ -141,7 +145,8 @@ export function agreedFiles(
     getattr(place, handle) {
       if (place === rpc) return plainAttr(qid(place), S.IFREG | 0o600, uid, gid);
       if (place === places.root) return plainAttr(qid(place), S.IFDIR | 0o755, uid, gid);
-      const [file, draft] = [folder.fileAt(place), folder.changedDraft(place)];
+      const file = folder.fileAt(place);
+      const draft = folder.changedDraft(place);
       const mode = (place.isDirectory ? S.IFDIR : S.IFREG) | (file?.mode ?? draft?.mode ?? 0) & 0o755;
       const time = draft?.time ?? file?.time ?? 0;
       const attr = plainAttr(qid(place), mode, uid, gid, Math.floor(time / 1000) || undefined);
@@ -170,7 +175,8 @@ export function agreedFiles(
     },
 
     async create(dir, name, what, flags, { signal }) {
-      const [path, mode] = [pathIn(dir, name), what.mode & 0o7777];
+      const path = pathIn(dir, name);
+      const mode = what.mode & 0o7777;
       if (what.flags) throw new NineError("EOPNOTSUPP", "Files of /agreed have no flags");
       await folder.agreement.room(signal);
       folder.checkWritable(path);
@@ -210,7 +216,9 @@ export function agreedFiles(
 
     write(place, handle, offset, data, call) {
       if (handle.rpc) return handle.rpc.write(data);
-      const [draft, count, appends] = [handle.draft!, data.length, (handle.flags & O.APPEND) !== 0];
+      const draft = handle.draft!;
+      const count = data.length;
+      const appends = (handle.flags & O.APPEND) !== 0;
       if (appends && draft.state === "clean" && !place.isRemoved) draft.load(folder.fileAt(place));
       // This write is newer than every draft that was saved before.
       draft.serial = Math.max(draft.serial, place.submitted);
@@ -245,10 +253,12 @@ export function agreedFiles(
       const { data } = folder.fileAt(place) ?? {};
       if (data !== undefined) await adoptRulesFor(folder.agreement, pathIn(dir, name), data, signal);
       await folder.change(dir, signal, () => {
-        const [old, target] = [childOf(dir, name), pathIn(dir, name)];
+        const old = childOf(dir, name);
+        const target = pathIn(dir, name);
         if (old === place) return;
         if (noReplace) checkFree(dir, name);
-        const [base, targetBase] = [folder.existing(place).stamp, (old && folder.fileAt(old)?.stamp) ?? null];
+        const base = folder.existing(place).stamp;
+        const targetBase = (old && folder.fileAt(old)?.stamp) ?? null;
         folder.submit(dir, { kind: "rename", path: place.path, base, target, targetBase });
         if (old) forget(old);
         places.move(place, target);

@@ -118,7 +118,9 @@ export class Folder {
     const base = file?.by === this.agreement.host.identity.key ? file.stamp : draft.base;
     const { mode, time } = draft;
     this.submit(place, { kind: "write", path: place.path, data, mode, time, base });
-    [draft.state, draft.base, place.submitted] = ["clean", place.pending!.change.id, draft.serial];
+    draft.state = "clean";
+    draft.base = place.pending!.change.id;
+    place.submitted = draft.serial;
     return this.shown(place);
   }
 

@@ -13,7 +13,8 @@ import { JOURNAL_FORMAT, journalHeader } from "../../home/mod.ts";
 const GROWTH_BYTES = 8 * 1024 * 1024;
 const WRITE_LENGTH = 256 * 1024;
 const SUM_DIGITS = 8;
-const [MORE, LAST] = ["+", "."];
+const MORE = "+";
+const LAST = ".";
 
 export interface Found {
   readonly entries: Entry[];
@@ -125,13 +126,18 @@ export class Journal {
 async function parse(bytes: Buffer, start: number) {
   const entries: Entry[] = [];
   const slice = new Slice();
-  let [end, count, isDamaged] = [start, 0, false];
+  let end = start;
+  let count = 0;
+  let isDamaged = false;
   for (let [at, stop] = [start, 0]; (stop = bytes.indexOf(0x0a, at)) >= 0; at = stop + 1) {
     const line = bytes.toString("utf8", at + SUM_DIGITS, stop);
     isDamaged = line === "" || bytes.toString("latin1", at, at + SUM_DIGITS) !== sumOf(line);
     if (isDamaged) break;
     entries.push(JSON.parse(line.slice(1)));
-    if (line[0] === LAST) [end, count] = [stop + 1, entries.length];
+    if (line[0] === LAST) {
+      end = stop + 1;
+      count = entries.length;
+    }
     await slice.breathe();
   }
   // The first write is never cut short: it is on disk before the file gets its name.

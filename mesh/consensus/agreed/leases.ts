@@ -42,7 +42,8 @@ export async function takeLease(
     throw new NineError("ENOSPC", `${refusal.reason}, and make room with lux9 once --forget`);
   }
   if (refusal?.code !== "EBUSY") check(refusal);
-  const [holder, lease] = [pending.change.id, leaseStatus(ledger, take.name)];
+  const holder = pending.change.id;
+  const lease = leaseStatus(ledger, take.name);
   return ledger.get("leases", take.name)?.holder === holder ? { holder, lease } : { lease };
 }
 

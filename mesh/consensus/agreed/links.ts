@@ -49,7 +49,8 @@ export class Links {
    */
   renew(fresh?: string): void {
     if (this.#isClosed) return;
-    const [{ mesh }, { replica }] = [this, this.agreement];
+    const { mesh } = this;
+    const { replica } = this.agreement;
     const { kept, talks } = mesh;
     const takesPart = isKeeper(kept.self);
     const keepers = takesPart ? kept.members.filter(isKeeper).map(({ key }) => key) : [];
@@ -114,7 +115,10 @@ export class Links {
       if (link.bytes > LINE_BYTES_MAX || link.parts.length > LINE_BYTES_MAX / FRAME_BYTES) {
         throw new NineError("EPROTO", `A message about /agreed does not end within ${LINE_BYTES_MAX} bytes`);
       }
-      if (end === 0) return void link.parts.push(bytes);
+      if (end === 0) {
+        link.parts.push(bytes);
+        return;
+      }
       const line = Buffer.concat([...link.parts.splice(0), bytes.subarray(0, end)]).toString();
       [link.bytes, bytes] = [0, bytes.subarray(end)];
       const started = performance.now();

@@ -74,12 +74,16 @@ export class NodeAgreed {
     const { journal, replica, isFresh } = await this.#read(host, agreedJournal(home, mesh?.kept.key));
     const brought = mesh && isFresh ? await this.#ownState(mesh.kept.self!.name) : undefined;
     const agreement: Agreement = new Agreement({
-      ...{ host, replica, journal, onTrouble },
+      host,
+      replica,
+      journal,
+      onTrouble,
       send: (output) => links?.send(output),
       onProgress: (final) => this.#tell(final),
     });
     const links = mesh && new Links(mesh, agreement, onTrouble);
-    [this.#agreement, this.#links] = [agreement, links];
+    this.#agreement = agreement;
+    this.#links = links;
     if (brought) resetVoters(agreement, mesh!.kept, undefined, brought);
     this.membershipChanged();
     if (isJournalUsed(journal.path)) agreement.stir();
@@ -193,7 +197,8 @@ export class NodeAgreed {
     }
     const paths = ledger.since(before, ["files"]).map(([, path]) => path);
     const events = paths.flatMap((path): FileEvent[] => {
-      const [old, file] = [before.get("files", path), ledger.get("files", path)];
+      const old = before.get("files", path);
+      const file = ledger.get("files", path);
       if (old?.stamp === file?.stamp) return [];
       const user = file ? `node:${ledger.nameOf(file.by)}` : owned.uid;
       return [{ event: !file ? "remove" : old ? "write" : "create", path: `/agreed/${path}`, user }];

@@ -33,7 +33,8 @@ export class Places {
     const paths = ledger.since(this.#shown, ["files"]).map(([, path]) => path).sort();
     this.#shown = ledger;
     for (const path of paths) {
-      const [file, place] = [ledger.get("files", path), this.#byPath.get(path)];
+      const file = ledger.get("files", path);
+      const place = this.#byPath.get(path);
       const isDirectory = file?.data === undefined;
       if (place && file && place.isDirectory === isDirectory) continue;
       if (place) this.drop(place);

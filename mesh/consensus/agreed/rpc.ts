@@ -7,7 +7,9 @@ import { awaitLease, dropLease, leasesNamed, type LeaseStatus, leaseStatus, take
 
 const REQUEST_BYTES_MAX = 128 * 1024;
 
-const [text, number, count] = [z.string(), z.number(), z.int().min(0)];
+const text = z.string();
+const number = z.number();
+const count = z.int().min(0);
 /** The bounds of the values are those of a change. */
 const REQUEST = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("read"), path: text }),

@@ -82,7 +82,9 @@ class Batch {
 
   clear(): void {
     clearTimeout(this.#gap);
-    [this.#gap, this.#items, this.#bytes] = [undefined, [], 0];
+    this.#gap = undefined;
+    this.#items = [];
+    this.#bytes = 0;
   }
 
   #flush(): void {

@@ -11,7 +11,9 @@ function block(number: number, payload = ""): Block {
 }
 
 Deno.test("Topics: publishes the first block at once and later ones in bounded batches, which it can read", async () => {
-  const [subscribed, sent, heard] = [new Map<string, Topic>(), [] as Uint8Array[], [] as Announcement[]];
+  const subscribed = new Map<string, Topic>();
+  const sent = [] as Uint8Array[];
+  const heard = [] as Announcement[];
   const topics = new Topics({
     gossip: {
       subscribe: (name, topic) => (subscribed.set(name, topic), () => subscribed.delete(name)),

@@ -26,7 +26,8 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
     name: kept.membership.members.get(member)?.name ?? ledger.nameOf(member),
     isReached: replica.reaches(member),
   }));
-  const [quorum, tolerates] = [quorumOf(voters.length), toleranceOf(voters.length)];
+  const quorum = quorumOf(voters.length);
+  const tolerates = toleranceOf(voters.length);
   const missing = voters.filter(({ isReached }) => !isReached).map(({ name }) => name);
   const reset = needOfReset(replica);
   let trouble: string | undefined;

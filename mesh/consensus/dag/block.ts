@@ -36,7 +36,8 @@ export function signBlock(
   crypto: Crypto,
 ): Block {
   const { author, endorsement, number, parents, payload } = fields;
-  const [key, payloadHash] = [signer.key, crypto.hash(payload)];
+  const key = signer.key;
+  const payloadHash = crypto.hash(payload);
   const id = idOf({ author, key, number, parents, payloadHash }, era, crypto);
   const signature = signer.sign(`lux9 block ${id}`);
   return { key, number, id, author, endorsement, parents, payloadHash, signature, payload };

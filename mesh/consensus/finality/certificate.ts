@@ -16,7 +16,8 @@ export function certificateOf(finals: readonly Vote[]): Certificate {
 }
 
 export function votesOf({ checkpoint, round, signatures }: Certificate, crypto: Crypto): Vote[] {
-  const [height, value] = [checkpoint.height, checkpointId(checkpoint, crypto)];
+  const height = checkpoint.height;
+  const value = checkpointId(checkpoint, crypto);
   return signatures.map(({ member, key, signature }) => (
     { kind: "FINAL", height, round, checkpoint, value, member, key, signature }
   ));

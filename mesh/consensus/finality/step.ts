@@ -100,7 +100,8 @@ function take(out: Step, vote: Vote, batch: readonly Vote[]): void {
 }
 
 function vote(out: Step, event: Event): boolean {
-  const [{ state }, { voter }] = [out, event];
+  const { state } = out;
+  const { voter } = event;
   if (!voter || signed(state, voter.member, "VOTE")) return false;
   const leader = leaderOf(state);
   if (leader === voter.member) {
@@ -131,7 +132,8 @@ function leave(out: Step, event: Event): boolean {
 }
 
 function skip(out: Step, event: Event): boolean {
-  const [{ state }, { voter, now }] = [out, event];
+  const { state } = out;
+  const { voter, now } = event;
   if (!voter || hasEnded(state, voter.member) || state.votes.length === 0 && !voter.hasBlocks()) return false;
   const deadline = state.deadline ??
     now + backOffMs({ firstMs: ROUND_MS_MIN, lastMs: ROUND_MS_MAX }, state.round);

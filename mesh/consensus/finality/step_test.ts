@@ -20,9 +20,13 @@ function votes(line: string): Vote[] {
 
 /** What voter d signs, given lines of votes and times. */
 function signedAfter(...events: (string | number)[]): string {
-  let [state, now]: [Height, number] = [START, 0];
+  let state: Height = START;
+  let now = 0;
   const voter = {
-    ...{ member: "d", hasBlocks: () => true, reaches: () => true, accepts: () => true },
+    member: "d",
+    hasBlocks: () => true,
+    reaches: () => true,
+    accepts: () => true,
     propose: () => ({ by: "d" } as Checkpoint),
     sign: (kind: string, round: number, checkpoint?: Checkpoint) =>
       votes(`d ${kind} ${round} ${checkpoint?.by ?? ""}`)[0],

@@ -16,10 +16,23 @@ const RANKS = { removed: 0, relay: 0, reader: 1, member: 2, admin: 3 } as const;
 
 /** The lowest role for each kind. Membership operations carry their own signatures. */
 const NEEDS: Readonly<Record<Change["kind"], keyof typeof RANKS>> = {
-  ...{ write: "member", mkdir: "member", setattr: "member", remove: "member", rename: "member" },
-  ...{ take: "member", renew: "member", release: "member", nominate: "admin", dismiss: "admin" },
-  ...{ expire: "reader", enlist: "reader", lie: "reader", equivocation: "reader" },
-  ...{ mark: "reader", withdraw: "reader", members: "removed" },
+  write: "member",
+  mkdir: "member",
+  setattr: "member",
+  remove: "member",
+  rename: "member",
+  take: "member",
+  renew: "member",
+  release: "member",
+  nominate: "admin",
+  dismiss: "admin",
+  expire: "reader",
+  enlist: "reader",
+  lie: "reader",
+  equivocation: "reader",
+  mark: "reader",
+  withdraw: "reader",
+  members: "removed",
 } as const;
 
 /** The state after the blocks that follow the last checkpoint, in their order. */
@@ -94,7 +107,8 @@ export function forbidden(
 
 /** Applies a change that is not forbidden. */
 export function applyChange(ledger: Ledger, change: Change, origin: Origin, context: Context): Outcome {
-  const [{ author }, { era, rules: { crypto } }] = [origin, context];
+  const { author } = origin;
+  const { era, rules: { crypto } } = context;
   switch (change.kind) {
     case "write":
       return write(ledger, change, author, context);

@@ -80,8 +80,15 @@ interface Tables {
 
 type Table = keyof Tables;
 const INDEX: Readonly<Record<Table, number>> = {
-  ...{ files: 0, children: 1, leases: 2, members: 3, operations: 4 },
-  ...{ voters: 5, nominees: 6, chains: 7, counters: 8 },
+  files: 0,
+  children: 1,
+  leases: 2,
+  members: 3,
+  operations: 4,
+  voters: 5,
+  nominees: 6,
+  chains: 7,
+  counters: 8,
 };
 
 /** A row as it is stored and sent. A null value removes it. */

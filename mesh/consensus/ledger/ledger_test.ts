@@ -6,15 +6,14 @@ import { applyChange, type Context, firstLedger, Ledger } from "./mod.ts";
 const crypto = { hash: (text: string) => hash("sha256", text), verify: () => false };
 
 Deno.test("Ledger: rows, differences and hash are those of a Map, in any order of changes", () => {
-  const [random, model] = [seeded(1), new Map<string, number>()];
+  const random = seeded(1);
+  const model = new Map<string, number>();
   let ledger = Ledger.EMPTY;
   for (let round = 0; round < 40; round++) {
     const before = ledger;
     for (let left = 100; left > 0; left--) {
-      const [key, value] = [
-        `${random.below(300)}`,
-        random.chance(round < 20 ? 0.8 : 0.02) ? left : undefined,
-      ];
+      const key = `${random.below(300)}`;
+      const value = random.chance(round < 20 ? 0.8 : 0.02) ? left : undefined;
       ledger = ledger.with("counters", key, value);
       if (value) model.set(key, value);
       else model.delete(key);
@@ -30,7 +29,8 @@ Deno.test("Ledger: rows, differences and hash are those of a Map, in any order o
 Deno.test("applyChange: 10,000 files fit, or 64 MiB, and no more", () => {
   for (const [bytes, expected] of [[1, 10_000], [65_536, 1024], [65_537, 0]]) {
     const write = { kind: "write", id: "i", data: btoa("x".repeat(bytes)), mode: 0, time: 0 } as const;
-    let [ledger, count] = [firstLedger("a"), 0];
+    let ledger = firstLedger("a");
+    let count = 0;
     for (; count <= expected; count++) {
       const context = { rules: { crypto }, height: 1 } as unknown as Context;
       const outcome = applyChange(ledger, { ...write, path: `${count}` }, { author: "a", key: "a" }, context);

@@ -68,7 +68,8 @@ export function difference(from: Trie, to: Trie, tell: (key: string, value: unkn
   if (from.children && to.children) {
     return to.children.forEach((child, at) => difference(from.children![at], child, tell));
   }
-  const [before, after] = [itemsOf(from), itemsOf(to)];
+  const before = itemsOf(from);
+  const after = itemsOf(to);
   for (const item of after) if (!before.includes(item)) tell(item.key, item.value);
   for (const { key } of before) if (!after.some((item) => item.key === key)) tell(key, undefined);
 }

@@ -99,7 +99,8 @@ export class Broadcast {
 
   /** False if this node does not know the voters of that height. */
   #isProven(certificate: Certificate): boolean {
-    const [{ sealed }, { term, height }] = [this.#store, certificate.checkpoint];
+    const { sealed } = this.#store;
+    const { term, height } = certificate.checkpoint;
     const voters = votersOfTerm(sealed, term);
     if (!voters || height > (sealed.terms[term]?.checkpoint.height ?? Infinity)) return false;
     if (!isCertificate(certificate, voters, sealed.era.id, this.#host.rules.crypto)) {

@@ -133,7 +133,8 @@ export class Gossip {
 
   /** Tells of a height that has become final here. The voters have the votes already. */
   sendCertificate(certificate: Certificate, isVoter: (member: string) => boolean): void {
-    const [{ bypasses }, tellsAll] = [this.placement, isVoter(this.#host.identity.key)];
+    const { bypasses } = this.placement;
+    const tellsAll = isVoter(this.#host.identity.key);
     if (tellsAll || bypasses.size > 0) {
       const votes = votesOf(certificate, this.#host.rules.crypto);
       this.sendVotes(votes, (peer) => !isVoter(peer) && (tellsAll || bypasses.has(peer)));
@@ -305,7 +306,8 @@ export class Gossip {
    */
   #accountOf(block: Block, peer: string): string {
     const { author } = block;
-    const [{ dag, sealed }, standing] = [this.#store, this.#host.standing(author)];
+    const { dag, sealed } = this.#store;
+    const standing = this.#host.standing(author);
     if (standing === undefined || standing === "removed" && author === peer) {
       throw new NineError("EPROTO", `A block is from ${author.slice(0, 8)}, who is no member`);
     }
@@ -330,7 +332,8 @@ export class Gossip {
   #giveBlocks(peer: string, { era, height, refs, numbers }: Of<"want">): void {
     const blocks: Block[] = [];
     let length = 0;
-    const [{ dag }, has] = [this.#store, new Map(numbers)];
+    const { dag } = this.#store;
+    const has = new Map(numbers);
     // Later blocks of the same keys go along, so that a change does not arrive without its withdrawal.
     const later = dag.tips.filter(({ key, number }) =>
       number > (has.get(key) ?? 0) && refs.some((ref) => ref.key === key)

@@ -27,7 +27,8 @@ export class LeaseWatch {
   note(rows: readonly Row[], before: Ledger, now: number): void {
     for (const [table, name, value] of rows) {
       if (table !== "leases") continue;
-      const [old, lease] = [before.get("leases", name), value as Lease | null];
+      const old = before.get("leases", name);
+      const lease = value as Lease | null;
       if (old?.fence === lease?.fence && old?.renewal === lease?.renewal) continue;
       this.#held.delete(name);
       this.#kept.delete(name);

@@ -64,7 +64,8 @@ export class Outbox {
 
   /** Whether the ledger knows more of the key than the journal does, or has convicted it. */
   isOutdatedBy(ledger: Ledger): boolean {
-    const [chain, last] = [ledger.get("chains", this.signer.key), this.#key!.last];
+    const chain = ledger.get("chains", this.signer.key);
+    const last = this.#key!.last;
     if (!chain) return false;
     return chain.hasLied || !last || chain.sealed > last.number ||
       chain.sealed === last.number && chain.id !== last.id;
@@ -72,7 +73,8 @@ export class Outbox {
 
   /** Signs a block with the first changes of the queue. */
   cut(era: string, tips: readonly Ref[]): Block {
-    const [{ signer }, { last }] = [this, this.#key!];
+    const { signer } = this;
+    const { last } = this.#key!;
     const texts: string[] = [];
     for (let length = 0; length < FULL_LENGTH && texts.length < this.queue.length;) {
       texts.push(JSON.stringify(this.queue[texts.length]));

@@ -91,7 +91,8 @@ export class Replica {
 
   /** Whether the member is this node or a peer. A node that does not vote reaches all that are there, through its peers. */
   reaches(member: string): boolean {
-    const [{ peers, placement }, me] = [this.#gossip, this.#host.identity.key];
+    const { peers, placement } = this.#gossip;
+    const me = this.#host.identity.key;
     if (member === me || peers.has(member)) return true;
     const isVoter = this.final.ledger.voters.some((voter) => voter.member === me);
     return !isVoter && peers.size > 0 && placement.present.has(member);
@@ -104,7 +105,8 @@ export class Replica {
   latestRules(needed = RULE_SET): { readonly lacking: readonly string[]; readonly adoption?: Unnamed } {
     this.#bringMembers();
     const { provisional, context, supports } = this.#store;
-    const [members, inForce] = [keepersOf(provisional), ruleSetInForce(provisional, context)];
+    const members = keepersOf(provisional);
+    const inForce = ruleSetInForce(provisional, context);
     const lacking = members.filter((member) => (supports.of(member)?.ruleSet ?? inForce) < needed);
     if (lacking.length > 0 || inForce >= needed) return { lacking };
     const adopt = members.map((member) => ({ member, ...supports.of(member)! }));
@@ -113,7 +115,8 @@ export class Replica {
 
   /** The voters that can never sign with their seat's key again, if the others are too few to replace them. */
   get votersLostForGood(): string[] {
-    const [{ voters }, { provisional }] = [this.final.ledger, this];
+    const { voters } = this.final.ledger;
+    const { provisional } = this;
     const lost = voters.filter(({ member, key }) => {
       const hasNewKey = provisional.voters.some((next) => next.member === member && next.key !== key);
       // Of one or two voters the identity signs. A voter that began an era has the identity as its key.
@@ -177,7 +180,8 @@ export class Replica {
     const fault = this.forbids(change);
     if (fault) return fault;
     const store = this.#store;
-    const [{ provisional, context }, author] = [store, this.#host.identity.key];
+    const { provisional, context } = store;
+    const author = this.#host.identity.key;
     const { ledger, refusal } = applyChange(
       provisional,
       change,
@@ -261,7 +265,8 @@ export class Replica {
 
   /** Takes a step of finality. Returns whether there is more to do at once. */
   #decide(now: number): boolean {
-    const [store, gossip] = [this.#store, this.#gossip];
+    const store = this.#store;
+    const gossip = this.#gossip;
     const votes = gossip.takeVotes();
     if (votes.length === 0 && store.deciding.votes.length === 0 && store.dag.isEmpty) return false;
     const { state, write, send, wake, final, lies } = step(store.deciding, {
@@ -291,7 +296,9 @@ export class Replica {
   }
 
   #voter(): Event["voter"] {
-    const [store, signer, member] = [this.#store, this.#voterKey(), this.#host.identity.key];
+    const store = this.#store;
+    const signer = this.#voterKey();
+    const member = this.#host.identity.key;
     const { height } = store.deciding;
     return signer && {
       member,
@@ -307,7 +314,8 @@ export class Replica {
   /** The key to vote with, if the node may vote now. */
   #voterKey(): Signer | undefined {
     const { deciding: { voters }, sealed: { height, terms }, outbox } = this.#store;
-    const [{ identity }, { heard }] = [this.#host, this.#gossip];
+    const { identity } = this.#host;
+    const { heard } = this.#gossip;
     const seat = voters.find(({ member }) => member === identity.key);
     // After a start, other voters first tell whether they hold a vote that this node has forgotten.
     let told = 1;
@@ -367,6 +375,7 @@ export class Replica {
 
 function drawn({ block, isBlue }: Ordered, height?: number): DrawnBlock {
   const { id, author, number } = block;
-  const [parents, changes] = [block.parents.map((parent) => parent.id), payloadOf(block)!.changes.length];
+  const parents = block.parents.map((parent) => parent.id);
+  const changes = payloadOf(block)!.changes.length;
   return { id, author, number, parents, colour: isBlue ? "blue" : "red", height, changes };
 }

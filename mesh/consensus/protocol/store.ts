@@ -160,7 +160,8 @@ export class Store {
   }
 
   #moveTo(next: Sealed): Row[] {
-    const [before, { ledger }] = [this.sealed, next];
+    const before = this.sealed;
+    const { ledger } = next;
     const rows = ledger.since(before.ledger);
     const sealedOf = (key: string) => ledger.get("chains", key)?.sealed ?? 0;
     this.sealed = next;
@@ -195,7 +196,9 @@ export class Store {
   }
 
   #replay(journal: Iterable<Entry>): void {
-    let [from, ledger, isForgotten] = [this.sealed, this.sealed.ledger, false];
+    let from = this.sealed;
+    let ledger = this.sealed.ledger;
+    let isForgotten = false;
     for (const entry of journal) {
       switch (entry.kind) {
         case "key":

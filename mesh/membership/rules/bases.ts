@@ -6,7 +6,10 @@ import type { Key, Operation, OperationId, Role } from "../types.ts";
 
 /** The roles by rank: a lower one may do less. */
 export const ROLES: readonly Role[] = ["relay", "reader", "member", "admin"];
-const [RELAY, READER, MEMBER, ADMIN] = [0, 1, 2, 3];
+const RELAY = 0;
+const READER = 1;
+const MEMBER = 2;
+const ADMIN = 3;
 /** The recovery key's rank. It may do what an admin may, and cannot be removed. */
 export const RECOVERY = 4;
 
@@ -30,9 +33,20 @@ export interface Basis {
 
 /** The lowest rank that may write each kind. Changing another member's share needs an admin. */
 const NEEDS: Readonly<Record<Exclude<Body["kind"], "found">, number>> = {
-  ...{ invite: ADMIN, role: ADMIN, remove: ADMIN, rename: ADMIN, era: ADMIN },
-  ...{ admit: MEMBER, "volume-keys": MEMBER, share: MEMBER, unshare: MEMBER, taken: MEMBER },
-  ...{ copy: READER, leave: RELAY, merge: RELAY, unknown: RELAY },
+  invite: ADMIN,
+  role: ADMIN,
+  remove: ADMIN,
+  rename: ADMIN,
+  era: ADMIN,
+  admit: MEMBER,
+  "volume-keys": MEMBER,
+  share: MEMBER,
+  unshare: MEMBER,
+  taken: MEMBER,
+  copy: READER,
+  leave: RELAY,
+  merge: RELAY,
+  unknown: RELAY,
   // Earlier releases accept it from anybody, as an unknown kind. It has an effect only if an admin wrote it.
   tpm: RELAY,
   // The same goes for the kinds of rule set 2, each with its own condition.

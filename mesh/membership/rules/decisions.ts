@@ -202,7 +202,8 @@ export class Decisions {
 
   /** Negative if `a` is decided first. */
   #compare(a: Entry, b: Entry): number {
-    const [grantOfA, grantOfB] = [this.#authority(a), this.#authority(b)];
+    const grantOfA = this.#authority(a);
+    const grantOfB = this.#authority(b);
     if (grantOfA === undefined || grantOfB === undefined) {
       return Number(grantOfA !== undefined) - Number(grantOfB !== undefined) || compareAge(a, b);
     }

@@ -3,7 +3,8 @@ import { Node, PAPER } from "../testing/fixture.ts";
 
 Deno.test("eras: admins and the recovery key begin them, one above the last; a removed admin's does not stand", () => {
   const founder = new Node("founder").found();
-  const [admin, member] = [founder.join("admin", "admin"), founder.join("member")];
+  const admin = founder.join("admin", "admin");
+  const member = founder.join("member");
   const begin = (node: Node, number: number, signer = node.signer) => {
     const written = node.write({ kind: "era", number, height: 0, state: node.key, voter: node.key }, signer);
     for (const { bytes } of written) founder.operations.add(bytes);

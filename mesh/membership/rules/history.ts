@@ -131,7 +131,8 @@ export class History {
     const stack = [...heads];
     for (let entry = stack.pop(); entry !== undefined; entry = stack.pop()) {
       for (const parent of entry.parents) {
-        const [at, bit] = [parent.index >> 3, 1 << (parent.index & 7)];
+        const at = parent.index >> 3;
+        const bit = 1 << (parent.index & 7);
         if (parent.generation < generationMin || (past[at] & bit) !== 0) continue;
         past[at] |= bit;
         stack.push(parent);

@@ -82,7 +82,8 @@ Deno.test("Membership: a removed member's records that others had accepted count
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   const gamma = alpha.join("gamma");
-  const [a, b] = ["aaaaaaaaaaa", "bbbbbbbbbbb"];
+  const a = "aaaaaaaaaaa";
+  const b = "bbbbbbbbbbb";
   alpha.write({
     kind: "remove",
     member: beta.key,
@@ -103,7 +104,8 @@ Deno.test("Membership: a removed member's records that others had accepted count
 
 Deno.test("Membership: a leaving member cannot lower the count of another member's records", () => {
   const alpha = new Node("alpha").found();
-  const [beta, liar] = [alpha.join("beta"), alpha.join("liar")];
+  const beta = alpha.join("beta");
+  const liar = alpha.join("liar");
   const author = "aaaaaaaaaaa";
   liar.write({ kind: "leave", counts: [{ author, number: 2 }] });
   alpha.write({ kind: "remove", member: beta.key, counts: [{ author, number: 3 }] });
@@ -113,7 +115,8 @@ Deno.test("Membership: a leaving member cannot lower the count of another member
 
 Deno.test("Membership: a removed member also receives the operations that make its removal count", () => {
   const alpha = new Node("alpha").found();
-  const [beta, liar] = [alpha.join("beta", "admin"), alpha.join("liar", "admin")];
+  const beta = alpha.join("beta", "admin");
+  const liar = alpha.join("liar", "admin");
   const twin = new Node("liar", liar.operations);
   liar.remove(alpha);
   meet(beta, liar);
@@ -130,7 +133,8 @@ Deno.test("Membership: a removed member also receives the operations that make i
 
 Deno.test("Membership: a reader that leaves makes no record count", () => {
   const alpha = new Node("alpha").found();
-  const [reader, member] = [alpha.join("reader", "reader"), alpha.join("member")];
+  const reader = alpha.join("reader", "reader");
+  const member = alpha.join("member");
   reader.write({ kind: "leave", counts: [{ author: "aaaaaaaaaaa", number: 9 }] });
   member.write({ kind: "leave", counts: [{ author: "bbbbbbbbbbb", number: 4 }] });
   for (const leaver of [reader, member]) meet(alpha, leaver);
@@ -168,7 +172,8 @@ Deno.test("Membership: a reader may claim its own volume key, and no other", () 
 
 Deno.test("Membership: who may have a shared volume", () => {
   const alpha = new Node("alpha").found();
-  const [beta, gamma] = [alpha.join("beta"), alpha.join("gamma", "reader")];
+  const beta = alpha.join("beta");
+  const gamma = alpha.join("gamma", "reader");
   const relay = alpha.join("relay", "relay");
   meet(alpha, beta);
   const [{ id }] = beta.write({ kind: "share", volume: "v", name: "notes", isReadOnly: false });
@@ -199,7 +204,8 @@ Deno.test("Membership: who may have a shared volume", () => {
 
 Deno.test("Membership: a node that replaces a removed one takes its place in shared volumes", () => {
   const alpha = new Node("alpha").found();
-  const [server, laptop] = [alpha.join("server"), alpha.join("laptop")];
+  const server = alpha.join("server");
+  const laptop = alpha.join("laptop");
   meet(alpha, server);
   const [{ id }] = server.write({
     kind: "share",

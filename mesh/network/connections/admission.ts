@@ -73,14 +73,21 @@ export class Admission {
     if (old.take(key, kind, stream, () => this.hold(key, kind, stream))) return;
     if (kind.startsWith(BACK)) return callBacks.answer(key, kind.slice(BACK.length), stream);
     // These end with their link, and are no sign that a direct stream works.
-    if (kind === "records") return void comparisons.serve(key, stream);
+    if (kind === "records") {
+      comparisons.serve(key, stream);
+      return;
+    }
     if (kind === "call" || kind === "check" || kind === "punch") {
-      return void requests.serve(key, kind, stream)
+      requests.serve(key, kind, stream)
         .catch((thrown) => isMisdeed(thrown) && report({ message: reasonOf(thrown), key }));
+      return;
     }
     contacts.get(key)?.heard();
     this.hold(key, kind, stream);
-    if (kind.startsWith(JOIN)) return void this.#bringIn(key, kind.slice(JOIN.length), stream);
+    if (kind.startsWith(JOIN)) {
+      this.#bringIn(key, kind.slice(JOIN.length), stream);
+      return;
+    }
     if (kind.startsWith(JOINS)) return this.#give(kind.slice(JOINS.length), "join", stream);
     if (kind === "try") return stream.close();
     this.#give(key, kind, stream);

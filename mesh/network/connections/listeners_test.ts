@@ -10,9 +10,12 @@ Deno.test("Listeners: both families by default, however the kernel treats IPv6",
   const opened = (refuse: (host: string, port: number) => "EBUSY" | "EINVAL" | false) => {
     const places: string[] = [];
     new Listeners({
-      ...{ listen: undefined, port: 5641, report: assert.fail },
+      listen: undefined,
+      port: 5641,
+      report: assert.fail,
       open(host, wanted) {
-        const [errno, port] = [refuse(host, wanted), wanted || 40_000];
+        const errno = refuse(host, wanted);
+        const port = wanted || 40_000;
         if (errno) throw new NineError(errno, "Refused");
         places.push(`${host} ${port}`);
         return { host, port } as Listener;

@@ -84,8 +84,11 @@ export class Net implements AsyncDisposable {
   constructor(readonly options: NetOptions) {
     const identity = this.#identity = new Identity(options.secret);
     const { mesh, mdns = true, beatMs = BEAT_MS } = options;
-    const [book, callBacks, closing] = [this.#book, this.#callBacks, this.#closing.signal];
-    const [run, relays] = [crypto.randomUUID(), options.relay !== false];
+    const book = this.#book;
+    const callBacks = this.#callBacks;
+    const closing = this.#closing.signal;
+    const run = crypto.randomUUID();
+    const relays = options.relay !== false;
     const report = (report: NetReport) => options.onReport?.(report);
     const addresses = () => this.addresses();
     const incoming: Incoming = {
@@ -98,14 +101,22 @@ export class Net implements AsyncDisposable {
       port: options.port,
       open: (host, port) =>
         new Listener(host, port, {
-          ...{ ...incoming, identity, proofMs: PROOF_MS, lobby: this.#lobby },
+          ...incoming,
+          identity,
+          proofMs: PROOF_MS,
+          lobby: this.#lobby,
           isHarmless: (key, kind) => this.#admission.isHarmless(key, kind),
           onLibp2p: (fd, address) => this.#p2p.accept(fd, address),
         }),
       report: (message) => report({ message }),
     });
     const p2p = this.#p2p = new P2p({
-      ...{ ...incoming, secret: options.secret, run, relay: relays, mdns, beatMs },
+      ...incoming,
+      secret: options.secret,
+      run,
+      relay: relays,
+      mdns,
+      beatMs,
       onLink: (link) => {
         const replaces = this.#contacts.get(link.key)?.link !== undefined;
         this.#presence.linked(link);
@@ -123,7 +134,14 @@ export class Net implements AsyncDisposable {
     const onPunch = (key: Key, request: Uint8Array) => this.#punched.answer(key, request);
     const requests = this.#requests = new Requests({ p2p, onCheck: onTry, onCall, onPunch });
     const old = this.#old = new OldMembers({
-      ...{ own: identity.key, run, beatMs, relays, p2p, addresses, onTry, onCall },
+      own: identity.key,
+      run,
+      beatMs,
+      relays,
+      p2p,
+      addresses,
+      onTry,
+      onCall,
       linked: () => this.#presence.members.direct.map(({ key }) => key),
       addressesOf: (key) => book.textsOf(key),
       twins: () => this.#presence.twinsSeen,
@@ -142,7 +160,17 @@ export class Net implements AsyncDisposable {
     });
     const probe = (key: Key, signal?: AbortSignal) => this.#routes.probe(key, signal);
     this.#presence = new Presence({
-      ...{ ...options, signer: identity, run, relays, beatMs, p2p, gossip, old, book, addresses, report },
+      ...options,
+      signer: identity,
+      run,
+      relays,
+      beatMs,
+      p2p,
+      gossip,
+      old,
+      book,
+      addresses,
+      report,
       onAddresses: (key, addresses) => {
         this.#punched.retry(key);
         options.onAddresses?.(key, addresses);
@@ -155,23 +183,46 @@ export class Net implements AsyncDisposable {
     });
     const { members, records: { states }, comparisons } = this.#presence;
     const links: LinkRoutes = new LinkRoutes({
-      ...{ p2p, old, book, states, probe },
+      p2p,
+      old,
+      book,
+      states,
+      probe,
       isThere: (key) => members.contacts.get(key)?.isThere ?? false,
       onUse: (key) => members.use(key),
     });
     const punched = this.#punched = new PunchedPaths({
-      ...{ identity, incoming, requests, closing, addresses },
+      identity,
+      incoming,
+      requests,
+      closing,
+      addresses,
       presence: this.#presence,
       listeners: this.#listeners,
       onPath: (key) => this.betterRoute.emit(key),
     });
     this.#routes = new Routes({
-      ...{ identity, book, callBacks, closing, p2p, old, links, requests, members, punched },
+      identity,
+      book,
+      callBacks,
+      closing,
+      p2p,
+      old,
+      links,
+      requests,
+      members,
+      punched,
       lookAround: mdns ? () => this.#lookAround() : undefined,
       entrances: (key) => this.#entrances?.key === key ? this.#entrances.entrances : [],
     });
     this.#admission = new Admission({
-      ...{ relays, callBacks, closing, old, requests, comparisons, report },
+      relays,
+      callBacks,
+      closing,
+      old,
+      requests,
+      comparisons,
+      report,
       contacts: members.contacts,
       routes: this.#routes,
       streams: options.streams,
@@ -180,7 +231,8 @@ export class Net implements AsyncDisposable {
     });
     this.#checks = new WayChecks(members.contacts, probe);
     this.#reachability = new Reachability({
-      ...{ identity, closing },
+      identity,
+      closing,
       announce: options.announce ?? [],
       mapped: options.mapped,
       listeners: this.#listeners,

@@ -12,7 +12,8 @@ export function addressesOf(
   const hosts = WILDCARDS.has(host) ? interfaces.filter(isShared).map(({ address }) => address) : [host];
   const v4 = hosts.filter((address) => !isIPv6(address));
   const all6 = host === "0.0.0.0" ? [] : hosts.filter(isIPv6);
-  const [v6, overlay] = [all6.filter((address) => !isYggdrasil(address)), all6.filter(isYggdrasil)];
+  const v6 = all6.filter((address) => !isYggdrasil(address));
+  const overlay = all6.filter(isYggdrasil);
   // Lists of addresses are cut short, and must keep one of each kind.
   const first = [...v4.slice(0, 2), ...v6.slice(0, 1), ...overlay.slice(0, 1)];
   return [...first, ...v4.slice(2), ...v6.slice(1), ...overlay.slice(1)]

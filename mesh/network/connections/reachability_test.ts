@@ -14,7 +14,9 @@ Deno.test("Reachability: a member with Yggdrasil is asked if no neighbour reache
   });
   const check = (neighbourReaches: string[]) =>
     new Reachability({
-      ...{ identity: {} as Identity, closing: new AbortController().signal, announce: [] },
+      identity: {} as Identity,
+      closing: new AbortController().signal,
+      announce: [],
       listeners: { addresses: [LOCAL, YGGDRASIL], ports: [5641] } as Listeners,
       witnesses: () => [{ seen: undefined, askReached: () => Promise.resolve(neighbourReaches) }],
       others: () => [member("tcp!192.168.1.3!5641", LOCAL), member("tcp!200:1::4!5641", YGGDRASIL)],

@@ -157,7 +157,9 @@ export class OldMembers {
   #pair(key: Key, streams: OtherStreams): Pair {
     const { own, beatMs, learn, onTry, onCall, onDecline, onLink, onChange } = this.#options;
     return new Pair(key, {
-      ...{ own, beatMs, streams },
+      own,
+      beatMs,
+      streams,
       about: (pair) => this.#about(pair),
       onAbout: ({ addresses, others }) => {
         for (const [other, theirs] of [[key, addresses] as const, ...Object.entries(others)]) {

@@ -15,8 +15,13 @@ function held(isRelayed = false, more: object = {}) {
 
 function pairWithB(streams = new OpenStreams()): Pair & Disposable {
   const pair = new Pair("b", {
-    ...{ own: "a", beatMs: BEAT_MS, streams, about: () => ABOUT },
-    ...{ onAbout() {}, onDecline() {}, onChange() {} },
+    own: "a",
+    beatMs: BEAT_MS,
+    streams,
+    about: () => ABOUT,
+    onAbout() {},
+    onDecline() {},
+    onChange() {},
     onTry: () => Promise.resolve([]),
     onCall: () => Promise.resolve(),
   });
@@ -56,7 +61,8 @@ Deno.test("Pair: a dead link is kept alive neither by the member's new links nor
   beats(4, () => pair.adopt(silent(), "b"));
   assert.equal(dead.isClosed, true);
 
-  const [crowded, bulk] = [silent(), silent()];
+  const crowded = silent();
+  const bulk = silent();
   pair.adopt(crowded, "a");
   streams.add(bulk);
   beats(15, () => hear(bulk));
@@ -69,7 +75,8 @@ for (const how of ["is replaced", "ends"]) {
   Deno.test(`Pair: silent streams are doubted when their link ${how}`, async () => {
     const streams = new OpenStreams();
     using pair = pairWithB(streams);
-    const [dead, later] = [silent(), silent()];
+    const dead = silent();
+    const later = silent();
     await pair.adopt(held(), "b");
     streams.add(dead);
     if (how === "ends") pair.link!.close("It was reset");

@@ -64,7 +64,8 @@ Deno.test("P2p among stock peers", async (t) => {
   const peers = { honest, relay, liar, flooder };
   const allow = () => node.p2p.allow(Object.values(peers).map(({ key }) => key));
   let closedTo: string | undefined = relay.key;
-  const [news, blocks] = [node.listen("news"), node.listen("blocks", (key) => key !== closedTo)];
+  const news = node.listen("news");
+  const blocks = node.listen("blocks", (key) => key !== closedTo);
   allow();
   await Promise.all(Object.values(peers).map((peer) => peer.connect(node)));
   const isReported = ({ key }: typeof honest, pattern: RegExp) =>

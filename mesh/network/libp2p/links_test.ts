@@ -16,7 +16,8 @@ Deno.test("P2p's links", async (t) => {
     await c.p2p.dial(a.key, [a.address]);
     // A cable between two message channels.
     let isPlugged = true;
-    const [near, far] = [new MessageChannel(), new MessageChannel()];
+    const near = new MessageChannel();
+    const far = new MessageChannel();
     near.port2.onmessage = ({ data }) => isPlugged && far.port2.postMessage(data);
     far.port2.onmessage = ({ data }) => isPlugged && near.port2.postMessage(data);
     a.p2p.carry(b.key, true, new PortStream(near.port1, "tcp!b!1"));

@@ -76,7 +76,8 @@ export class PortStream implements Duplex {
   }
 
   #wake(): void {
-    const [reader, writer] = [this.#wakeReader, this.#wakeWriter];
+    const reader = this.#wakeReader;
+    const writer = this.#wakeWriter;
     this.#wakeReader = this.#wakeWriter = undefined;
     reader?.();
     writer?.();

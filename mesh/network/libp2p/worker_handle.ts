@@ -237,7 +237,8 @@ export class P2p {
         return waiting.resolve(message.stream && this.#hold(message.stream));
       }
       case "incoming":
-        return void this.#admit(message.key, this.#hold(message.stream));
+        this.#admit(message.key, this.#hold(message.stream));
+        return;
       case "link":
         // The member may have been removed while the message was on its way.
         if (!this.#members.has(message.link.key)) return;
@@ -261,7 +262,8 @@ export class P2p {
         this.reserved = new Set(message.relays);
         return;
       case "validate":
-        return void this.#validate(message);
+        this.#validate(message);
+        return;
       case "offence": {
         const { offence } = message;
         if (offence.kind === "no member" && this.#members.has(offence.key!)) return;

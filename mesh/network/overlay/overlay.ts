@@ -126,7 +126,8 @@ export class Overlay {
   sweep(absent: readonly string[], dialling: number, random: () => number): string[] {
     const chance = SWEEP_CHANCE * Math.min(1, absent.length / (this.#reached.size + 1));
     const count = this.#links.size === 0 ? this.#options.degree - dialling : Number(random() < chance);
-    const [left, picked] = [[...absent], [] as string[]];
+    const left = [...absent];
+    const picked = [] as string[];
     while (picked.length < count && left.length > 0) {
       picked.push(...left.splice(Math.floor(random() * left.length), 1));
     }

@@ -23,7 +23,9 @@ function fixture() {
   };
   const lease = new Lease({
     find: (isWanted) => Promise.resolve(isWanted(router.host) ? router : undefined),
-    ...{ addressesBeside: () => [OWN.host], nowMs: () => world.nowMs, renewMs: 1000 },
+    addressesBeside: () => [OWN.host],
+    nowMs: () => world.nowMs,
+    renewMs: 1000,
   });
   return { world, lease };
 }

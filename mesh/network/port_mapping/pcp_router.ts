@@ -10,7 +10,12 @@ import type { Endpoint } from "./messages.ts";
 export const LIFETIME_SEC = 180;
 export const REPLY_MS = 1500;
 const REPEAT_MS = 500;
-const [PORT, VERSION, ANNOUNCE, MAP, REPLY, TCP] = [5351, 2, 0, 1, 0x80, 6];
+const PORT = 5351;
+const VERSION = 2;
+const ANNOUNCE = 0;
+const MAP = 1;
+const REPLY = 0x80;
+const TCP = 6;
 const HEAD_BYTES = 24;
 /** Offsets in the body of MAP. */
 const AT = { protocol: 12, internalPort: 16, externalPort: 18, externalHost: 20, end: 36 };

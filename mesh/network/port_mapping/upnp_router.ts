@@ -14,7 +14,8 @@ const GATEWAYS = [2, 1].map((version) => `urn:schemas-upnp-org:device:InternetGa
 const SERVICES = ["WANIPConnection:2", "WANIPConnection:1", "WANPPPConnection:1"]
   .map((name) => `urn:schemas-upnp-org:service:${name}`);
 /** The errors ConflictInMappingEntry and OnlyPermanentLeasesSupported. The library has the code only in its message. */
-const [TAKEN, ONLY_PERMANENT] = [/^Code 718\b/, /^Code 725\b/];
+const TAKEN = /^Code 718\b/;
+const ONLY_PERMANENT = /^Code 725\b/;
 const TRIES_MAX = 4;
 
 type Argument = [string, string | number];
@@ -73,7 +74,8 @@ export class UpnpRouter implements LeasingRouter {
 
   /** If the wanted port is taken, a router of version 2 chooses another. For version 1 this node does. */
   async map({ host, port }: Endpoint, wanted: number): Promise<number> {
-    let [external, leaseSec] = [wanted, LEASE_MS / 1000];
+    let external = wanted;
+    let leaseSec = LEASE_MS / 1000;
     const args = (): Argument[] => [
       ...entryOf(external),
       ...Object.entries({

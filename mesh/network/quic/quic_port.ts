@@ -53,7 +53,8 @@ const PROOF_MS = 10_000;
 const LOBBY = { total: 64, perHost: 16 };
 const STAGGER_MS = 20;
 /** The kinds that a client signs: the connection is to carry streams, or only to tell the client's address. */
-const [PATH, REFLECT] = ["quic path", "quic reflect"];
+const PATH = "quic path";
+const REFLECT = "quic reflect";
 
 /**
  * One UDP socket that both listens and dials, so that a router shows the same port to the relay and to the other member.
@@ -106,8 +107,12 @@ export class QuicPort {
 
   async #connect(key: Key, { host, port }: UdpAddress, signal: AbortSignal): Promise<Deno.QuicConn> {
     const connecting = Deno.connectQuic<false>({
-      ...{ ...TRANSPORT, endpoint: this.#endpoint, hostname: host, port },
-      ...{ serverName: SERVER_NAME, caCerts: [certificate(key)] },
+      ...TRANSPORT,
+      endpoint: this.#endpoint,
+      hostname: host,
+      port,
+      serverName: SERVER_NAME,
+      caCerts: [certificate(key)],
     }).then(watched);
     try {
       return await orAborted(connecting, signal);

@@ -50,7 +50,8 @@ for (
   ]] as const
 ) {
   Deno.test(`QUIC: an authority cannot stand in for a member${first && ", also after an earlier client"}`, async () => {
-    const [secret, authority] = [newSecretKey(), await Deno.makeTempFile()];
+    const secret = newSecretKey();
+    const authority = await Deno.makeTempFile();
     await Deno.writeTextFile(authority, new Identity(secret).certificate);
     const script = `
       import { httpClient } from "../../../lib/io/http_client.ts";

@@ -11,7 +11,8 @@ export class ByteQueue {
     if (this.length + bytes.length > this.#ring.length) {
       const larger = new Uint8Array(Math.max(BYTES_FIRST, 2 * this.#ring.length, this.length + bytes.length));
       this.copy(0, larger);
-      [this.#ring, this.#start] = [larger, 0];
+      this.#ring = larger;
+      this.#start = 0;
     }
     const at = (this.#start + this.length) % this.#ring.length;
     const room = this.#ring.length - at;

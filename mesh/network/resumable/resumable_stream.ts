@@ -204,7 +204,8 @@ export class ResumableStream implements Duplex {
 
   #switchTo(carrier: Carrier, number: number): void {
     const before = this.#carrier;
-    [this.#carrier, this.#carriers] = [carrier, number];
+    this.#carrier = carrier;
+    this.#carriers = number;
     // Nothing can have arrived before the first carrier, which saves a round trip.
     if (number === 1) carrier.sent = 0;
     before?.duplex.close();
@@ -251,20 +252,24 @@ export class ResumableStream implements Duplex {
     switch (type) {
       case FRAME.hello:
         if (number < this.#readThere || number > this.#written) return this.destroy();
-        return void (carrier.sent ??= carrier.arrived = number);
+        carrier.sent ??= carrier.arrived = number;
+        return;
       case FRAME.read:
         if (number < this.#readThere || number > (carrier.sent ?? -1)) return this.destroy();
         this.#outgoing.drop(number - this.#readThere);
-        return void (this.#readThere = number);
+        this.#readThere = number;
+        return;
       case FRAME.ping:
-        return void (carrier.owedPong = number);
+        carrier.owedPong = number;
+        return;
       case FRAME.pong: {
         const ping = carrier.pings.splice(0, carrier.pings.findIndex((one) => one.number === number) + 1)
           .pop();
         if (!ping) return this.destroy();
         const { window, arrived, sent } = carrier;
         window.confirmed(ping.sent - arrived, this.now() - ping.atMs, sent! - arrived);
-        return void (carrier.arrived = ping.sent);
+        carrier.arrived = ping.sent;
+        return;
       }
       case FRAME.end:
         this.#hasHeardEnd = true;

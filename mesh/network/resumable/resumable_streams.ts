@@ -84,8 +84,14 @@ export class ResumableStreams {
     for (const one of accepted) one.isOrphaned ||= !one.id.startsWith(id.slice(0, RUN_DIGITS));
     const known = accepted.find((one) => one.id === id);
     // Routes race, so even the first carrier may come twice. The dialler speaks only on the winner.
-    if (known) return void known.stream.attach(duplex);
-    if (!KINDS.has(words[0]) || accepted.length >= STREAMS_MAX) return void refuse(duplex);
+    if (known) {
+      known.stream.attach(duplex);
+      return undefined;
+    }
+    if (!KINDS.has(words[0]) || accepted.length >= STREAMS_MAX) {
+      refuse(duplex);
+      return undefined;
+    }
     const kind = words.join(" ");
     return { key, kind, duplex: this.#add(key, id, kind, false, duplex) };
   }

@@ -56,7 +56,8 @@ class Pair implements Disposable {
 
 Deno.test("a stream outlasts a minute's cut, and only a job's files a much longer one", async () => {
   using pair = new Pair();
-  const [files, tree] = [await pair.open("cpu 1"), await pair.open()];
+  const files = await pair.open("cpu 1");
+  const tree = await pair.open();
   const absences: boolean[] = [];
   tree.absence.subscribe((isAbsent) => absences.push(isAbsent));
   await pair.pass(2 * PATIENCE_MS);

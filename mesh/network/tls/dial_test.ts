@@ -17,7 +17,8 @@ const CASES = [
 
 for (const { name, variable, first } of CASES) {
   Deno.test(`dialDirect: an authority in ${name} cannot stand in for a member`, async () => {
-    const [server, other] = [new Identity(newSecretKey()), new Identity(newSecretKey())];
+    const server = new Identity(newSecretKey());
+    const other = new Identity(newSecretKey());
     const listener = new Listener("127.0.0.1", 0, {
       identity: server,
       proofMs: 30_000,

@@ -155,7 +155,8 @@ Deno.test("Listener: unproven connections are limited in time and number", async
 
 Deno.test("dialDirect: a dial that is given up during the handshake closes its socket", async () => {
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const [identity, stop] = [new Identity(newSecretKey()), new AbortController()];
+  const identity = new Identity(newSecretKey());
+  const stop = new AbortController();
   const address: TcpAddress = { net: "tcp", host: "127.0.0.1", port: silent.addr.port };
   const dial = assert.rejects(dialDirect(identity, address, identity.key, "9p", stop.signal), /given up/);
   using tcp = await silent.accept();

@@ -126,7 +126,8 @@ Deno.test("with write, another node changes files as the owner does, and its new
   await beta.writeFile("/data/made/file", "text");
   await beta.rename("/data/made/file", "/data/made/other");
   await beta.setattr("/data/made/other", { mode: 0o600, mtime: { sec: 1, nsec: 0 } });
-  const [made, own] = [await owner.stat("/data/made/other"), await owner.stat("/data/pub/a.csv")];
+  const made = await owner.stat("/data/made/other");
+  const own = await owner.stat("/data/pub/a.csv");
   assert.deepEqual([made.uid, made.gid, made.mode], [own.uid, own.gid, S.IFREG | 0o600]);
   const seen = await beta.stat("/data/made/other");
   assert.notEqual(seen.uid, made.uid, "a number means somebody else there");

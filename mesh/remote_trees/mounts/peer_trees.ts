@@ -89,7 +89,8 @@ export function peerTrees(
     const before = shown.get(key);
     if (!before) return;
     shown.delete(key);
-    const [path, label] = [`/n/${before.name}`, labelOf(key)];
+    const path = `/n/${before.name}`;
+    const label = labelOf(key);
     const isMounted = namespace.mounts().some((mount) =>
       mount.path === path && mount.members.some((member) => member.label === label)
     );

@@ -99,7 +99,8 @@ export class AntiEntropy implements Disposable {
     const overlayOf = overlay?.overlayOf ?? (() => new Map([[self.key, []]]));
     this.#schedule = new StreamSchedule({ self: self.key, overlayOf, random: Math.random });
     const holders = this.#holders = new Holders({
-      ...{ schedule: this.#schedule, met: this.#met },
+      schedule: this.#schedule,
+      met: this.#met,
       connect: (peer, signal) => overlay!.connect(peer, signal),
       serve: (peer, stream) => this.meet(peer, stream, { isDialled: true }),
       onFailed: (peer, { reason, isPaused }, isNew) => {
@@ -111,17 +112,17 @@ export class AntiEntropy implements Disposable {
     });
     this.volume = String(store.index.meta("volume"));
     this.survey = new Survey({
-      ...{
-        store,
-        met: this.#met,
-        holders,
-        folders: options.folders,
-        isDamaged: () => this.#healing.isWanted,
-      },
+      store,
+      met: this.#met,
+      holders,
+      folders: options.folders,
+      isDamaged: () => this.#healing.isWanted,
       isDenied: () => this.unconfirmed?.deniedBy !== undefined,
     });
     this.#stalls = new Stalls({
-      ...{ met: this.#met, stallMs: options.stallMs, has: () => this.#has },
+      met: this.#met,
+      stallMs: options.stallMs,
+      has: () => this.#has,
       isActive: (key) => this.#schedule.isActive(key),
       onSilent: (met, reason) => this.#trouble(met, reason),
     });
@@ -211,7 +212,10 @@ export class AntiEntropy implements Disposable {
     const told = this.#heads();
     const connection: PeerConnection = new PeerConnection({
       ...this.#options.overlay && { hello: { has: told, isOnDemand: this.#isOnDemand } },
-      ...{ link, store: this.#options.store, volume: this.volume, isFirst: leads },
+      link,
+      store: this.#options.store,
+      volume: this.volume,
+      isFirst: leads,
       has: () => this.#heads(),
       holding: () => this.survey.answer(),
       contents: () => this.#isOnDemand ? "on-demand" : "whole",
@@ -366,8 +370,11 @@ export class AntiEntropy implements Disposable {
 
   #tellSchedule(isLocal = false): void {
     this.#schedule.changed({
-      ...{ has: this.#has, isLocal, isOnDemand: this.#isOnDemand },
-      ...{ lacks: this.#lacking > 0, isDamaged: this.#healing.isWanted },
+      has: this.#has,
+      isLocal,
+      isOnDemand: this.#isOnDemand,
+      lacks: this.#lacking > 0,
+      isDamaged: this.#healing.isWanted,
     }, performance.now());
   }
 

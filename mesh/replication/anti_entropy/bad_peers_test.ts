@@ -7,7 +7,8 @@ import { packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_
 
 const bytesOf = (...frames: PeerFrame[]) => frames.map(packPeerFrame);
 const json = (kind: number, channel: number, value: unknown): PeerFrame => ({
-  ...{ kind, channel },
+  kind,
+  channel,
   payload: jsonBytes(value),
 });
 const HEADS = `7-${"0".repeat(32)}`;

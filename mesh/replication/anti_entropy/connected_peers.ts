@@ -71,15 +71,15 @@ export class ConnectedPeers {
     return this.#met.getOrInsertComputed(peer.key, () => {
       const connections: PeerConnection[] = [];
       return {
-        ...{ peer, open: new Set(), connections },
+        peer,
+        open: new Set(),
+        connections,
         asked: { name: peer.name, send: (tree) => connections.at(-1)?.sendTree(tree) },
-        ...{
-          isExchanging: false,
-          turn: 0,
-          isCloning: false,
-          isHealing: false,
-          needsStateTransfer: false,
-        },
+        isExchanging: false,
+        turn: 0,
+        isCloning: false,
+        isHealing: false,
+        needsStateTransfer: false,
       };
     });
   }

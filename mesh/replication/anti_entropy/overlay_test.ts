@@ -30,7 +30,9 @@ class Ring {
     this.nodes[i] = await openNode(this.folders[i], i + 1, {}, {
       ...more,
       overlay: {
-        ...{ overlayOf: (keys) => overlayOf(keys, 2), written: () => 0, onLocalChange() {} },
+        overlayOf: (keys) => overlayOf(keys, 2),
+        written: () => 0,
+        onLocalChange() {},
         connect: ({ name }) => Promise.resolve(this.#connect(i, Number(name.slice("node".length)) - 1)),
       },
     });
@@ -137,7 +139,8 @@ Deno.test("on a ring without open streams, changes, surveys, reads, healing and 
     });
 
     for (const i of [1, 3]) await chooseContents(nodes[i].store, "on-demand");
-    const [large, other] = [noise(300_000, 1), noise(300_000, 2)];
+    const large = noise(300_000, 1);
+    const other = noise(300_000, 2);
     const contentOf = ({ store }: Node, name: string) =>
       store.index.node(store.index.edge(1, name)!.ino)!.content!;
     const lacks = (node: Node, name: string) => node.store.lacks(contentOf(node, name), 0, 300_000);

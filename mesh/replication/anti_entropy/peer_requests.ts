@@ -54,7 +54,8 @@ export class PeerRequests {
     this.#clones++;
     met.isCloning = true;
     return {
-      ...{ wish: { do: "clone", key, contents }, silentMs: CLONE_MS },
+      wish: { do: "clone", key, contents },
+      silentMs: CLONE_MS,
       onDone: () => {
         this.#clones--;
         met.isCloning = false;

@@ -77,7 +77,10 @@ export class Stalls implements Disposable {
     const connection = met.connections.at(-1)!;
     const { questions } = connection;
     if (questions === undefined) return connection.tell({ has: this.#options.has(), told: [], lacks: false });
-    if (questions.waitedMs < this.limitsFor(met.peer).silentMs) return void questions.ask();
+    if (questions.waitedMs < this.limitsFor(met.peer).silentMs) {
+      questions.ask();
+      return;
+    }
     const seconds = Math.round(questions.waitedMs / 1000);
     this.#options.onSilent(met, `The peer did not answer for ${seconds} s: it is connected again`);
     this.restart(met);

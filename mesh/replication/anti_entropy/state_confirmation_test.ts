@@ -13,7 +13,8 @@ import { firstCopy } from "./first_copy/first_copy.ts";
 function forge(folder: string): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   const { ino } = db.prepare("SELECT ino FROM edge WHERE name = 'file 1'").get() as { ino: number };
-  const [name, value] = ["user.forged", new Uint8Array([1])];
+  const name = "user.forged";
+  const value = new Uint8Array([1]);
   db.prepare("INSERT INTO xattr(ino, name, value, since, sum) VALUES(?, ?, ?, 1, ?)")
     .run(ino, name, value, xattrSum(ino, name, value));
   db.close();

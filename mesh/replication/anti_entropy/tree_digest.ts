@@ -15,7 +15,9 @@ export interface TreeDigest {
 
 /** Hashes the current tree, without blocking clients. */
 export async function treeDigest({ index }: VolumeStore): Promise<TreeDigest> {
-  const [has, seq, past] = [index.heads(), index.seq, index.past];
+  const has = index.heads();
+  const seq = index.seq;
+  const past = index.past;
   const hash = createHash("sha256");
   const slice = new Slice();
   /** Inode numbers differ between replicas, so a hard-linked file is identified by its first place in the walk. */

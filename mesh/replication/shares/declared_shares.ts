@@ -95,7 +95,10 @@ export class DeclaredShares {
       step = this.#nextStep(entry, volumeId);
     }
     entry.difference = step.kind === "overruled" ? step.difference : undefined;
-    if (step.kind === "wait") return void (entry.reason = step.reason);
+    if (step.kind === "wait") {
+      entry.reason = step.reason;
+      return;
+    }
     const missing = share.with?.filter((name) => !this.#memberOf(name)) ?? [];
     entry.reason = missing.length > 0 ? `the mesh has no member ${missing.join(", ")}` : undefined;
     this.#record(entry, missing);

@@ -67,7 +67,8 @@ export class DeclaredSubscriptions {
           if (entry.fulfilledFor === share) entry.reason = undefined;
           if (entry.fulfilledFor === share || !this.#declared.has(key)) continue;
           await this.#options.fulfil(entry.subscription);
-          [entry.fulfilledFor, entry.reason] = [share, undefined];
+          entry.fulfilledFor = share;
+          entry.reason = undefined;
         } catch (thrown) {
           entry.reason = reasonOf(thrown);
         }

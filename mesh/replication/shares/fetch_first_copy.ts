@@ -52,7 +52,8 @@ export async function fetchFirstCopy(
   });
   // In every other round the source sends everything itself. That works even if no replica has some chunk undamaged.
   let isAlone = true;
-  let [stalls, stallMs] = [0, STALL_MS];
+  let stalls = 0;
+  let stallMs = STALL_MS;
   const vault = { nextMs: 0, failures: 0, reason: undefined as string | undefined };
   for (let rounds = 1;; rounds++) {
     // An attempt that timed out or lost its link in the final check may have finished all the same.
@@ -85,15 +86,13 @@ export async function fetchFirstCopy(
         const { membership } = mesh.kept;
         const shared = membership.volumes.get(id)!;
         await firstCopy(dial, {
-          ...{
-            ...options,
-            folder,
-            holders,
-            volume: shared.volume,
-            signal,
-            stallMs,
-            keyFile: host.keyFile,
-          },
+          ...options,
+          folder,
+          holders,
+          volume: shared.volume,
+          signal,
+          stallMs,
+          keyFile: host.keyFile,
           ...!isAuthority(membership, shared, key) && { unconfirmedFrom: node },
         });
         return;

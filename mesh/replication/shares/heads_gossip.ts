@@ -38,7 +38,10 @@ export class HeadsGossip implements Disposable {
   publish(heads: Heads): void {
     const { share, has } = heads;
     const recent = this.#recent.get(share);
-    if (recent !== undefined) return void (recent.has = has);
+    if (recent !== undefined) {
+      recent.has = has;
+      return;
+    }
     const timer = setTimeout(() => {
       const { has } = this.#recent.get(share)!;
       this.#recent.delete(share);

@@ -196,7 +196,10 @@ export class MeshVolume {
     const { cache } = this.store;
     const connected = copies.filter(({ state }) => state !== "away");
     return {
-      ...{ copies, contents, unsent, conflicts: this.store.index.conflicts() },
+      copies,
+      contents,
+      unsent,
+      conflicts: this.store.index.conflicts(),
       ...missing && { missing },
       ...cache.isBounded && { evictsTo: cache.settings.vault ? "vault" : "copy" },
       gaps: [
@@ -305,7 +308,8 @@ export class MeshVolume {
   #isAllowed(key: Key): boolean {
     const { mesh, id, maySync } = this.#options;
     const { volumes, members } = mesh.kept.membership;
-    const [shared, member] = [volumes.get(id), members.get(key)];
+    const shared = volumes.get(id);
+    const member = members.get(key);
     return shared !== undefined && member !== undefined && accessTo(shared, member) !== undefined &&
       maySync(member);
   }
@@ -349,7 +353,9 @@ function connectedStatus(
   { state, behind, hasSameRecords, equalMs, reason, holding, isOutdated }: PeerState,
 ): Omit<CopyStatus, "node"> {
   return {
-    ...{ state, behind, hasSameRecords },
+    state,
+    behind,
+    hasSameRecords,
     ...equalMs !== undefined && { equalAt: new Date(equalMs).toISOString() },
     ...reason !== undefined && { reason },
     ...holding && { contents: holding.contents, unsent: holding.unsent },

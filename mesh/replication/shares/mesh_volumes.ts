@@ -182,7 +182,10 @@ export class MeshVolumes implements MeshPart {
     const [place] = isHere ? [] : await this.#host.makeRoom(name, subscription.merge, by);
     const at = subscription.at ?? place;
     this.#want(shared.id, {
-      ...{ name, contents, isPaused: subscription.paused, isReceiveOnly: subscription.receiveOnly },
+      name,
+      contents,
+      isPaused: subscription.paused,
+      isReceiveOnly: subscription.receiveOnly,
       ...at !== undefined && { at },
       ...subscription.namesFirst && { namesFirst: true },
     });
@@ -211,7 +214,8 @@ export class MeshVolumes implements MeshPart {
   #setMode(id: OperationId, { paused, receiveOnly }: Pick<Subscription, "paused" | "receiveOnly">): void {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return;
-    const [isPaused, isReceiveOnly] = [paused ?? !!own.isPaused, receiveOnly ?? !!own.isReceiveOnly];
+    const isPaused = paused ?? !!own.isPaused;
+    const isReceiveOnly = receiveOnly ?? !!own.isReceiveOnly;
     if (isPaused === !!own.isPaused && isReceiveOnly === !!own.isReceiveOnly) return;
     this.#want(id, { ...own, isPaused, isReceiveOnly }, () => {
       const copy = this.#open.get(id);
@@ -286,7 +290,10 @@ export class MeshVolumes implements MeshPart {
   /** Each arrival moves the tree of holders, and new branches are dialled. So an overloaded node gathers arrivals. */
   met(): void {
     const gatherMs = (slowdown.factor - 1) * GATHER_MS_PER_MEMBER * this.#options.mesh.kept.members.length;
-    if (gatherMs < GATHER_MS_MIN) return void this.changed();
+    if (gatherMs < GATHER_MS_MIN) {
+      this.changed();
+      return;
+    }
     this.#gathering ??= setTimeout(() => {
       this.#gathering = undefined;
       this.changed();
@@ -438,7 +445,8 @@ export class MeshVolumes implements MeshPart {
     const isWhole = report !== undefined && report.bytesAll === undefined;
     return {
       here: {
-        ...{ name: own.name, at: this.#host.placesOf(own.name) },
+        name: own.name,
+        at: this.#host.placesOf(own.name),
         ...report ?? { copies: [] },
         ...hasLocalFiles && { hasLocalFiles },
         ...own.isPaused && { isPaused: true },
@@ -475,7 +483,11 @@ export class MeshVolumes implements MeshPart {
     const transfers = this.#transfers.get(id) ?? new Transfers();
     this.#transfers.set(id, transfers);
     const coming = new PendingVolume({
-      ...{ ...this.#options, id, wanted, transfers, onTrouble },
+      ...this.#options,
+      id,
+      wanted,
+      transfers,
+      onTrouble,
       claim: (secret) => this.#claim(copyKey(secret)),
       onOpen: (store) => {
         const { kept } = this.#mesh;
@@ -487,7 +499,13 @@ export class MeshVolumes implements MeshPart {
           this.isAttested(id, key) && this.#host.maySync(name, wanted.name);
         const isPaused = () => this.#mesh.settings.copies[id]?.isPaused === true;
         const copy = new MeshVolume({
-          ...{ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble },
+          id,
+          mesh: this.#mesh,
+          store,
+          transfers,
+          isPaused,
+          maySync,
+          onTrouble,
           folders: async () => await this.#host.foldersOf?.(wanted.name) ?? [],
           onLocalChange: (has) => this.#heads.publish({ share: id, has }),
         });

@@ -70,7 +70,14 @@ export class PendingVolume {
       if (isPaused) return;
       claim(secretIn(host.keyFile));
       await fetchFirstCopy({
-        ...{ host, mesh, id, name, contents, signal, transfers, onTrouble },
+        host,
+        mesh,
+        id,
+        name,
+        contents,
+        signal,
+        transfers,
+        onTrouble,
         namesFirst: wanted.namesFirst,
         isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {

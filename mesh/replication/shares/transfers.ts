@@ -77,7 +77,8 @@ class Meter {
   }
 
   flow(nowMs: number): Flow {
-    const [bytes, recent] = [this.#bytes, this.#recent(nowMs)];
+    const bytes = this.#bytes;
+    const recent = this.#recent(nowMs);
     if (recent < TRANSFER_BYTES_MIN) return { bytes, bytesPerSecond: 0 };
     // The first bytes fill socket buffers at once, which says nothing about the link.
     const bytesPerSecond = Math.round(recent * 1000 / Math.max(1000, nowMs - this.#seconds[0].startMs));

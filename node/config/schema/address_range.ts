@@ -20,7 +20,8 @@ export function parseAddressRange(text: string): AddressRange | undefined {
   const match = RANGE.exec(text);
   if (!match) return undefined;
   const [, name, ipv6, prefix, first = "1", last = match[4] ?? "65535"] = match;
-  const [portMin, portMax] = [Number(first), Number(last)];
+  const portMin = Number(first);
+  const portMax = Number(last);
   if (portMin < 1 || portMin > portMax || portMax > 65535) return undefined;
   const bitsMax = ipv6 ? 128 : IPV4.test(name) ? 32 : undefined;
   if (bitsMax === undefined) {

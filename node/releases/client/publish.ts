@@ -11,7 +11,8 @@ export async function publishRelease(
   signal?: AbortSignal,
 ): Promise<{ release: Release; newBytes: number }> {
   const { files, ...facts } = manifest;
-  const [path, text] = [releasePath(manifest), `${JSON.stringify(manifest)}\n`];
+  const path = releasePath(manifest);
+  const text = `${JSON.stringify(manifest)}\n`;
   publisher.checkAdd(path, text);
   if (ARCHES.some((arch) => publisher.isWithdrawn(releasePath({ ...manifest, arch })))) {
     throw new NineError("EEXIST", `Release ${manifest.version} was withdrawn: give it a new version`);

@@ -17,7 +17,8 @@ export function compareVersions(a: string, b: string): number {
 }
 
 function compareFields(a: string, b: string): number {
-  const [left, right] = [a.split("."), b.split(".")];
+  const left = a.split(".");
+  const right = b.split(".");
   for (let i = 0; i < Math.min(left.length, right.length); i++) {
     const [x, y] = [left[i], right[i]].map((field) => /^\d+$/.test(field) ? BigInt(field) : field);
     if (typeof x !== typeof y) return typeof x === "bigint" ? -1 : 1;

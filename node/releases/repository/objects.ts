@@ -57,7 +57,8 @@ export async function installFiles(
     sha256: sha256(bytes),
     size: bytes.length,
   }));
-  const [partial, replaced] = [`${folder}.partial`, `${folder}.replaced`];
+  const partial = `${folder}.partial`;
+  const replaced = `${folder}.replaced`;
   await removeFolder(partial);
   await removeFolder(replaced);
   if ((await differences(folder, [...extras, ...files])).length === 0) return 0;

@@ -30,7 +30,8 @@ export function webSource(base: string, stepMs = STEP_MS): RepositorySource {
         for await (const piece of response.body ?? []) {
           if ((bytes += piece.length) >= STEP_BYTES) {
             clearTimeout(timer);
-            [timer, bytes] = [watch(), 0];
+            timer = watch();
+            bytes = 0;
           }
           yield piece;
         }

@@ -43,13 +43,11 @@ function newHome(base: string): string {
 async function keep(versions: VersionsFolder, goal = ""): Promise<string> {
   const { home } = versions;
   const code = await new Keeper({
-    ...{
-      versions,
-      installed: { version: "1.0.0", folder: "/opt/1.0.0" },
-      args: [goal],
-      env: () => ({}),
-      say() {},
-    },
+    versions,
+    installed: { version: "1.0.0", folder: "/opt/1.0.0" },
+    args: [goal],
+    env: () => ({}),
+    say() {},
     launchCommand: (folder) => ({
       command: Deno.execPath(),
       args: ["run", "-A", "--quiet", "--config", CONFIG, FAKE_NODE, home, basename(folder)],

@@ -39,8 +39,16 @@ function withoutShell(folder: string): LaunchCommand {
   return {
     command: deno ? joinPath(dot, deno, "deno") : Deno.execPath(),
     args: [
-      ...["run", "--quiet", "-A", "--no-prompt", `--v8-flags=${V8_FLAGS}`, "--cached-only"],
-      ...["--config", joinPath(folder, "deno.json"), "--preload", joinPath(folder, "os/no_inspector.ts")],
+      "run",
+      "--quiet",
+      "-A",
+      "--no-prompt",
+      `--v8-flags=${V8_FLAGS}`,
+      "--cached-only",
+      "--config",
+      joinPath(folder, "deno.json"),
+      "--preload",
+      joinPath(folder, "os/no_inspector.ts"),
       joinPath(folder, "cli/main.ts"),
     ],
     env: {

@@ -5,7 +5,8 @@ import { loadUsers, type Users, type UsersConfig } from "../users.ts";
  * whenever the account that runs the test is called ann.
  */
 export function testUsers(config: UsersConfig): Users {
-  const [uid, gid] = [Deno.uid(), Deno.gid()];
+  const uid = Deno.uid();
+  const gid = Deno.gid();
   return loadUsers(config, {
     passwd: `root:x:0:0\n${uid === 0 ? "" : `tester:x:${uid}:${gid}`}`,
     group: `root:x:0:\n${gid === 0 ? "" : `tester:x:${gid}:`}`,

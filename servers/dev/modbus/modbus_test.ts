@@ -16,12 +16,10 @@ const registers: ModbusOptions["registers"] = {
   wrong: { input: 999 },
 };
 /** Frames of id 1 that pymodbus made: the reads of `a` and `b`, and answers with the values 10 and 11. */
-const [READ_A, READ_B, TEN, ELEVEN] = [
-  "010300000001840a",
-  "010300010001d5ca",
-  "010302000a3843",
-  "010302000bf983",
-];
+const READ_A = "010300000001840a";
+const READ_B = "010300010001d5ca";
+const TEN = "010302000a3843";
+const ELEVEN = "010302000bf983";
 
 async function started(options: Omit<ModbusOptions, "registers">) {
   const troubles: (string | undefined)[] = [];
@@ -87,7 +85,8 @@ Deno.test("modbus RTU does not take a late answer for that of the next request",
 });
 
 Deno.test("modbus RTU does not take an adapter's echo for the answer to a write", async () => {
-  const [WRITE, REFUSAL] = ["010600000001480a", "0186030261"];
+  const WRITE = "010600000001480a";
+  const REFUSAL = "0186030261";
   using pty = new Pty();
   {
     await using driver = await started({ device: pty.path, timeoutMs: 60_000 });
@@ -133,7 +132,8 @@ Deno.test("modbus TCP shares one connection, and makes a new one when that ends"
 
 Deno.test("RoundRobin lets users take turns, skips cancelled jobs, and has a bound", async () => {
   const turns = new RoundRobin();
-  const [{ signal }, cancel] = [new AbortController(), new AbortController()];
+  const { signal } = new AbortController();
+  const cancel = new AbortController();
   const order: string[] = [];
   const run = (name: string, until = signal) =>
     turns.run(name[0], until, async () => void await order.push(name));

@@ -25,7 +25,9 @@ export class Reader {
     if (this.#end + bytes.length > this.#buffer.length) {
       const larger = new Uint8Array(2 * (unread + bytes.length));
       larger.set(this.#buffer.subarray(this.#start, this.#end));
-      [this.#buffer, this.#start, this.#end] = [larger, 0, unread];
+      this.#buffer = larger;
+      this.#start = 0;
+      this.#end = unread;
     }
     this.#buffer.set(bytes, this.#end);
     this.#end += bytes.length;

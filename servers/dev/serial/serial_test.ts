@@ -86,7 +86,8 @@ Deno.test("serial: readers, one writer, settings and unplugging", async (t) => {
 });
 
 Deno.test("Reader keeps a bounded amount, and reports the gap where it is", async () => {
-  const [reader, { signal }] = [new Reader(), new AbortController()];
+  const reader = new Reader();
+  const { signal } = new AbortController();
   assert.equal(reader.add(new Uint8Array(UNREAD_BYTES_MAX)), 0);
   assert.equal(reader.add(Uint8Array.of(1, 2)), 2);
   assert.equal((await reader.read(10, signal)).length, 10);

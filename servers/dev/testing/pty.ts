@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import { c, OPEN } from "../../../os/libc/mod.ts";
 
-const [TIOCSPTLCK, TIOCGPTN] = [0x40045431, 0x80045430];
+const TIOCSPTLCK = 0x40045431;
+const TIOCGPTN = 0x80045430;
 
 /** For tests: the far end of a serial line, which a driver opens at `path`. */
 export class Pty implements Disposable {

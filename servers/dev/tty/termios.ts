@@ -14,7 +14,11 @@ export const TTY = {
 
 export const TERMIOS_WORDS = 11;
 /** Indices of 32-bit fields, and the offset of `c_cc`. */
-const [IFLAG, CFLAG, ISPEED, OSPEED, CC_BYTES] = [0, 2, 9, 10, 17];
+const IFLAG = 0;
+const CFLAG = 2;
+const ISPEED = 9;
+const OSPEED = 10;
+const CC_BYTES = 17;
 
 /** The rates that `B50` to `B38400` stand for, and from CBAUDEX on. The kernel would take BOTHER for them too, but stty shows that as 0. */
 const LOW_BAUDS = [50, 75, 110, 134, 150, 200, 300, 600, 1200, 1800, 2400, 4800, 9600, 19200, 38400];

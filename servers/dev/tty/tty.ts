@@ -6,7 +6,8 @@ import type { LineSettings } from "./line_settings.ts";
 import { settingsIn, TERMIOS_WORDS, termiosOf, TTY } from "./termios.ts";
 
 const POLLOUT = 0x04;
-const [LOCK_EX, LOCK_NB] = [2, 4];
+const LOCK_EX = 2;
+const LOCK_NB = 4;
 const READ_BYTES = 4096;
 /** How soon a write that waits for room notices that it was cancelled. */
 const WRITE_POLL_MS = 100;

@@ -42,7 +42,8 @@ export class Inotify {
 
   /** Undefined where the user may have no more instances, or the process no more descriptors. */
   static open(): Inotify | undefined {
-    const [fd, bell] = [c.inotify_init1(OPEN.NONBLOCK | OPEN.CLOEXEC), c.eventfd(0, OPEN.CLOEXEC)];
+    const fd = c.inotify_init1(OPEN.NONBLOCK | OPEN.CLOEXEC);
+    const bell = c.eventfd(0, OPEN.CLOEXEC);
     if (fd >= 0 && bell >= 0) return new Inotify(fd, bell);
     for (const one of [fd, bell]) if (one >= 0) c.close(one);
     return undefined;
@@ -71,7 +72,8 @@ export class Inotify {
     for (let reads = 0; reads < READS_MAX; reads++) {
       const length = c.read(this.#fd, bytes, bytes.length);
       for (let at = 0; at < length;) {
-        const [start, size] = [at + HEADER_BYTES, view.getUint32(at + 12, true)];
+        const start = at + HEADER_BYTES;
+        const size = view.getUint32(at + 12, true);
         const name = size === 0 ? "" : nameOfBytes(bytes.subarray(start, bytes.indexOf(0, start)));
         each({ wd: view.getInt32(at, true), mask: view.getUint32(at + 4, true), name });
         at = start + size;

@@ -125,7 +125,10 @@ export class OwnMounts {
       this.#avoided.set(path, mount);
       answers.push(this.#judge(path, mount));
     }
-    if (answers.length === 0) return void (this.#settling = undefined);
+    if (answers.length === 0) {
+      this.#settling = undefined;
+      return;
+    }
     const settling: Promise<void> = within(this.#answerMs, Promise.all(answers)).then(() => {
       if (this.#settling === settling) this.#settling = undefined;
     });

@@ -115,7 +115,8 @@ Deno.test("listings beyond the bound are read in pieces and not kept", async () 
   for (let i = 0; i < 2500; i++) Deno.writeTextFileSync(f.at(`small/${i}`), "");
   for (let i = 0; i < 7000; i++) Deno.writeTextFileSync(f.at(`large/${i}`), "");
   await sleep(30);
-  const [small, large] = [f.walk("small"), f.walk("large")];
+  const small = f.walk("small");
+  const large = f.walk("large");
   const handles = [f.open(large, 0), f.open(large, 0), f.open(small, 0)];
   for (let round = 0; round < 3; round++) {
     assert.equal(new Set(names(list(f, large, 999, false, handles[0]))).size, 7000);

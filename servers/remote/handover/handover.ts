@@ -186,7 +186,8 @@ export class Handover {
 
   async #walk({ place, user }: Handle, life: Life, signal: AbortSignal): Promise<RemoteFile> {
     const { link } = this.#files;
-    const [names, claim] = [place.path(), link.claimOf(user)];
+    const names = place.path();
+    const claim = link.claimOf(user);
     if (!names) throw new NineError("ENOENT", "its name was removed");
     const root = claim ? await link.rootOf(life, claim, signal) : life.root;
     return await root.walk(names, signal);

@@ -28,7 +28,8 @@ async function rig(first: FileServer) {
     direct: async (server: FileServer) => stack.use(await Tree.attach(await connect(server))),
     /** The old connection ends before the switch if `stopsFirst`, else after it. */
     async swap(next: FileServer, stopsFirst = false) {
-      const [before, after] = [client, await connect(next)];
+      const before = client;
+      const after = await connect(next);
       try {
         await handover.hold(signal);
         if (stopsFirst) await before[Symbol.asyncDispose]();
@@ -67,7 +68,8 @@ Deno.test("Handover: appends, creations and listings under load happen once, wit
 });
 
 Deno.test("Handover: files, locks and a listing go on in a version with other qids and cookies", async () => {
-  const [first, second] = [mem() as FileServer, mem() as FileServer];
+  const first = mem() as FileServer;
+  const second = mem() as FileServer;
   await using it = await rig(first);
   const there = await it.direct(second);
   const names = Array.from({ length: 300 }, (_, i) => `${i}`.padStart(200, "n"));
@@ -110,7 +112,8 @@ Deno.test("Handover: a read and a write that wait on a stream are answered by th
       wait(call.signal).catch(() => Promise.reject(new NineError("EINTR", "Flushed"))),
   });
   await using file = await it.here.create("/events", 0o644, O.RDWR);
-  const [reading, writing] = [file.readBytes(0, 10), file.write(0, bytes("text"))];
+  const reading = file.readBytes(0, 10);
+  const writing = file.write(0, bytes("text"));
   await until("both requests wait", () => waiting === 2);
   await it.swap({ ...stream, read: () => Promise.resolve(bytes("event")) });
   assert.deepEqual([text(await reading), await writing], ["event", 4]);

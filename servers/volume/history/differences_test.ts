@@ -140,7 +140,8 @@ function check(a: Map<string, Seen>, b: Map<string, Seen>, found: Difference[], 
     new Set(
       [...tree].map(([path, { ino, parent }]) => `${parent}/${ino}${path.slice(path.lastIndexOf("/"))}`),
     );
-  const [edgesA, edgesB] = [edges(a), edges(b)];
+  const edgesA = edges(a);
+  const edgesB = edges(b);
   const without = (tree: Map<string, Seen>, other: Set<string>) =>
     [...tree].flatMap(([path, { ino, parent }]) =>
       other.has(`${parent}/${ino}${path.slice(path.lastIndexOf("/"))}`) ? [] : [path]

@@ -17,7 +17,8 @@ import {
 } from "../testing/fixture.ts";
 
 Deno.test("restore: the tree is reset, open files keep working, and the restore can be undone", async () => {
-  let [then, later]: string[][] = [[], []];
+  let then: string[] = [];
+  let later: string[] = [];
   await withVolume(async (server, root, store) => {
     const docs = mkdir(server, root, "docs");
     const kept = put(server, docs, "kept", "first");
@@ -117,7 +118,8 @@ Deno.test("restore: writers wait for it, and readers see all of it or nothing", 
     for (let i = 0; i < 100; i++) rewrite(server, walk(server, root, `file ${i}`), "now");
     for (let i = 0; i < 30; i++) server.remove(walk(server, root, `file ${i}`), call);
     const restored = store.restore("then", [], "undo", "me");
-    const [a, b] = [walk(server, root, "file 60"), walk(server, root, "file 99")];
+    const a = walk(server, root, "file 60");
+    const b = walk(server, root, "file 99");
     const made = server.create(root, "file 5", file, O.WRONLY, call);
     const removed = server.remove(walk(server, root, "file 50"), call);
     assert.ok(made instanceof Promise && removed instanceof Promise);

@@ -152,7 +152,9 @@ export function snapshots(
         return readAfterFetch(
           store,
           {
-            ...{ offset, count: into.byteLength, content: () => content },
+            offset,
+            count: into.byteLength,
+            content: () => content,
             read: (into) => node.content!.read(offset, into),
           },
           thrown,

@@ -126,29 +126,37 @@ export function places(server: Server, root: Place): Place[] {
 export function change(server: Server, root: Place, below: (n: number) => number, held: Place[]): void {
   const all = places(server, root);
   const dirs = all.filter(({ inode }) => inode.isDirectory);
-  const [dir, any] = [dirs[below(dirs.length)], all[below(all.length)]];
+  const dir = dirs[below(dirs.length)];
+  const any = all[below(all.length)];
   const name = `n${below(12)}`;
   try {
     switch (below(10)) {
       case 0:
-        return void mkdir(server, dir, name);
+        mkdir(server, dir, name);
+        return;
       case 1:
       case 2:
-        return void put(server, dir, name, `text ${below(1000)}`);
+        put(server, dir, name, `text ${below(1000)}`);
+        return;
       case 3:
-        return void now(server.remove(any, call));
+        now(server.remove(any, call));
+        return;
       case 4:
       case 5:
-        return void now(server.rename(any, dir, name, false, call));
+        now(server.rename(any, dir, name, false, call));
+        return;
       case 6:
-        return void (any.inode.isDirectory || now(server.link(any, dir, name, call)));
+        any.inode.isDirectory || now(server.link(any, dir, name, call));
+        return;
       case 7:
-        return void (any.inode.contents && rewrite(server, any, `text ${below(1000)}`));
+        any.inode.contents && rewrite(server, any, `text ${below(1000)}`);
+        return;
       case 8:
         now(
           server.setattr(any, { mode: below(0o777), mtime: { sec: below(1e9), nsec: 7 } }, undefined, call),
         );
-        return void now(server.setxattr(any, `user.${below(3)}`, new Uint8Array([below(9)]), 0, call));
+        now(server.setxattr(any, `user.${below(3)}`, new Uint8Array([below(9)]), 0, call));
+        return;
       case 9:
         server.hold(any);
         held.push(any);

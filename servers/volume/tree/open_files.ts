@@ -274,7 +274,8 @@ export class OpenFiles {
 
   #link(place: Place, dir: Place, name: string, by: Principal): void {
     const tree = this.#tree;
-    const [now, eid] = [tree.now(), tree.store.nextEid()];
+    const now = tree.now();
+    const eid = tree.store.nextEid();
     const logged = tree.log("link", by, now, { ino: place.inode.ino, parent: dir.inode.ino, eid, name });
     place.removed = false;
     tree.places.move(place, dir, name, eid);

@@ -275,8 +275,12 @@ Deno.test("open files: of two logs for one database, the one that loses gets a d
       const files = await meet(pair);
       const [won, lost] = isInTurn || files.includes("db-wal = bb") ? "ba" : "ab";
       assert.deepEqual(files, [
-        ...["db = 0", `db-shm = ${won}`, `db-wal = ${won}${won}`],
-        ...["db.conflict = 0", `db.conflict-shm = ${lost}`, `db.conflict-wal = ${lost}${lost}`],
+        "db = 0",
+        `db-shm = ${won}`,
+        `db-wal = ${won}${won}`,
+        "db.conflict = 0",
+        `db.conflict-shm = ${lost}`,
+        `db.conflict-wal = ${lost}${lost}`,
       ]);
     });
   }

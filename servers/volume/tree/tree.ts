@@ -119,7 +119,10 @@ export class Tree {
     };
     const onLost = (ino: number, number: number, reason: string) =>
       this.places.inode(ino)?.contents?.lose(number, reason);
-    if (!store.events) return void Object.assign(store, { onRenewed, onSnapshot, onRestored, onLost });
+    if (!store.events) {
+      Object.assign(store, { onRenewed, onSnapshot, onRestored, onLost });
+      return;
+    }
     store.events.renewed.subscribe(onRenewed);
     store.events.snapshot.subscribe(onSnapshot);
     store.events.restored.subscribe(onRestored);

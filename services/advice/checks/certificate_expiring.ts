@@ -49,7 +49,13 @@ function remedyFor({ names, issuer, isSelfSigned, files }: CertificateHealth): P
   }
   const alternatives = names.map((name) => `${isIP(name) ? "IP" : "DNS"}:${name}`).join(",");
   const request = [
-    ...["openssl", "req", "-new", "-key", key, "-subj", `/CN=${names[0] ?? "lux9"}`],
+    "openssl",
+    "req",
+    "-new",
+    "-key",
+    key,
+    "-subj",
+    `/CN=${names[0] ?? "lux9"}`,
     ...alternatives ? ["-addext", `subjectAltName=${alternatives}`] : [],
   ];
   // Writing to a file that also has the key would destroy the key.

@@ -24,7 +24,8 @@ export const repeatedRefusal: Check = {
       .sort(([, a], [, b]) => b.length - a.length).slice(0, FINDINGS_MAX)
       .map(([subject, same]) => {
         const last = same.at(-1)!;
-        const [quota, token] = [quotaOf(last), tokenOf(last, health)];
+        const quota = quotaOf(last);
+        const token = tokenOf(last, health);
         return {
           subject,
           summary: quota

@@ -53,7 +53,10 @@ export class Control {
     }
     switch (verb) {
       case "umask":
-        if (/^0?[0-7]{1,3}$/.test(rest)) return void (job.umask = parseInt(rest, 8));
+        if (/^0?[0-7]{1,3}$/.test(rest)) {
+          job.umask = parseInt(rest, 8);
+          return;
+        }
         throw new NineError("EINVAL", "umask takes an octal number up to 777");
       case "start":
         return await job.start(rest);
@@ -72,7 +75,8 @@ export class Control {
         return job.passTurn(false);
       case "attach":
         job.passTurn(true);
-        return void (this.#turn = job.turn);
+        this.#turn = job.turn;
+        return;
       default:
         throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);
     }

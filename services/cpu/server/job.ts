@@ -55,7 +55,11 @@ export class Job {
   get status(): JobStatus {
     const { id, user, isDetached, stdout, stderr, ending } = this;
     return {
-      ...{ id, user, state: this.#state, command: this.#shown, isDetached },
+      id,
+      user,
+      state: this.#state,
+      command: this.#shown,
+      isDetached,
       hasTerminal: this.#terminal !== undefined,
       ...this.#startedAt && { startedAt: this.#startedAt },
       lostBytes: stdout.lostBytes + stderr.lostBytes,
@@ -152,9 +156,16 @@ export class Job {
     using theirs = new DisposableStack();
     const stdio = this.#openStreams(request, (fd) => theirs.adopt(fd, c.close));
     const sandbox = await startSandbox({
-      ...{ name: `cpu-${id}`, command: request.command, env: request.env, cwd: request.directory },
-      ...{ binds, stdio, umask: this.umask, hasTerminal: request.terminal !== undefined },
-      ...{ hidden: [answer.home], limits: answer.limits },
+      name: `cpu-${id}`,
+      command: request.command,
+      env: request.env,
+      cwd: request.directory,
+      binds,
+      stdio,
+      umask: this.umask,
+      hasTerminal: request.terminal !== undefined,
+      hidden: [answer.home],
+      limits: answer.limits,
       log: (message) => console.error(`Job ${id}: ${message}`),
     });
     this.#sandbox = sandbox;
@@ -164,7 +175,8 @@ export class Job {
     void lines.send({ pid: sandbox.pid }).catch(() => {});
     return {
       exited: sandbox.exited.then(({ code, reason }) => ({
-        ...{ code, hasRun: true },
+        code,
+        hasRun: true,
         reason: this.#reason ?? reason,
       })),
     };

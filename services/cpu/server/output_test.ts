@@ -11,7 +11,8 @@ const LEAKS = { sanitizeOps: false, sanitizeResources: false };
 function pipe(poller: Poller): [Input, Output] {
   const ends = new Int32Array(2);
   assert.equal(c.pipe2(ends, OPEN.CLOEXEC), 0);
-  const [input, output] = [new Input(poller), new Output(poller)];
+  const input = new Input(poller);
+  const output = new Output(poller);
   output.connect(ends[0]);
   input.connect(ends[1]);
   return [input, output];

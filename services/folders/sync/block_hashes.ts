@@ -96,13 +96,18 @@ export class BlockHashes {
     }
     this.#ids.push(id ?? this.idOf(piece));
     if (this.#crc !== undefined) this.#crc = crc32(piece, this.#crc);
-    if (!isLast) return void this.#lengths.push(piece.length);
+    if (!isLast) {
+      this.#lengths.push(piece.length);
+      return;
+    }
     const cuts = this.#lengths.map((length) => length.toString(36));
     this.#end(`${hashOf(concatenate(this.#ids))}(${cuts}${this.#crc === undefined ? "" : `;${this.#crc}`})`);
   }
 
   #end(hash: string): void {
     this.joined += hash;
-    [this.#lengths, this.#ids, this.#crc] = [[], [], undefined];
+    this.#lengths = [];
+    this.#ids = [];
+    this.#crc = undefined;
   }
 }

@@ -15,7 +15,10 @@ const LINE_WORD = /^(b([5-9]\d|[1-9]\d{2,6})|l[5-8]|p[neo]|s[12]|m[01])$/;
 function registerSchema() {
   const address = z.int().min(0).max(0xffff).optional();
   return z.strictObject({
-    ...{ coil: address, discrete: address, holding: address, input: address },
+    coil: address,
+    discrete: address,
+    holding: address,
+    input: address,
     id: z.int().min(0).max(255).optional(),
     type: z.enum(["u16", "i16", "u32", "i32", "u64", "i64", "f32", "f64"]).optional(),
     words: z.enum(["big", "little"]).optional(),
@@ -73,7 +76,9 @@ function deviceSchema() {
     "must be settings as b9600 l8 pn s1 m0: baud, bits, parity (pn, pe or po), stop bits and flow control",
   ).optional();
   const modbus = registerMapSchema().extend({
-    ...{ driver: z.literal("modbus"), device: device.optional(), line },
+    driver: z.literal("modbus"),
+    device: device.optional(),
+    line,
     address: z.string().max(300).refine(
       (text) => (parseAddress(text)?.host ?? "*") !== "*",
       "must be HOST:PORT, as 192.168.1.20:502",

@@ -72,7 +72,8 @@ Deno.test("apply: a server that worked goes on, with its state", async (t) => {
   });
 
   await t.step("a file from before a swap keeps the new code, and a rollback does not", async () => {
-    const [yaml, { generation }] = [yamlOf(node), await node.json("/configuration/status.json")];
+    const yaml = yamlOf(node);
+    const { generation } = await node.json("/configuration/status.json");
     node.source("c.ts", source("two"));
     const { version } = await node.order("swap", "c");
     await apply(node, { c, live, kv });

@@ -28,7 +28,10 @@ export class Spare {
   take(): ServerInstance | undefined {
     const instance = this.#instance;
     clearTimeout(this.#timer);
-    [this.#make, this.#instance, this.#isLoaded, this.#failures] = [undefined, undefined, false, 0];
+    this.#make = undefined;
+    this.#instance = undefined;
+    this.#isLoaded = false;
+    this.#failures = 0;
     return instance;
   }
 
@@ -45,7 +48,8 @@ export class Spare {
       prepare(instance).then(() => this.#isLoaded ||= this.#instance === instance, () => {});
       instance.exited.then(() => {
         if (this.#instance !== instance) return;
-        [this.#instance, this.#isLoaded] = [undefined, false];
+        this.#instance = undefined;
+        this.#isLoaded = false;
         this.#makeLater();
       });
     }, backOffMs(BACK_OFF, ++this.#failures));

@@ -95,7 +95,8 @@ async function copyEntries(
 ): Promise<void> {
   const files: [string, string][] = [];
   for await (const { name, isFile, isSymlink, isDirectory } of Deno.readDir(from)) {
-    const [source, target] = [join(from, name), join(to, name)];
+    const source = join(from, name);
+    const target = join(to, name);
     if (isFile) files.push([source, target]);
     else if (isSymlink) await Deno.symlink(await Deno.readLink(source), target);
     else if (isDirectory) {

@@ -74,7 +74,8 @@ export class SwapJobs {
       case "hold":
         this.old = server.instance!;
         this.heldAtMs = performance.now();
-        return void await server.handover.hold(signal);
+        await server.handover.hold(signal);
+        return undefined;
       case "save": {
         const [saved, hasFiles] = await Promise.all([
           prepare(this.old!).then(() => save(this.old!, signal)),
@@ -91,11 +92,13 @@ export class SwapJobs {
         return this.#early ? undefined : void await this.copyState();
       case "switch":
         if (this.#isOutdated) await this.#replaceNext(this.version.code, signal);
-        return void await this.#switch(false, signal);
+        await this.#switch(false, signal);
+        return undefined;
       case "return":
         await this.#replaceNext(current.code, signal, this.old);
         await this.wayBack.copy.putBack();
-        return void await this.#switch(true, signal);
+        await this.#switch(true, signal);
+        return undefined;
     }
   }
 
@@ -147,7 +150,8 @@ export class SwapJobs {
 
   async #switch(isForced: boolean, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const [next, saved] = [this.next!, this.saved!];
+    const next = this.next!;
+    const saved = this.saved!;
     await prepare(next);
     const client: Client = this.#early ?? await next.start();
     await restore(next, saved, isForced || this.terms.isUndo);

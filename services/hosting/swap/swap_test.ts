@@ -44,7 +44,8 @@ Deno.test("swap: a server with its state in memory", async (t) => {
   await t.step("keeps its state, a half-read file and a waiting read", async () => {
     await using half = await node.client.open("/c/version");
     await using events = await node.client.open("/c/events");
-    const [first, waiting] = [await half.readBytes(0, 1), events.readBytes(0, 100)];
+    const first = await half.readBytes(0, 1);
+    const waiting = events.readBytes(0, 100);
     await underLoad(node, () => swap(counterSource("two")));
     assert.equal(await node.read("/c/version"), "two");
     assert.equal(text(first) + text(await half.readBytes(1, 100)), "one");
@@ -55,7 +56,8 @@ Deno.test("swap: a server with its state in memory", async (t) => {
   });
 
   await t.step("is not changed by a broken version", async () => {
-    const [{ pid }, yaml] = [await node.status("c"), yamlOf(node)];
+    const { pid } = await node.status("c");
+    const yaml = yamlOf(node);
     const broken = {
       "not swapped.*c\\.ts": "export default {",
       "at import": 'throw new Error("at import")',
@@ -79,7 +81,8 @@ Deno.test("swap: a server with its state in memory", async (t) => {
   });
 
   await t.step("comes back with the state of the switch when the new version dies in probation", async () => {
-    const [count, yaml] = [await node.read("/c/count"), yamlOf(node)];
+    const count = await node.read("/c/count");
+    const yaml = yamlOf(node);
     const { pid } = await swap(counterSource("three"));
     await node.write("/c/add", "x");
     Deno.kill(pid, "SIGKILL");
@@ -121,7 +124,8 @@ Deno.test("swap: a server and its configuration", async (t) => {
 
   await t.step("a failed version stays away while lux9.yaml cannot be written", async () => {
     await node.order("swap", "c", { module: module("two") });
-    const [file, yaml] = [`${node.home}/lux9.yaml`, yamlOf(node)];
+    const file = `${node.home}/lux9.yaml`;
+    const yaml = yamlOf(node);
     Deno.removeSync(file);
     Deno.mkdirSync(file);
     await crashTo("one");

@@ -76,7 +76,9 @@ export class Swapper {
   #fallback: string | undefined;
 
   constructor(server: Swappable, node: ServiceContext, log: (text: string) => void) {
-    [this.#server, this.#node, this.#log] = [server, node, log];
+    this.#server = server;
+    this.#node = node;
+    this.#log = log;
     const { history, state } = foldersOf(node.home, server.name);
     this.#wayBack = new WayBack(server.name, state, () => server.handover.requests);
     this.history = new History(history);
@@ -325,7 +327,8 @@ export class Swapper {
   }
 
   #do(action: SwapAction, before: SwapState<Version>): void {
-    const [server, running] = [this.#server, this.#running!];
+    const server = this.#server;
+    const running = this.#running!;
     switch (action.kind) {
       case "run":
         return this.#run(action.job, running);

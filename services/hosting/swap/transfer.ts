@@ -40,7 +40,8 @@ export async function save(instance: ServerInstance, signal: AbortSignal): Promi
       throw new NineError("EFBIG", `the old version's state has more than ${SAVED_BYTES_MAX} bytes`);
     }
     if (data.byteLength > 0) saved.pieces.push(data);
-    [saved.hasHandles, saved.hasStop] = [message.hasHandles, message.hasStop];
+    saved.hasHandles = message.hasHandles;
+    saved.hasStop = message.hasStop;
     return message.isLast;
   });
   return saved;

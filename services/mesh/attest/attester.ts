@@ -107,7 +107,10 @@ export class Attester {
   async #evidence(asked: Challenge, wantsNames: boolean): Promise<Evidence> {
     const { mesh: { kept }, tpm, measure, holdBootLog } = this.options;
     const evidence = await evidenceFor(asked, {
-      ...{ mesh: kept.membership.id, node: kept.key, tpm: tpm(), holdBootLog },
+      mesh: kept.membership.id,
+      node: kept.key,
+      tpm: tpm(),
+      holdBootLog,
       measure: (wantsFiles) => measure({ wantsFiles: wantsFiles && wantsNames, wantsNames }),
     });
     if (wantsNames || !evidence.log) return evidence;

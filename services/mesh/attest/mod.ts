@@ -26,7 +26,9 @@ export function attestedMembers(
     import(import.meta.resolve("./attester_of.ts"));
   let attester: Promise<Attester> | undefined;
   const attested = new AttestedMembers({
-    ...{ mesh, onTrouble, exports: () => node.policies.inForce(node.config).export ?? [] },
+    mesh,
+    onTrouble,
+    exports: () => node.policies.inForce(node.config).export ?? [],
     attester: () => attester ??= load().then(({ attesterOf }) => attesterOf(node, mesh, parts)),
   });
   attested.judged.subscribe(() =>

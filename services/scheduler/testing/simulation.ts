@@ -78,15 +78,13 @@ export class Simulation implements Clock {
     const { name = "Tread", fids = [0], bytes = 0, costMs = 0.01, endMs, onEnd } = sending;
     const account = this.accounts.of(user);
     const job: Sent = {
-      ...{
-        name,
-        fids,
-        bytes,
-        size: name === "Twrite" ? bytes : 0,
-        account,
-        user: undefined,
-        sentMs: this.#nowMs,
-      },
+      name,
+      fids,
+      bytes,
+      size: name === "Twrite" ? bytes : 0,
+      account,
+      user: undefined,
+      sentMs: this.#nowMs,
       path: () => undefined,
       keep() {},
       start: (ended) => {

@@ -14,7 +14,11 @@ const report: Report = {
   noWayBack: "migrated",
 };
 const VIEW: OrderView = {
-  ...{ order: NO_ORDER, turn: NO_TURN, newId: "id", voters: [{ name: "alpha", isReached: true }], quorum: 1 },
+  order: NO_ORDER,
+  turn: NO_TURN,
+  newId: "id",
+  voters: [{ name: "alpha", isReached: true }],
+  quorum: 1,
   reports: new Map(["alpha", "away", "beta"].map((name) => [name, report])),
   members: new Set(["alpha", "away", "beta", "gamma"]),
   present: new Set(["alpha", "beta"]),

@@ -163,13 +163,11 @@ function targetOf(view: View): Target | Step {
   if (self.channel === undefined || self.channel === "manual") return wait(missing);
   const failures = [...failuresIn(view), ...ownFailure ? [ownFailure] : []];
   const { release, waiting } = channelRelease(releases, {
-    ...{
-      channel: self.channel,
-      lagHours: self.lagHours,
-      arch: self.arch,
-      running: self.version,
-      nowMs: view.nowMs,
-    },
+    channel: self.channel,
+    lagHours: self.lagHours,
+    arch: self.arch,
+    running: self.version,
+    nowMs: view.nowMs,
     failed: [...order.skipped, ...failures.map(({ version }) => version)],
   });
   if (release) return { version: release.version, release };
@@ -194,8 +192,14 @@ function ownReport(self: Self, before: Report | undefined): Report | undefined {
     }
   }
   return {
-    ...{ version, channel, arch, noWayBack: cut(noWayBack), failures: failures.slice(-LIST_MAX) },
-    ...{ lastTrial: last?.id, trouble: cut(trouble), withdrawn: cut(withdrawn) },
+    version,
+    channel,
+    arch,
+    noWayBack: cut(noWayBack),
+    failures: failures.slice(-LIST_MAX),
+    lastTrial: last?.id,
+    trouble: cut(trouble),
+    withdrawn: cut(withdrawn),
   };
 }
 

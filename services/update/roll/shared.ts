@@ -9,7 +9,8 @@ export const TEXT_LENGTH_MAX = 400;
 /** Older entries are dropped: later releases have replaced their versions. */
 export const LIST_MAX = 32;
 
-const [NAME, TEXT] = [z.string().max(100), z.string().max(TEXT_LENGTH_MAX)];
+const NAME = z.string().max(100);
+const TEXT = z.string().max(TEXT_LENGTH_MAX);
 
 /** Written by an admin. */
 export const ORDER = z.object({

@@ -202,7 +202,8 @@ export class Backup {
 
   /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
   async look(): Promise<void> {
-    const [{ place }, settled] = [this.file, this.#settled];
+    const { place } = this.file;
+    const settled = this.#settled;
     const wasAway = this.#trouble?.state === "away";
     if (!("path" in place) || !wasAway && (settled === undefined || this.#trouble)) return;
     const vault = await connect(this.host, place, this.#stop.signal);
@@ -342,9 +343,12 @@ export class Backup {
       await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
       const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
-      [this.#applied, this.#seq] = [store.index.applied, store.index.seq];
+      this.#applied = store.index.applied;
+      this.#seq = store.index.seq;
       await runJob("update", job, {
-        ...{ store: vault, signal, exchange: () => store.exchange() },
+        store: vault,
+        signal,
+        exchange: () => store.exchange(),
         spare: this.host.spare,
         isFollowed: () =>
           store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && !job.volume.isWhole ||
@@ -390,13 +394,19 @@ export class Backup {
       }
       await pause(LOOK_MS, signal);
     }
-    const [secrets, members] = [await this.access.secrets(), this.access.members()];
+    const secrets = await this.access.secrets();
+    const members = this.access.members();
     this.#isClaiming ||= typeof wishes.claim === "object";
     return {
       node: this.#nodeName,
       readiness: readinessOf(this.host, this.file.volume, store),
-      ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
-      ...{ secrets, claim: this.#claimFor(store), ...wishes },
+      volume: volumeFacts(store, this.file.volume),
+      memory: this.file.memory,
+      work: this.work,
+      members,
+      secrets,
+      claim: this.#claimFor(store),
+      ...wishes,
     };
   }
 

@@ -111,9 +111,14 @@ export class VaultReader {
     const refuse = () => Promise.reject(new NineError("EROFS", "The vault is open for reading"));
     try {
       await runJob("read", job, {
-        ...{ signal, spare, exchange: () => store.exchange(), known: () => Promise.resolve(known(store)) },
+        signal,
+        spare,
+        exchange: () => store.exchange(),
+        known: () => Promise.resolve(known(store)),
         store: {
-          ...{ list: (group) => vault.list(group), put: refuse, remove: refuse },
+          list: (group) => vault.list(group),
+          put: refuse,
+          remove: refuse,
           get: (name) => (run.reads++, run.idle.refresh(), vault.get(name).finally(() => run.reads--)),
         },
         nextQuestion: (answer = []) =>

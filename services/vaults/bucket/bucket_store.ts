@@ -53,7 +53,11 @@ export class BucketStore implements VaultStore {
   }
 
   async lock(folder: string, mode: LockMode): Promise<void> {
-    if (mode === "peek") return void ([this.#folder, this.#isPeeking] = [folder, true]);
+    if (mode === "peek") {
+      this.#folder = folder;
+      this.#isPeeking = true;
+      return;
+    }
     const found = this.#found = await this.#find(folder, mode);
     if (mode === "write" && found.state?.isSingleWriter && found.state.writer !== this.s3.settings.writer) {
       throw new NineError(
@@ -97,7 +101,8 @@ export class BucketStore implements VaultStore {
     }
     if (!HEAD.test(name)) return await this.#upload(name, bytes);
     if (name.endsWith(".spare")) {
-      return void await this.s3.put(this.#pathOf("spare"), packState(lease.state), this.#signal);
+      await this.s3.put(this.#pathOf("spare"), packState(lease.state), this.#signal);
+      return;
     }
     await Promise.all(this.#uploads.values()).catch(async (thrown) => {
       // The caller must assume that the head is in force. In a full bucket, each attempt would leave less room.
@@ -117,7 +122,8 @@ export class BucketStore implements VaultStore {
 
   /** Empties a trash that is old enough, and makes the unused objects the next one. */
   async sweep(unused: readonly string[]): Promise<void> {
-    const [lease, { keys, trash }] = [this.#held(), await this.#listed()];
+    const lease = this.#held();
+    const { keys, trash } = await this.#listed();
     const before = lease.state.trash;
     if (before && Math.abs(this.s3.nowMs - before.sinceMs) < TRASH_MS) return;
     if (before) {
@@ -143,7 +149,8 @@ export class BucketStore implements VaultStore {
   }
 
   async drop(): Promise<void> {
-    const [lease, { keys }] = [this.#held(), await this.#listed()];
+    const lease = this.#held();
+    const { keys } = await this.#listed();
     // First, so that a drop that is interrupted leaves no head without its objects.
     await lease.change({ name: undefined, head: new Uint8Array() });
     await this.#delete(["spare", "lock", ...keys]);

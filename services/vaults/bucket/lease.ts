@@ -82,8 +82,10 @@ export class Lease {
           signal,
           isSingleWriter ? undefined : condition,
         );
-        if (etag !== undefined) [this.state, this.#etag] = [state, etag];
-        else if (!await this.#adopt(signal)) return false;
+        if (etag !== undefined) {
+          this.state = state;
+          this.#etag = etag;
+        } else if (!await this.#adopt(signal)) return false;
       }
       this.#nonces.clear();
       return true;
@@ -94,7 +96,8 @@ export class Lease {
   async #adopt(signal: AbortSignal): Promise<boolean> {
     const { state, etag, isDamaged } = await readState(this.s3, this.folder, signal);
     if (isDamaged || !state || !this.#nonces.delete(state.nonce)) return false;
-    [this.state, this.#etag] = [state, etag];
+    this.state = state;
+    this.#etag = etag;
     return true;
   }
 }

@@ -25,7 +25,9 @@ export function replyOf({ status, headers }: Response, bytes: Uint8Array): Reply
 
 /** The texts of a document by the paths of their elements; undefined if it is malformed. */
 export function textsOf(bytes: Uint8Array): Map<string, string[]> | undefined {
-  const [parser, path, texts] = [new SaxesParser(), [] as string[], new Map<string, string[]>()];
+  const parser = new SaxesParser();
+  const path = [] as string[];
+  const texts = new Map<string, string[]>();
   parser.on(
     "opentag",
     ({ name }) => void ((path.push(name) > DEPTH_MAX || name.length > 100) && parser.fail("too large")),

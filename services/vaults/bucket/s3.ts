@@ -204,7 +204,8 @@ export class S3 {
 
   async #send(request: Request, signal: AbortSignal): Promise<Reply> {
     for (let [tries, silences] = [1, 0];; tries++) {
-      const [region, skewMs] = [this.#region, this.#skewMs];
+      const region = this.#region;
+      const skewMs = this.#skewMs;
       try {
         const reply = await this.#attempt(request, signal);
         const isCorrected = reply.status >= 300 &&
@@ -231,10 +232,8 @@ export class S3 {
   }
 
   async #attempt(request: Request, by: AbortSignal): Promise<Reply> {
-    const [{ url, method, headers }, body] = [
-      await this.#sign(request),
-      request.body as Uint8Array<ArrayBuffer> | undefined,
-    ];
+    const { url, method, headers } = await this.#sign(request);
+    const body = request.body as Uint8Array<ArrayBuffer> | undefined;
     const limit = body?.length && await this.#limit?.covers(url) ? this.#limit : undefined;
     const uploadMs = (body?.length ?? 0) / this.#uploadBytesPerMs;
     const silent = new AbortController();
@@ -260,7 +259,8 @@ export class S3 {
     const dateMs = Date.parse(response.headers.get("date") ?? "");
     if (dateMs > 0) this.#skewMs = dateMs - Date.now();
     const bytesMax = response.ok && request.key !== undefined ? OBJECT_BYTES_MAX : XML_BYTES_MAX;
-    let [parts, length] = [[] as Uint8Array[], 0];
+    let parts = [] as Uint8Array[];
+    let length = 0;
     for await (const part of response.body ?? []) {
       timer.refresh();
       parts.push(part);
@@ -291,8 +291,14 @@ export class S3 {
     const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", body as Uint8Array<ArrayBuffer>))
       .toHex();
     const signed = await new AwsV4Signer({
-      ...{ method, url: url.href, headers: { ...headers, "x-amz-content-sha256": hash } },
-      ...{ accessKeyId, secretAccessKey, service: "s3", region: this.#region, cache: this.#signingKeys },
+      method,
+      url: url.href,
+      headers: { ...headers, "x-amz-content-sha256": hash },
+      accessKeyId,
+      secretAccessKey,
+      service: "s3",
+      region: this.#region,
+      cache: this.#signingKeys,
       datetime: new Date(this.nowMs).toISOString().replace(/[:-]|\.\d+/g, ""),
     }).sign();
     // A compressed reply has a weak ETag, which no condition accepts.

@@ -24,7 +24,8 @@ export async function keepPins(store: VolumeStore, signal: AbortSignal): Promise
     try {
       const now = store.index.seq;
       if (seq !== now || cache.troubles.pins) await fetchPins(store, signal);
-      [seq, failures] = [now, 0];
+      seq = now;
+      failures = 0;
     } catch {
       // The status has the reason.
       failures++;

@@ -15,8 +15,11 @@ const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
 export const COMMAND = z.discriminatedUnion("do", [
   z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT, isNewKey: z.boolean().optional() }),
   z.object({
-    ...{ do: z.literal("add"), volume: z.string(), vault: VAULT },
-    ...{ recipient: HEAD_SCHEMA.shape.paper.optional(), paperKey: PAPER_KEY.optional() },
+    do: z.literal("add"),
+    volume: z.string(),
+    vault: VAULT,
+    recipient: HEAD_SCHEMA.shape.paper.optional(),
+    paperKey: PAPER_KEY.optional(),
     isWithoutMesh: z.boolean().optional(),
   }),
   z.object({
@@ -70,17 +73,20 @@ export const COMMAND = z.discriminatedUnion("do", [
     removes: z.boolean(),
   }),
   z.object({
-    ...{
-      do: z.literal("restore-bounded"),
-      vault: VAULT,
-      paperKey: PAPER_KEY,
-      recipient: HEAD_SCHEMA.shape.paper,
-    },
-    ...{ volume: z.string().optional(), as: z.string().optional(), bytes: BOUND },
+    do: z.literal("restore-bounded"),
+    vault: VAULT,
+    paperKey: PAPER_KEY,
+    recipient: HEAD_SCHEMA.shape.paper,
+    volume: z.string().optional(),
+    as: z.string().optional(),
+    bytes: BOUND,
   }),
   z.object({
-    ...{ do: z.enum(["restore", "check", "preview"]), vault: VAULT, paperKey: PAPER_KEY },
-    ...{ volume: z.string().optional(), as: z.string().optional() },
+    do: z.enum(["restore", "check", "preview"]),
+    vault: VAULT,
+    paperKey: PAPER_KEY,
+    volume: z.string().optional(),
+    as: z.string().optional(),
   }),
 ]);
 export type Command<Do> = Extract<z.infer<typeof COMMAND>, { do: Do }>;

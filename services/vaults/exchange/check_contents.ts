@@ -33,7 +33,8 @@ export async function checkContents(
     return list !== undefined;
   }
 
-  const [index, paths] = [new IndexWriter(db), [] as string[]];
+  const index = new IndexWriter(db);
+  const paths = [] as string[];
   let bytes = 0;
   for (const { ino, nlink, content } of nodesIn(db)) {
     if (content === null || nlink === 0) continue;

@@ -96,7 +96,9 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   const state: Head = {
     ...vault.head,
     checkpoint: { time, head: first.toBase64(), rows: pieces },
-    ...{ ...emptyLogAt(rows.floor()), copies: rows.copies, lacking: contents.lacking },
+    ...emptyLogAt(rows.floor()),
+    copies: rows.copies,
+    lacking: contents.lacking,
     writers: [...new Set([...vault.head.writers, source.key])],
   };
   const outcome = await runSession(vault, state, source.replica, {
@@ -117,7 +119,15 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   ) => [...all.map(({ name }) => name).filter((name) => objects.damage.has(name))]);
   await archiver?.record();
   await (archiver ?? vault).commit({
-    ...{ checkpoint, log, floor, vector, copies, lacking, writers, statements, addedBytes: 0 },
+    checkpoint,
+    log,
+    floor,
+    vector,
+    copies,
+    lacking,
+    writers,
+    statements,
+    addedBytes: 0,
     claims: claimsAfterCheckpoint(vault.head, incarnation, time, waiting, isUnused),
     damaged: damaged.length > 0 ? damaged : undefined,
   });
@@ -191,7 +201,8 @@ class CheckpointRows {
     if (this.#unwrittenBytes < least) return;
     let rest = concatenate(this.#unwritten);
     for (; rest.length >= least; rest = rest.subarray(FULL_BYTES)) yield rest.subarray(0, FULL_BYTES);
-    [this.#unwritten, this.#unwrittenBytes] = [[rest], rest.length];
+    this.#unwritten = [rest];
+    this.#unwrittenBytes = rest.length;
   }
 
   /** The absent rows name the same chunks, but only files give the order in which other vaults have them. */

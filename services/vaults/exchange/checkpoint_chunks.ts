@@ -106,7 +106,10 @@ export class CheckpointChunks {
     if (!isStored && !live.find(id)) return;
     if (depth === 0) return live.add({ id, length: size, root: ARCHIVED }, place);
     const bytes = await this.#list(id);
-    if (bytes === undefined) return void (this.#isUncertain ||= isStored);
+    if (bytes === undefined) {
+      this.#isUncertain ||= isStored;
+      return;
+    }
     live.add({ id, length: bytes.length, root: ARCHIVED }, place);
     for (const part of partsOf(bytes, piece)) await this.#keepArchived(part);
   }

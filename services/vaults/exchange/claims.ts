@@ -57,7 +57,8 @@ export function without(head: Head, short: string, self: string): Head {
   if (isIt(self)) {
     throw new NineError("EINVAL", `${short} is this node's claim: lux9 volume cache VOLUME none ends it`);
   }
-  const [claim, key] = [head.claims?.find(({ by }) => isIt(by)), olderWriters(head).find(isIt)];
+  const claim = head.claims?.find(({ by }) => isIt(by));
+  const key = olderWriters(head).find(isIt);
   if (claim) return withClaim(head, claim.by, undefined);
   if (key) return { ...head, upgraded: [...head.upgraded ?? [], key] };
   throw new NineError(

@@ -39,7 +39,8 @@ export async function mergeState(
     const facts = { confirmed: last?.number ?? 0, hash: last?.hash, isRolledBack, yieldsFork };
     let failure: unknown;
     try {
-      return void await carry([replica, stored], [{ do: "rejoin", vault: facts }, { do: "state" }]);
+      await carry([replica, stored], [{ do: "rejoin", vault: facts }, { do: "state" }]);
+      return;
     } catch (thrown) {
       failure = thrown;
     }

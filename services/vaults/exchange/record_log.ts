@@ -64,7 +64,9 @@ export class LogWriter {
       ref: await this.objects.writeMetadata(concatenate(this.#parts)),
       upTo: [...this.#upTo],
     });
-    [this.#parts, this.#bytes, this.#upTo] = [[], 0, new Map()];
+    this.#parts = [];
+    this.#bytes = 0;
+    this.#upTo = new Map();
   }
 }
 

@@ -122,7 +122,10 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   ].filter((each) => typeof each === "string");
   const isHarmless = !job.readsAll && vault.head.archive !== undefined && await isCoveredBySpares(vault);
   return {
-    ...{ ...describedBy(opened), files, bytes, lacking },
+    ...describedBy(opened),
+    files,
+    bytes,
+    lacking,
     damaged: [...vault.objects.damage.keys()],
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
     warnings: isHarmless ? damage.map((text) => `${text}. A spare was used, so nothing is lost`) : [],

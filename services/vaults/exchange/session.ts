@@ -162,14 +162,15 @@ class Session {
       for (const [author, last] of hello.vector) if (this.#isAhead(author)) vector.set(author, last);
     }
     await this.#send({
-      ...{
-        kind: "hello",
-        protocol: PROTOCOL,
-        format: hello.format,
-        volume: new TextEncoder().encode(head.volume),
-      },
-      ...{ author: authorOf(new Uint8Array(AUTHOR_BYTES)), key: new Uint8Array(KEY_BYTES), name: "vault" },
-      ...{ vector, statements: NO_DIGEST },
+      kind: "hello",
+      protocol: PROTOCOL,
+      format: hello.format,
+      volume: new TextEncoder().encode(head.volume),
+      author: authorOf(new Uint8Array(AUTHOR_BYTES)),
+      key: new Uint8Array(KEY_BYTES),
+      name: "vault",
+      vector,
+      statements: NO_DIGEST,
     });
     for (const each of this.#statements.values()) {
       await this.#send({ kind: "statements", statements: [each], isLast: false });
@@ -299,7 +300,10 @@ class Session {
       ? head.lacking
       : this.#lacking.map((piece) => ({ ...piece, id: piece.id.toHex() }));
     return {
-      ...{ log: await this.#log.finish(), vector: [...this.#vector], copies: [...this.#copies], lacking },
+      log: await this.#log.finish(),
+      vector: [...this.#vector],
+      copies: [...this.#copies],
+      lacking,
       writers: [...new Set([...head.writers, key])],
       statements: statements.map((each) => packStatement(each).toBase64()),
       // Each change also leaves a small pack.

@@ -92,7 +92,8 @@ class Update implements AsyncDisposable {
     this.#isHeadDue ||= isRekeyed;
     const isShared = job.members && true;
     const vault = this.#vault = new OpenVault(this.#objects, { ...head, paper, readers, isShared }, {
-      ...{ secret: job.secrets[0], key: this.#keys[0] },
+      secret: job.secrets[0],
+      key: this.#keys[0],
       onCommit: (head, headName) => {
         this.#isHeadDue = false;
         return this.#remember({ head, headName, readers: digest });

@@ -60,17 +60,22 @@ export function continued(one: Head, other: Head): Pick<Head, "serial" | "lineag
 
 export function newHead({ id, name }: UpdateJob["volume"], paper: string): Head {
   return {
-    ...{ format: 1, volume: id, name, time: 0, serial: 0, lineage: [], paper, readers: [] },
-    ...{
-      log: [],
-      floor: [],
-      vector: [],
-      addedBytes: 0,
-      catalog: [],
-      lacking: [],
-      statements: [],
-      copies: [],
-      writers: [],
-    },
+    format: 1,
+    volume: id,
+    name,
+    time: 0,
+    serial: 0,
+    lineage: [],
+    paper,
+    readers: [],
+    log: [],
+    floor: [],
+    vector: [],
+    addedBytes: 0,
+    catalog: [],
+    lacking: [],
+    statements: [],
+    copies: [],
+    writers: [],
   };
 }

@@ -32,7 +32,8 @@ async function second(world: World): Promise<Copy> {
 Deno.test("a vault shows no name or content, and restores checkpoint and log with the paper key alone", async () => {
   await using world = new World();
   const alpha = await world.copy();
-  const [large, later] = [bytesOf(5_000_000), bytesOf(400_000)];
+  const large = bytesOf(5_000_000);
+  const later = bytesOf(400_000);
   put(alpha.server, mkdir(alpha.server, alpha.root, "MARKER-folder"), "MARKER-name", "MARKER-content");
   await alpha.write("large", large);
   await alpha.store.snapshot("MARKER-snapshot", "me");

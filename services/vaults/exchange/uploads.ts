@@ -19,12 +19,14 @@ export async function* repliesTo(
   read: (id: Uint8Array) => Promise<Uint8Array | undefined>,
 ): AsyncGenerator<Chunks> {
   const room = new Uint8Array(REPLY_BYTES);
-  let [chunks, filled] = [[] as Chunks["chunks"][number][], 0];
+  let chunks = [] as Chunks["chunks"][number][];
+  let filled = 0;
   for (const id of ids) {
     const bytes = await read(id);
     if (chunks.length > 0 && filled + (bytes?.length ?? 0) > REPLY_BYTES) {
       yield { kind: "chunks", chunks };
-      [chunks, filled] = [[], 0];
+      chunks = [];
+      filled = 0;
     }
     if (bytes) room.set(bytes, filled);
     chunks.push({ id, bytes: bytes && room.subarray(filled, filled + bytes.length) });

@@ -32,7 +32,8 @@ export function unpackCatalog(catalog: Uint8Array): Pack[] {
     if (at + PACK_BYTES + count * CHUNK_BYTES > bytes.length) {
       throw new NineError("EINVAL", "The vault's catalog ends within a pack");
     }
-    const [name, key] = [bytes.toString("hex", at, at + 16), bytes.toString("hex", at + 16, at + 48)];
+    const name = bytes.toString("hex", at, at + 16);
+    const key = bytes.toString("hex", at + 16, at + 48);
     at += PACK_BYTES;
     const chunks: Pack["chunks"][number][] = [];
     for (; chunks.length < count; at += CHUNK_BYTES) {

@@ -11,9 +11,23 @@ const hasAge = spawnSync("sh", ["-c", "command -v age"]).status === 0;
 
 async function headFor(paperKey: string, readers: string[]): Promise<Head> {
   return {
-    ...{ format: FORMAT, volume: "v", name: "notes", time: 1, serial: 1, lineage: [], readers },
-    ...{ paper: await paperRecipient(paperKey), log: [], floor: [], vector: [], addedBytes: 0, catalog: [] },
-    ...{ lacking: [], statements: [], copies: [], writers: [] },
+    format: FORMAT,
+    volume: "v",
+    name: "notes",
+    time: 1,
+    serial: 1,
+    lineage: [],
+    readers,
+    paper: await paperRecipient(paperKey),
+    log: [],
+    floor: [],
+    vector: [],
+    addedBytes: 0,
+    catalog: [],
+    lacking: [],
+    statements: [],
+    copies: [],
+    writers: [],
   };
 }
 
@@ -45,7 +59,9 @@ Deno.test("paperKeyIn: forgives case, spaces and comments, and finds a wrong cha
 });
 
 Deno.test("a head opens for the paper key and its readers only, and names its signer", async () => {
-  const [paperKey, writer, reader] = [await newPaperKey(), newSecret(), newSecret()];
+  const paperKey = await newPaperKey();
+  const writer = newSecret();
+  const reader = newSecret();
   const head = await headFor(paperKey, [signingKey(reader).publicKey.toHex()]);
   const sealed = await sealHead(head, writer);
   for (const identity of [paperKey, identityOf(reader)]) {

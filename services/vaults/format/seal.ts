@@ -11,7 +11,8 @@ const PADDED_BYTES_MIN = 4096;
 
 /** Pads and encrypts bytes under a new random key and name. Only the returned reference opens them. */
 export function seal(bytes: Uint8Array): { readonly ref: Ref; readonly sealed: Uint8Array } {
-  const [name, key] = [randomBytes(16), randomBytes(32)];
+  const name = randomBytes(16);
+  const key = randomBytes(32);
   const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES });
   const sealed = new Uint8Array(paddedLength(bytes.length + TAG_BYTES));
   transform(cipher, bytes, sealed);

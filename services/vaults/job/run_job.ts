@@ -31,7 +31,8 @@ export async function runJob<Kind extends keyof Jobs>(
   const { store, signal, onBytes } = host;
   signal.throwIfAborted();
   const ports = new Map<number, ExchangePort>();
-  let [last, isOver] = [0, false];
+  let last = 0;
+  let isOver = false;
   const calls: Calls = {
     list: (group) => store.list(group),
     async get(name) {

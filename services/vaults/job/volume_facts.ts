@@ -8,7 +8,9 @@ import { LAST_PURGE } from "../../../state/store/noted_purges.ts";
 export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume"] {
   const { index, folder } = store;
   return {
-    ...{ id: String(index.meta("volume")), name, folder },
+    id: String(index.meta("volume")),
+    name,
+    folder,
     key: copyKey(index.meta("secret") as Uint8Array).publicKey.toHex(),
     isWhole: index.meta("contents") !== "on-demand",
     incarnation: incarnationOf(store),

@@ -125,7 +125,8 @@ export class Objects {
     const sealed = await this.store.get(ref.name);
     const bytes = sealed && unseal(ref, sealed, isInPlace ? sealed : undefined);
     if (bytes === undefined) {
-      return void this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
+      this.damage.set(ref.name, sealed === undefined ? "missing" : "changed");
+      return undefined;
     }
     this.sound.add(ref.name);
     this.onSound?.(ref.name);

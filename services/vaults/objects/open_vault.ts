@@ -117,7 +117,10 @@ export class OpenVault implements AsyncDisposable {
     }));
     const serial = this.head.serial + 1;
     const head: Head = {
-      ...{ ...this.head, time: Math.floor(Date.now() / 1000), ...changes, serial },
+      ...this.head,
+      time: Math.floor(Date.now() / 1000),
+      ...changes,
+      serial,
       lineage: [...new Map(this.head.lineage).set(key, serial)],
       catalog: chunks?.catalog.parts ?? this.head.catalog,
       claims: claims.length > 0 ? claims : undefined,
@@ -134,7 +137,9 @@ export class OpenVault implements AsyncDisposable {
     await store.put(`${name}.head`, sealed);
     await store.put(`${name}.spare`, sealed);
     for (const file of old) await store.remove(file);
-    [this.head, this.#dropped, this.isInDoubt] = [head, undefined, false];
+    this.head = head;
+    this.#dropped = undefined;
+    this.isInDoubt = false;
     await onCommit(head, name);
     const used = new Set(refsOf(head).map(({ name }) => name));
     for (const name of new Set([...before, ...chunks?.catalog.replaced.splice(0) ?? []])) {
@@ -153,7 +158,8 @@ export class OpenVault implements AsyncDisposable {
     const others = refsOf(this.head).map((ref) => ({ name: ref.name, ref }));
     const numbers = new Map(GROUPS.map((group) => [group, [] as number[]]));
     for (const { name, number } of catalog.packs) numbers.get(name[0])!.push(number);
-    const [unused, chosen] = [[] as string[], [] as { readonly ref: Ref }[]];
+    const unused = [] as string[];
+    const chosen = [] as { readonly ref: Ref }[];
     let unread = 0;
     for (const group of GROUPS) {
       const found = new Set(await objects.store.list(group));

@@ -40,7 +40,8 @@ export class Channel {
   /** `bytesPerSecond` limits the data that this side sends. */
   constructor(duplex: Duplex, readonly bytesPerSecond: () => number | undefined) {
     const frames = this.#frames = new FrameStream(duplex, PART_BYTES);
-    let [read, silent] = [0, 0];
+    let read = 0;
+    let silent = 0;
     this.#timer = setInterval(() => {
       silent = frames.bytesRead === read ? silent + 1 : 0;
       read = frames.bytesRead;
@@ -85,14 +86,16 @@ export class Channel {
 
   /** Reads all the time, so that keep-alives count while this side works. */
   async #read(): Promise<void> {
-    let [parts, bytes] = [[] as Uint8Array[], 0];
+    let parts = [] as Uint8Array[];
+    let bytes = 0;
     for await (const { kind, payload } of this.#frames) {
       if (kind === KIND.alive) continue;
       if (this.#isAnswered) throw new NineError("EPROTO", "The other node sent a message out of turn");
       if (kind === KIND.json) {
         this.#isAnswered = true;
         this.#message.resolve({ json: payload.slice(), data: concatenate(parts) });
-        [parts, bytes] = [[], 0];
+        parts = [];
+        bytes = 0;
       } else if (payload.length === 0 || (bytes += payload.length) > OBJECT_BYTES_MAX) {
         throw new NineError("EPROTO", `A part is empty, or a message has over ${OBJECT_BYTES_MAX} bytes`);
       } else parts.push(payload.slice());

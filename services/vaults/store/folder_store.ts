@@ -44,7 +44,10 @@ export class FolderStore implements VaultStore {
       await syncFile(this.root);
     }
     await Deno.stat(path);
-    if (mode === "peek") return void (this.#locked = { path, mode: "read" });
+    if (mode === "peek") {
+      this.#locked = { path, mode: "read" };
+      return;
+    }
     const file = mode === "read"
       // A copy on a disk that cannot be written may lack the file.
       ? await unless(["ENOENT"], Deno.open(`${path}/lock`))
@@ -86,7 +89,8 @@ export class FolderStore implements VaultStore {
 
   put(name: string, bytes: Uint8Array): Promise<void> {
     return this.#change(async () => {
-      const [folder, parent] = [this.#folder("write"), this.#parentOf(name, "write")];
+      const folder = this.#folder("write");
+      const parent = this.#parentOf(name, "write");
       if (bytes.length > OBJECT_BYTES_MAX) {
         throw new NineError("EFBIG", `An object has ${bytes.length} bytes; the limit is ${OBJECT_BYTES_MAX}`);
       }

@@ -41,7 +41,8 @@ export function unpackState(bytes: Uint8Array): State | undefined {
       `The bucket has format ${json.format}, and this program reads ${FORMAT}: upgrade lux9`,
     );
   }
-  const [fields, head] = [FIELDS.safeParse(json).data, bytes.slice(end)];
+  const fields = FIELDS.safeParse(json).data;
+  const head = bytes.slice(end);
   const isWhole = fields?.name?.endsWith(createHash("sha256").update(head).digest("hex").slice(0, 32)) ??
     head.length === 0;
   return fields && isWhole ? { ...fields, head } : undefined;

@@ -24,7 +24,9 @@ export function syncStateIn(path: string): SyncState {
   const incarnation = metaOf(db, "incarnation") as Uint8Array;
   const told = db.prepare("SELECT heard FROM statement WHERE author = ? AND slot = 0").get(incarnation);
   return {
-    ...{ volume: String(metaOf(db, "volume")), incarnation, absent: countLacking(db) },
+    volume: String(metaOf(db, "volume")),
+    incarnation,
+    absent: countLacking(db),
     digest: digestOf(db, DIGESTED),
     told: Number(told?.heard ?? 0),
   };

@@ -131,7 +131,8 @@ export class Journal {
     const state = this.#authors.get(author);
     if (state === undefined) this.#sql.letIn.run(key.publicKey, Math.floor(sec));
     const record: Record = {
-      ...{ ...what, author },
+      ...what,
+      author,
       number: (state?.number ?? 0) + 1,
       previous: state?.hash ?? new Uint8Array(HASH_BYTES),
       time: Math.max(0, Math.floor(sec)),
@@ -167,7 +168,10 @@ export class Journal {
    * new one.
    */
   setAuthor(author: Author, state: AuthorState | undefined): void {
-    if (state === undefined) return void this.#sql.removeAuthor.run(authorBytes(author));
+    if (state === undefined) {
+      this.#sql.removeAuthor.run(authorBytes(author));
+      return;
+    }
     const { key, number, hash, seen } = state;
     this.#sql.putAuthor.run(authorBytes(author), key, number, hash, packSeen(seen));
   }
@@ -374,7 +378,11 @@ function signedOf(row: JournalRow, changes: readonly { doc: DocId; bytes: Uint8A
   const extensions = unpackExtensions(row.extensions);
   return {
     record: {
-      ...{ author: authorOf(author), number, previous, time, vouches: keys },
+      author: authorOf(author),
+      number,
+      previous,
+      time,
+      vouches: keys,
       ...key ? { key } : {},
       seen: Array.from(unpackSeen(seen), ([author, number]) => ({ author, number })),
       changes: new Map(changes.map(({ doc, bytes }) => [doc, bytes])),

@@ -11,8 +11,14 @@ Deno.test("a record's extensions from a later version are stored and passed on u
   const journal = new Journal(db, { author: self, key: own });
   journal.append(1, 1_800_000_000, [new Map()], [other.publicKey]);
   const record: Record = {
-    ...{ author, number: 1, previous: new Uint8Array(32), time: 1_800_000_000, key: other.publicKey },
-    ...{ vouches: [], seen: [], changes: new Map([[documentOf(ROOT), packPuts([])]]) },
+    author,
+    number: 1,
+    previous: new Uint8Array(32),
+    time: 1_800_000_000,
+    key: other.publicKey,
+    vouches: [],
+    seen: [],
+    changes: new Map([[documentOf(ROOT), packPuts([])]]),
     extensions: new Map([[9, new Uint8Array([1, 2, 3])]]),
   };
   const hash = hashOf(record);

@@ -114,10 +114,12 @@ class Comparison {
       }
       // Many programs save by renaming a new file over the old one.
       added.delete(path);
-      const [before, after] = [this.past.node(edge.ino, from), this.past.node(other.ino, to)];
+      const before = this.past.node(edge.ino, from);
+      const after = this.past.node(other.ino, to);
       if (before === undefined || after === undefined) continue;
       const what = aspectsOf(before, after);
-      const [old, now] = [this.past.xattrs(edge.ino, from), this.past.xattrs(other.ino, to)];
+      const old = this.past.xattrs(edge.ino, from);
+      const now = this.past.xattrs(other.ino, to);
       if (!sameAttributes(old, now)) what.push("attributes");
       if (what.length > 0 || this.tellsReplaced) yield { kind: "changed", path, what };
     }

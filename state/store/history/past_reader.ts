@@ -199,7 +199,8 @@ export class PastReader {
    * a binary search works.
    */
   #lastUpTo(ino: number, version: number): number {
-    let [low, high] = [0, Number.MAX_SAFE_INTEGER - 1];
+    let low = 0;
+    let high = Number.MAX_SAFE_INTEGER - 1;
     while (low < high) {
       const middle = low + Math.ceil((high - low) / 2);
       const found = this.#sql.upTo.get(ino, middle) as { data: Uint8Array } | undefined;

@@ -45,7 +45,8 @@ class OnDemandCopy extends Copy implements DemandStore {
 }
 
 async function fixture(): Promise<[Copy, OnDemandCopy]> {
-  const [a, b] = [Copy.first(1), new OnDemandCopy(2)];
+  const a = Copy.first(1);
+  const b = new OnDemandCopy(2);
   a.tree.write("f", TEXT);
   a.tree.write("g.md", "a\n", true);
   a.flush();
@@ -57,7 +58,8 @@ async function fixture(): Promise<[Copy, OnDemandCopy]> {
 /** Relays messages between two peers until both are silent, and returns their number. */
 function talk(one: ReturnType<Demands["meet"]>, other: ReturnType<Demands["meet"]>): number {
   for (let count = 0;; count++) {
-    const [there, back] = [one.next(), other.next()];
+    const there = one.next();
+    const back = other.next();
     if (there) other.receive(there);
     if (back) one.receive(back);
     if (!there && !back) return count;
@@ -123,7 +125,7 @@ Deno.test("a chunk that one peer lacks is requested from another; the demand fai
   while (talk(poor, poorThere) + talk(rich, richThere) > 0);
   assertEquals(answers.splice(0), [undefined]);
 
-  const [c] = [new OnDemandCopy(4)];
+  const c = new OnDemandCopy(4);
   await meet(a, c);
   const others = new Demands(c, (_, unmet) => answers.push(unmet));
   const silent = others.meet(() => {});

@@ -218,10 +218,13 @@ function unpackRest(kind: typeof KINDS[number], unpacker: Unpacker, length: numb
       if (unpacker.raw(MAGIC.length).some((byte, i) => byte !== MAGIC[i])) {
         throw new Malformed("The other side is not a copy of a volume");
       }
-      const [protocol, format] = [unpacker.number(FORMAT_MAX), unpacker.number(FORMAT_MAX)];
+      const protocol = unpacker.number(FORMAT_MAX);
+      const format = unpacker.number(FORMAT_MAX);
       if (protocol !== PROTOCOL) return { kind: "stranger", protocol, format };
       return {
-        ...{ kind, protocol, format },
+        kind,
+        protocol,
+        format,
         volume: unpacker.bytes(VOLUME_BYTES_MAX),
         author: unpacker.author(),
         key: unpacker.raw(KEY_BYTES),

@@ -21,13 +21,15 @@ const statement = sign({ author, numbers: new Map([[author, 300]]), time: 1_700_
 
 const MESSAGES: Exclude<Message, Stranger>[] = [
   {
-    ...{ kind: "hello", protocol: PROTOCOL, format: 7, volume: new Uint8Array(16).fill(1), author },
-    ...{
-      key: hash,
-      name: "Büro",
-      vector: new Map([[author, { number: 5, hash }]]),
-      statements: new Uint8Array(16),
-    },
+    kind: "hello",
+    protocol: PROTOCOL,
+    format: 7,
+    volume: new Uint8Array(16).fill(1),
+    author,
+    key: hash,
+    name: "Büro",
+    vector: new Map([[author, { number: 5, hash }]]),
+    statements: new Uint8Array(16),
   },
   { kind: "statements", isLast: true, statements: [statement, statement] },
   { kind: "records", isLast: false, records: [new Uint8Array(300).fill(1), new Uint8Array(1)] },

@@ -48,7 +48,8 @@ export function speakerOf({ key, author }: Pick<Statement, "key" | "author">): s
  * before the times.
  */
 export function isNewer(a: Statement, b: Statement): boolean {
-  const [inA, inB] = [total(a), total(b)];
+  const inA = total(a);
+  const inB = total(b);
   return inA > inB || inA === inB && a.time > b.time;
 }
 

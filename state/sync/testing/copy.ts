@@ -310,7 +310,10 @@ export class Copy implements SyncStore {
     const seen = Array.from(this.#authors.entries(), ([author, { number }]) => ({ author, number }))
       .filter((each) => each.author !== author && each.number > (last?.seen.get(each.author) ?? 0));
     const record: Record = {
-      ...{ author, seen, changes: new Map(), time: this.now },
+      author,
+      seen,
+      changes: new Map(),
+      time: this.now,
       number: (last?.number ?? 0) + 1,
       previous: last?.hash ?? new Uint8Array(32),
       vouches: this.#options.vouches ?? [],

@@ -72,7 +72,9 @@ async function save(
   text: string,
   { pick, replaced }: { readonly pick: Pick; readonly replaced: string },
 ): Promise<string> {
-  const [backup, fresh, aside] = [`${path}~`, `${path}.new`, `${path}.old`];
+  const backup = `${path}~`;
+  const fresh = `${path}.new`;
+  const aside = `${path}.old`;
   const pause = async () => {
     if (isAlone && random(3) === 0) await copy.catchUp();
   };

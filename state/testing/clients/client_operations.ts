@@ -161,7 +161,8 @@ export async function operate(shell: Shell): Promise<string | undefined> {
     }
     case 16: {
       if (!any) return;
-      const [name, value] = [`user.${random(2)}`, random(3) > 0 ? String(random(9)) : null];
+      const name = `user.${random(2)}`;
+      const value = random(3) > 0 ? String(random(9)) : null;
       copy.setfattr(told, name, value);
       return value === null ? `setfattr -x ${name} ${told}` : `setfattr -n ${name} -v ${value} ${told}`;
     }

@@ -122,7 +122,10 @@ export class ReadsOnDemand {
       copy.waiting.delete(id);
       if (copy.disk.isOff) return;
       copy.index.renew();
-      if (why) return void unmet.push(why);
+      if (why) {
+        unmet.push(why);
+        return;
+      }
       assert.ok(isHere(part), `${number + 1} was told that ${named(part.row)} is here`);
       copy.textOf(part.row, part.start, Math.min(part.end, part.row.size));
     };
@@ -183,7 +186,9 @@ function link(
 ): Link {
   const ends = [0, 1].map((i): End => {
     const end: { -readonly [key in keyof End]: End[key] } = {
-      ...{ number: numbers[i], underWay: [], mayHaveNews: false },
+      number: numbers[i],
+      underWay: [],
+      mayHaveNews: false,
       peer: copies[i].demands.meet(() => end.mayHaveNews = true),
     };
     return end;

@@ -29,7 +29,8 @@ export function simulate(seed: number, log: (line: string) => void = () => {}): 
       });
       copy.check();
       if (below(3) > 0) continue;
-      const [to, from] = [pick(copies), pick(copies)];
+      const to = pick(copies);
+      const from = pick(copies);
       if (to === from) continue;
       log(`${copies.indexOf(to) + 1} receives from ${copies.indexOf(from) + 1}`);
       to.receive(from);

@@ -134,7 +134,9 @@ function run(copies: readonly Copy[], random: Random, log: (line: string) => voi
   };
   for (let step = 1; step <= 30; step++) {
     const number = random(copies.length);
-    const [copy, word, act] = [copies[number], `${step},`, random(10)];
+    const copy = copies[number];
+    const word = `${step},`;
+    const act = random(10);
     const connection = connections.get(copy);
     const other = () => copies[(number + 1 + random(copies.length - 1)) % copies.length];
     if (act < 3) receive(copy, other());

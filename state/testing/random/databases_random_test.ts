@@ -39,7 +39,8 @@ Deno.test("an old version of a log, which another copy kept as a conflict file, 
 
 Deno.test("a snapshot from before a conflict was resolved stays restored, although another copy wrote the log", () =>
   World.with(2, ([a, b]) => {
-    const [onA, onB] = [new Connection(a, "1,"), new Connection(b, "2,")];
+    const onA = new Connection(a, "1,");
+    const onB = new Connection(b, "2,");
     onA.commit("a,");
     onB.commit("b,");
     for (let i = 0; i < 2; i++) for (const [to, from] of [[a, b], [b, a]]) to.receive(from);

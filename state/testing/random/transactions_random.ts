@@ -131,7 +131,8 @@ function run(mode: JournalMode, copies: readonly Copy[], random: Random, log: (l
   };
   for (let step = 1; step <= 20; step++) {
     const number = random(copies.length);
-    const [copy, act] = [copies[number], random(10)];
+    const copy = copies[number];
+    const act = random(10);
     const other = copies[(number + 1 + random(copies.length - 1)) % copies.length];
     const transaction = open.get(copy);
     if (act < 4) {

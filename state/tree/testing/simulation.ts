@@ -68,7 +68,8 @@ export type Pick = <T>(things: readonly T[]) => T;
 
 /** Delivers some records from one replica to another. */
 function deliver(copies: readonly Copy[], random: Random, log: (line: string) => void): void {
-  const [source, target] = [random(copies.length), random(copies.length)];
+  const source = random(copies.length);
+  const target = random(copies.length);
   if (source === target) return;
   const count = copies[target].pull(copies[source], random(3) ? random(6) : Infinity);
   if (count > 0) log(`${target + 1} receives ${count} records of ${source + 1}`);
@@ -242,7 +243,9 @@ function save(
   tokens: Tokens,
 ): void {
   const isText = path.endsWith(".md");
-  const [backup, fresh, aside] = [`${path}~`, `${path}.new`, `${path}.old`];
+  const backup = `${path}~`;
+  const fresh = `${path}.new`;
+  const aside = `${path}.old`;
   // These names can be left over from another replica's save that was only partly delivered.
   const isFree = [fresh, aside].every((name) => !copy.find(name));
   if (there === undefined || how === "edit" || !isFree) {

@@ -126,7 +126,8 @@ export class NodeWriter {
     const written = from.content?.mtime ?? mtime;
     this.content(node, { size, descriptor, mtime: written, text });
     for (const name of new Set([...row.xattrs.keys(), ...from.xattrs.keys()])) {
-      const [value, next] = [row.xattrs.get(name), from.xattrs.get(name)];
+      const value = row.xattrs.get(name);
+      const next = from.xattrs.get(name);
       if (value && next && compareBytes(value, next) === 0) continue;
       this.setxattr(node, name, next, time);
     }

@@ -117,11 +117,9 @@ Deno.test("trimming never changes the shown tree after work on merged conflicts"
       const files = copy.tree().filter((line) => line.includes(" = ")).map((line) => line.split(" = ")[0]);
       if (files.length === 0) break;
       const file = random.pick(files);
-      const [move, write, remove] = [
-        () => copy.mv(file, `moved-${step}`),
-        () => copy.write(file, "new"),
-        () => copy.rm(file),
-      ];
+      const move = () => copy.mv(file, `moved-${step}`);
+      const write = () => copy.write(file, "new");
+      const remove = () => copy.rm(file);
       random.pick([move, write, remove, remove])();
       const before = lines(copy);
       copy.trim([]);

@@ -172,7 +172,8 @@ Deno.test("renaming a file with hard links, or onto a name that was vacated for 
 });
 
 Deno.test("a file that is moved aside within the folder of its creation takes the saved contents", () => {
-  const [a, b] = [Copy.first(1), new Copy(2)];
+  const a = Copy.first(1);
+  const b = new Copy(2);
   a.mkdir("d");
   a.write("f", "old\n");
   a.mv("f", "d/f");

@@ -169,9 +169,12 @@ export class SaveWriter {
     if (!moved) return node;
     this.#keys.updateIndex();
     const { index } = this.#keys;
-    const [row, next] = [this.#names.onlyName({ node: moved.node, ...moved.to }), this.#fileAt(moved.from)];
+    const row = this.#names.onlyName({ node: moved.node, ...moved.to });
+    const next = this.#fileAt(moved.from);
     if (!row || next?.node !== node || !this.#isOwn(node)) return node;
-    const [old, file, folder] = [index.node(moved.node)!, index.node(node)!, index.node(moved.from.parent)];
+    const old = index.node(moved.node)!;
+    const file = index.node(node)!;
+    const folder = index.node(moved.from.parent);
     // The user sees no name change at this moment, so the directory keeps its time.
     const named = folder?.attributes?.mtime ?? time;
     this.#restoreName(moved, row, next, named);

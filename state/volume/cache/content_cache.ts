@@ -201,7 +201,9 @@ export class ContentCache {
     return this.#turn.run(async () => {
       if (!this.isBounded) return 0;
       const { packs, questions } = this.#options;
-      const [added, unfreed, { pins, vault }] = [this.#added, this.#unfreed, this.#settings];
+      const added = this.#added;
+      const unfreed = this.#unfreed;
+      const { pins, vault } = this.#settings;
       const upTo = elsewhere && "upTo" in elsewhere ? elsewhere.upTo : vault === undefined ? 0 : undefined;
       try {
         await questions.evicting({ do: "settle" });
@@ -289,7 +291,10 @@ export class ContentCache {
 
   #use(settings: CacheSettings): void {
     const { state, packBytes } = this.#options;
-    if (!this.isBounded && settings.bytesMax !== undefined) [this.#counted, this.#added] = [packBytes(), 0];
+    if (!this.isBounded && settings.bytesMax !== undefined) {
+      this.#counted = packBytes();
+      this.#added = 0;
+    }
     this.#settings = settings;
     this.#reserved = { bytes: 0 };
     const { merge, copyDays, cacheBytes } = Object.assign(state.options, { cacheBytes: settings.bytesMax });

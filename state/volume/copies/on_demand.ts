@@ -165,7 +165,8 @@ export class OnDemand {
   }
 
   #fetched(wanted: Wanted): Promise<void> {
-    const [{ descriptor, withLists }, { from, to, key }] = [wanted, blockOf(wanted)];
+    const { descriptor, withLists } = wanted;
+    const { from, to, key } = blockOf(wanted);
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
     if (!this.#options.isCarried()) {

@@ -164,7 +164,8 @@ export class OpenWrites {
   }
 
   #release(): void {
-    const [from, to] = [this.#from, this.#options.last()];
+    const from = this.#from;
+    const to = this.#options.last();
     this.#from = undefined;
     if (from === undefined || to <= from + 1) return;
     this.#released.push({ from, to });

@@ -148,7 +148,8 @@ export class CollectionScheduler {
     await gate.closing?.done.promise;
     let isSegmentDue = purged !== undefined;
     // On a full disk each round makes room: for the next one, and for applying the latest removals.
-    let [behind, blocked] = [0, 0];
+    let behind = 0;
+    let blocked = 0;
     for (let round = 1;; round++) {
       const wasFull = space.isFull;
       isSegmentDue &&= !this.#endSegment();

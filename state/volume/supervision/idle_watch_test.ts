@@ -8,7 +8,8 @@ function secondsUntilRest(
   work: "change" | "other",
   options: Pick<IdleWatchOptions, "restMs" | "isFollowed">,
 ) {
-  let [seconds, isResting] = [0, false];
+  let seconds = 0;
+  let isResting = false;
   mock.timers.enable({ apis: ["setTimeout"] });
   mock.method(performance, "now", () => seconds * 1000);
   try {

@@ -26,8 +26,19 @@ const rests = (store: VolumeStore) => until("the Worker rests", () => isAtRest(s
 function create(store: VolumeStore, name: string): number {
   const ino = store.nextIno();
   store.append({
-    ...{ kind: "create", by: "me", time, ino, parent: ROOT_INO, eid: store.nextEid(), name },
-    ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time,
+    ino,
+    parent: ROOT_INO,
+    eid: store.nextEid(),
+    name,
+    mode: S.IFREG | 0o644,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
   return ino;
 }
@@ -176,7 +187,8 @@ Deno.test("requests made while the Worker starts or exits are served, even if th
       const store = await VolumeStore.open(folder, { gatherMs: 0, restMs: 0, onTrouble: assert.fail });
       for (const [name, text] of answered) assert.equal(get(store, name), text);
       for (let i = 0; i < 16; i++) {
-        const [name, text] = [`file ${next}`, `text ${next}`];
+        const name = `file ${next}`;
+        const text = `text ${next}`;
         put(store, name, text);
         answered.set(name, text);
         if (next % 3 === 0) await store.caughtUp();

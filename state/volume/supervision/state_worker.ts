@@ -160,7 +160,8 @@ export class StateWorker implements Limited {
   }
 
   #spawn(run: Run): Instance {
-    let [isOver, failure] = [false, undefined as NineError | undefined];
+    let isOver = false;
+    let failure = undefined as NineError | undefined;
     const onExit = (reason: string | undefined) => {
       if (isOver) return;
       isOver = true;

@@ -22,7 +22,10 @@ export class WorkerLimit {
 
   /** Waits for a free slot. Undefined if the Worker may start at once. */
   enter(worker: Limited): Promise<void> | undefined {
-    if (this.#running.size < this.most) return void this.#running.add(worker);
+    if (this.#running.size < this.most) {
+      this.#running.add(worker);
+      return;
+    }
     if (this.#waiting.size === 0) this.#movedMs = performance.now();
     this.#timer ??= setTimeout(() => this.#look());
     return new Promise((start) => this.#waiting.set(worker, start));

@@ -12,7 +12,8 @@ function workers(limit: WorkerLimit, rested: number[], ...idleSince: (number | u
 }
 
 Deno.test("the Worker that has been idle longest gives way, and never a busy one", async () => {
-  const [limit, rested] = [new WorkerLimit(3, Infinity), []];
+  const limit = new WorkerLimit(3, Infinity);
+  const rested: number[] = [];
   const all = workers(limit, rested, undefined, 20, 10, undefined);
   const turns = all.map((worker) => limit.enter(worker));
   assert.deepEqual(turns.map((turn) => turn === undefined), [true, true, true, false]);
@@ -21,7 +22,8 @@ Deno.test("the Worker that has been idle longest gives way, and never a busy one
 });
 
 Deno.test("busy Workers do not keep a volume waiting for ever", async () => {
-  const [limit, rested] = [new WorkerLimit(1, 10), []];
+  const limit = new WorkerLimit(1, 10);
+  const rested: number[] = [];
   const all = workers(limit, rested, undefined, undefined);
   await Promise.all(all.map((worker) => limit.enter(worker)));
   assert.deepEqual(rested, []);

@@ -44,7 +44,8 @@ await inFolder(async (top) => {
     for (let round = 0; round <= rounds; round++) {
       for (const lab of round % 2 === 0 ? [before, now] : [now, before]) {
         const name = `row${number}-${round}`;
-        const [solo, folder] = [lab.node("solo"), `${lab.network.folder}/${name}`];
+        const solo = lab.node("solo");
+        const folder = `${lab.network.folder}/${name}`;
         await Deno.mkdir(folder);
         const time: Turn["time"] = async (act) => {
           await sh('sync -f "$1"', folder);
@@ -81,7 +82,8 @@ async function startNodes(launcher: string): Promise<Lab> {
 
 async function measure(lab: Lab, act: () => Promise<unknown>): Promise<Sample> {
   const usedMs = () => cpuMsOf([Deno.pid, ...pidsOf(lab)].map((pid) => ({ pid, command: "" })));
-  const [used, began] = [await usedMs(), performance.now()];
+  const used = await usedMs();
+  const began = performance.now();
   await act();
   const ms = performance.now() - began;
   await Promise.all(pidsOf(lab).map(untilIdle));
@@ -95,7 +97,8 @@ function pidsOf(lab: Lab): number[] {
 function cellsOf(before: readonly Sample[], now: readonly Sample[]): string[] {
   const middle = (all: readonly Sample[], key: keyof Sample) => median(all.map((one) => one[key])).toFixed(0);
   const speeds = before.map(({ ms }, i) => ms / now[i].ms);
-  const [least, most] = [Math.min(...speeds), Math.max(...speeds)];
+  const least = Math.min(...speeds);
+  const most = Math.max(...speeds);
   return [
     ...[before, now].map((all) => `${middle(all, "ms")} (${middle(all, "processorMs")})`),
     `${median(speeds).toFixed(2)} (${least.toFixed(2)} to ${most.toFixed(2)})${

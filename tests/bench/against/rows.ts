@@ -99,7 +99,8 @@ async function folderToFolder(
   bytes: number,
 ): Promise<void> {
   await makeFiles(name, folder, count, bytes);
-  const [source, target] = [`${folder}/${name}`, `${folder}/copy`];
+  const source = `${folder}/${name}`;
+  const target = `${folder}/copy`;
   await time(async () => {
     await from.run("share", source, "--sync");
     await to.run("subscribe", name, "--sync", target);

@@ -14,10 +14,12 @@ import { seeded } from "../../../state/disk/mod.ts";
 const signers = [..."abcdefgh"].map((letter) => signerOfSecret(btoa(letter.repeat(32))));
 
 function blocksOf(count: number, authors: readonly Signer[]): Block[] {
-  const [random, blocks] = [seeded(1), [] as Block[]];
+  const random = seeded(1);
+  const blocks = [] as Block[];
   const endorsements = authors.map(({ key, sign }) => sign(endorsementText(key)));
   for (let at = 0; at < count; at++) {
-    const [signer, endorsement] = [authors[at % 8], endorsements[at % 8]];
+    const signer = authors[at % 8];
+    const endorsement = endorsements[at % 8];
     const parents = [8, 3 + random.below(2), 5 + random.below(3)].flatMap((back) => blocks[at - back] ?? [])
       .map(refOf);
     const fields = { author: signer.key, endorsement, number: 1 + (at >> 3), parents, payload: "" };
@@ -29,7 +31,8 @@ function blocksOf(count: number, authors: readonly Signer[]): Block[] {
 /** The median of three runs. */
 function measure(blocks: readonly Block[], verifies: boolean): string {
   const rates = [1, 2, 3].map(() => {
-    const [before, dag] = [process.cpuUsage(), new Dag(() => 0)];
+    const before = process.cpuUsage();
+    const dag = new Dag(() => 0);
     for (const block of blocks) {
       if (!verifies || !blockFault(block, "era", CRYPTO)) dag.add(block, block.author);
     }

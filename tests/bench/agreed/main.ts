@@ -28,7 +28,8 @@ async function measure(
   write: (client: number, host: number) => Promise<void>,
 ) {
   const ms = Number(values.seconds) * 1000;
-  const [from, times] = [performance.now() + ms, [] as number[]];
+  const from = performance.now() + ms;
+  const times = [] as number[];
   await Promise.all(Array.from({ length: clients }, async (_, client) => {
     for (let turn = client; performance.now() < from + ms; turn++) {
       const started = performance.now();

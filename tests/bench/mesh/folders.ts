@@ -68,7 +68,8 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
       }
       for (const subject of subjects) {
         const top = `${lab.network.folder}/${subject.name}`;
-        const [source, target] = [`${top}/from/${name}`, `${top}/to/${name}`];
+        const source = `${top}/from/${name}`;
+        const target = `${top}/to/${name}`;
         await Deno.mkdir(target, { recursive: true });
         const time: Turn["time"] = async (what, ratioMax, act) => {
           await new Deno.Command("sync", { args: ["-f", top] }).output();
@@ -76,7 +77,8 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
           const cpuMs = () => cpuMsOf(subject.pids.map((pid) => ({ pid, command: "" })));
           // Resets the peak of resident memory: proc_pid_clear_refs(5).
           for (const pid of subject.pids) Deno.writeTextFileSync(`/proc/${pid}/clear_refs`, "5");
-          const [cpuMsBefore, began] = [await cpuMs(), performance.now()];
+          const cpuMsBefore = await cpuMs();
+          const began = performance.now();
           await act();
           const ms = performance.now() - began;
           await Promise.all(subject.pids.map(untilIdle));

@@ -22,7 +22,8 @@ export class Lux9 implements Subject {
 
   async change(): Promise<void> {
     const [from, to] = this.clients;
-    const [name, text] = [`change-${++this.#changes}`, `contents ${this.#changes}`];
+    const name = `change-${++this.#changes}`;
+    const text = `contents ${this.#changes}`;
     await from.put(this.tops[0], name, text);
     await waitUntil("the change is visible", async () => await textOf(to, this.tops[1], name) === text, 1);
   }

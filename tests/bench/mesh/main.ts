@@ -126,13 +126,17 @@ for (const isDelayed of [true, false]) {
   }
 }
 const folderRows = await foldersInStep({
-  ...{ only: values.only, rounds, fileBytes: SMALL_FILE_BYTES, megabytes: Number(values.megabytes) },
+  only: values.only,
+  rounds,
+  fileBytes: SMALL_FILE_BYTES,
+  megabytes: Number(values.megabytes),
   files: Number(values["folder-files"]),
   syncthingSyncs: values["syncthing-fsync"],
   restMs: Number(values.rest) * 1000,
 });
 for (const { what, ratioMax, msMax, ms, costs } of folderRows) {
-  const [own, other] = [ms.get("Lux9")!, ms.get("syncthing") ?? []];
+  const own = ms.get("Lux9")!;
+  const other = ms.get("syncthing") ?? [];
   const isRatioMet = ratioMax === undefined || other.length === 0 || median(own) < ratioMax * median(other);
   const met = isRatioMet && median(own) <= (msMax ?? Infinity);
   isMet &&= met;

@@ -39,7 +39,8 @@ async function readRate(node: LabNode, path: string): Promise<number> {
   await using tree = await treeOf(node);
   const file = await tree.open(path, O.RDONLY);
   const startedMs = performance.now();
-  let [count, next] = [0, 0];
+  let count = 0;
+  let next = 0;
   await Promise.all(Array.from({ length: 16 }, async () => {
     const into = new Uint8Array(READ_BYTES);
     for (; performance.now() < startedMs + PHASE_MS; count++) {

@@ -44,7 +44,10 @@ const atMost = (limit: number) => (sizes: readonly number[][]) =>
 
 const ROWS: readonly Row[] = [
   {
-    ...{ of: "sockets", what: "TCP connections at rest", unit: "", target: "level in the last step" },
+    of: "sockets",
+    what: "TCP connections at rest",
+    unit: "",
+    target: "level in the last step",
     isMet: (sizes) => sizes.length < 2 || median(sizes.at(-1)!) <= median(sizes.at(-2)!),
   },
   { of: "atRest", what: "resident memory at rest", unit: " MB", target: "≤ 150 MB", isMet: atMost(150) },
@@ -118,7 +121,8 @@ async function costOf(nodes: readonly LabNode[], bulkMebibytes: number): Promise
 
   await change();
   await pause(REST_MS);
-  const [sockets, atRest] = [nodes.map(connectionsOf), nodes.map(megabytesOf)];
+  const sockets = nodes.map(connectionsOf);
+  const atRest = nodes.map(megabytesOf);
   const processor = (await cpuMsDuring(nodes, () => pause(IDLE_MS))).map((ms) => ms / IDLE_MS * 100);
 
   const coldMs = [await change()];

@@ -69,7 +69,8 @@ export class Syncthing implements Subject, FolderSubject {
   }
 
   async change(): Promise<void> {
-    const [name, text] = [`change-${++this.#changes}`, `contents ${this.#changes}`];
+    const name = `change-${++this.#changes}`;
+    const text = `contents ${this.#changes}`;
     const [from, to] = this.sides.map(({ home }) => `${home}/${CHANGES}/${name}`);
     await Deno.writeTextFile(from, text);
     await waitUntil(
@@ -145,7 +146,9 @@ export class Syncthing implements Subject, FolderSubject {
 async function ask({ home }: Side, method: string, what: string, body?: unknown): Promise<any> {
   using client = Deno.createHttpClient({ proxy: { transport: "unix", path: `${home}/gui` } });
   const response = await fetch(`http://localhost/rest/${what}`, {
-    ...{ client, method, headers: { "X-API-Key": "bench" } },
+    client,
+    method,
+    headers: { "X-API-Key": "bench" },
     ...body !== undefined && { body: JSON.stringify(body) },
   });
   const text = await response.text();

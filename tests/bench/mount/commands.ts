@@ -69,7 +69,8 @@ for (let round = 0; round < rounds; round++) {
       await untilIdle(rig.node.pid);
       const node = [{ pid: rig.node.pid, command: "" }];
       Deno.writeTextFileSync(`/proc/${rig.node.pid}/clear_refs`, "5");
-      const [cpuMs, began] = [await cpuMsOf(node), performance.now()];
+      const cpuMs = await cpuMsOf(node);
+      const began = performance.now();
       await sh(`cd "$1"; ${script} >/dev/null`, rig.folder, LAUNCHER);
       seconds[row][column].push((performance.now() - began) / 1000);
       if (subject !== VOLUME) continue;

@@ -19,7 +19,9 @@ export async function measure(pair: Pair, rounds: number): Promise<Row[]> {
   for (const path of [projects, mounted, keys]) await Deno.mkdir(path);
   await beta.run("mesh", "allow", "alpha", "--cpu");
   const cpuIn = (cwd: string, ...command: string[]) => [
-    ...["env", "-C", cwd],
+    "env",
+    "-C",
+    cwd,
     ...lux9(alpha, "cpu", "beta", "--", ...command),
   ];
 
@@ -49,14 +51,13 @@ export async function measure(pair: Pair, rounds: number): Promise<Row[]> {
   const [start, sshStart, build, sshBuild] = [...starts, ...builds].map(median);
   return [{
     what: "cpu beta -- true, with the working directory",
-    ...{ lux9: `${start.toFixed(0)} ms`, beside: `ssh: ${sshStart.toFixed(0)} ms` },
+    lux9: `${start.toFixed(0)} ms`,
+    beside: `ssh: ${sshStart.toFixed(0)} ms`,
     target: { text: "no slower", isMet: start <= sshStart },
   }, {
     what: `cpu: make -j2 of ${FILES} C files`,
-    ...{
-      lux9: `${(build / 1000).toFixed(1)} s`,
-      beside: `ssh with sshfs: ${(sshBuild / 1000).toFixed(1)} s`,
-    },
+    lux9: `${(build / 1000).toFixed(1)} s`,
+    beside: `ssh with sshfs: ${(sshBuild / 1000).toFixed(1)} s`,
     target: { text: "faster", isMet: build < sshBuild },
   }];
 }

@@ -25,7 +25,9 @@ export async function measure({ alpha, beta, on, lux9, ssh }: Pair, rounds: numb
     const isRate = column < 2;
     const text = (value: number) => isRate ? `${value.toFixed(0)} MB/s` : `${value.toFixed(3)} ms`;
     return {
-      ...{ what: `forward: ${name}`, lux9: text(ours), beside: `ssh -L: ${text(theirs)}` },
+      what: `forward: ${name}`,
+      lux9: text(ours),
+      beside: `ssh -L: ${text(theirs)}`,
       target: isRate
         ? { text: "≥ 0.9 of it", isMet: ours >= 0.9 * theirs }
         : { text: "≤ 1.43 times", isMet: 0.7 * ours <= theirs },

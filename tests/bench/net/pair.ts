@@ -27,7 +27,10 @@ export async function startPair(): Promise<Pair> {
   const sshd = stack.use(await startSshd(network.folder, `${network.address("beta")}:22`, on(beta)));
   const kept = stack.move();
   return {
-    ...{ alpha, beta, folder: network.folder, on },
+    alpha,
+    beta,
+    folder: network.folder,
+    on,
     lux9: (node, ...words) => on(node, node.launcher, "--home", node.home, ...words),
     ssh: (...words) => on(alpha, "ssh", ...sshd.options, network.address("beta"), ...words),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),

@@ -13,7 +13,8 @@ import { loadUsers } from "../../../node/users/mod.ts";
 
 const { before, volume } =
   parseArgs({ options: { before: { type: "string" }, volume: { type: "boolean" } } }).values;
-const [ROUNDS, FILES] = [volume ? 50 : 150, 40];
+const ROUNDS = volume ? 50 : 150;
+const FILES = 40;
 const MOUNTS = volume ? "" : "mounts: [{ at: /data, mem: {} }]\n";
 const DIR = ["data", "team", "p7", "src"];
 const users = loadUsers({ users: { ann: { uid: 7001, groups: ["staff"] } }, groups: {} });

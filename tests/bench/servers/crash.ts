@@ -31,7 +31,8 @@ export async function measure({ rounds }: { readonly rounds: number }): Promise<
       // Both supervisors delay the restart of a process that has not run for long.
       await sleep(STABLE_MS / subjects.length + 100);
       await answered(subject);
-      const [pid, began] = [await subject.pid(), performance.now()];
+      const pid = await subject.pid();
+      const began = performance.now();
       Deno.kill(pid, "SIGKILL");
       await answered(subject);
       figures[i].push(performance.now() - began);
@@ -56,7 +57,8 @@ export async function measure({ rounds }: { readonly rounds: number }): Promise<
 async function answered({ ask }: Subject): Promise<void> {
   for (const end = performance.now() + ANSWER_MS_MAX;; await sleep(1)) {
     try {
-      return void await ask();
+      await ask();
+      return;
     } catch (thrown) {
       if (performance.now() > end) throw thrown;
     }
@@ -65,9 +67,13 @@ async function answered({ ask }: Subject): Promise<void> {
 
 /** A client of this one has to connect again by itself. */
 async function underRunit(home: string): Promise<Subject & AsyncDisposable | undefined> {
-  if (!which("runsv")) return void console.error("SKIP runit: needs the package runit");
-  const [service, socket] = [`${home}/service`, `${home}/standalone`];
-  const [map, main] = ["../../../sdk/launch/import_map.json", "_standalone.ts"]
+  if (!which("runsv")) {
+    console.error("SKIP runit: needs the package runit");
+    return undefined;
+  }
+  const service = `${home}/service`;
+  const socket = `${home}/standalone`;
+  const [map, main] = ["../../../sdk/launch/import_map.json", "standalone.ts"]
     .map((path) => fileURLToPath(new URL(path, import.meta.url)));
   const words = [
     Deno.execPath(),

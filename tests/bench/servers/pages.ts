@@ -19,7 +19,8 @@ export async function measure({ rounds }: { readonly rounds: number }): Promise<
   const program = await buildLoad9p(folder);
   const start = async (name: string, pages: string) =>
     stack.adopt(await nodeIn(folder, name, pages), (node) => node.stop());
-  const [paged, plain] = [await start("paged", "1"), await start("plain", "0")];
+  const paged = await start("paged", "1");
+  const plain = await start("plain", "0");
   const rows: Row[] = [];
   for (const server of ["mem", "host"]) {
     const at = (node: Subject, aname: string): Place => ({ ...node.place("host"), aname });

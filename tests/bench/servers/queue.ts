@@ -29,7 +29,8 @@ export async function measure({ rounds }: Parameters<Measure>[0]): Promise<Row[]
   await rig.lux9("server", "add", "queue", "--at", "/queue");
   await using tree = await Tree.dial(rig.address);
   await ours(tree, "/queue/warm-up");
-  const [lux9, nng]: Figures[][] = [[], []];
+  const lux9: Figures[] = [];
+  const nng: Figures[] = [];
   for (let round = 0; round < rounds; round++) {
     lux9.push(await ours(tree, `/queue/${round}`));
     const printed = await mustRun(program, [rig.folder, `${COUNT}`, `${MESSAGE.length}`]);

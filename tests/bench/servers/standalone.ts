@@ -1,4 +1,4 @@
-/** Serves a server's module on a unix socket, without a node and without confinement: `_standalone.ts MODULE SOCKET`. */
+/** Serves a server's module on a unix socket, without a node and without confinement: `standalone.ts MODULE SOCKET`. */
 import { Connection, Engine, Principals } from "../../../sdk/mod.ts";
 
 const [module, path] = Deno.args;

@@ -37,7 +37,8 @@ interface Figures {
 
 async function swapUnderLoad({ tree }: Counters, name: string): Promise<Figures> {
   await using file = await tree.open(`/${name}/add`, O.WRONLY);
-  let [isOver, longestMs] = [false, 0];
+  let isOver = false;
+  let longestMs = 0;
   const swapping = askServers<Figures>(tree, ["swap", name]).finally(() => isOver = true);
   while (!isOver) {
     const began = performance.now();

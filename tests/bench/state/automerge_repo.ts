@@ -10,7 +10,8 @@ interface Handle {
 }
 
 // Names that are found only where they are installed.
-const [repoName, storageName] = ["@automerge/automerge-repo", "@automerge/automerge-repo-storage-nodefs"];
+const repoName = "@automerge/automerge-repo";
+const storageName = "@automerge/automerge-repo-storage-nodefs";
 const { Repo } = await import(repoName);
 const { NodeFSStorageAdapter } = await import(storageName);
 

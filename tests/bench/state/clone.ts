@@ -20,13 +20,15 @@ try {
 }
 
 async function compare(what: string, count: number, size: number): Promise<void> {
-  const [plain, volume] = [`${root}/plain`, `${root}/volume`];
+  const plain = `${root}/plain`;
+  const volume = `${root}/volume`;
   for (const folder of [plain, volume]) Deno.mkdirSync(folder);
   const store = await VolumeStore.open(volume);
   try {
     let dir = 1;
     for (let i = 0; i < count; i++) {
-      const [folder, name] = [`d${Math.floor(i / 1000)}`, `f${i % 1000}`];
+      const folder = `d${Math.floor(i / 1000)}`;
+      const name = `f${i % 1000}`;
       if (i % 1000 === 0) {
         await store.behind();
         Deno.mkdirSync(`${plain}/${folder}`);
@@ -43,7 +45,8 @@ async function compare(what: string, count: number, size: number): Promise<void>
     }
     await store.caughtUp();
     for (let round = 0; round < ROUNDS; round++) {
-      const [rsyncMs, cloneMs] = [await rsync(plain), await clone(store)];
+      const rsyncMs = await rsync(plain);
+      const cloneMs = await clone(store);
       console.log(
         `${what}: rsync ${seconds(rsyncMs)}, clone ${seconds(cloneMs)}: ${
           (rsyncMs / cloneMs).toFixed(2)
@@ -84,10 +87,22 @@ async function clone(store: VolumeStore): Promise<number> {
 }
 
 function make(store: VolumeStore, parent: number, name: string, mode: number): number {
-  const [ino, eid] = [store.nextIno(), store.nextEid()];
+  const ino = store.nextIno();
+  const eid = store.nextEid();
   store.append({
-    ...{ kind: "create", by: "me", time, ino, parent, eid, name },
-    ...{ mode, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+    kind: "create",
+    by: "me",
+    time,
+    ino,
+    parent,
+    eid,
+    name,
+    mode,
+    uid: "me",
+    gid: "us",
+    flags: 0,
+    rdev: 0,
+    target: "",
   });
   return ino;
 }

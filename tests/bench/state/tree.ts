@@ -83,7 +83,8 @@ if (positionals.length === 2) {
 
 async function main(): Promise<void> {
   const repo = await installRepo();
-  const [text, verdicts]: string[][] = [[], []];
+  const text: string[] = [];
+  const verdicts: string[] = [];
   for (const entries of values.entries.split(",").map(Number)) {
     const rounds: Record<string, Figures[]> = {};
     for (let round = 0; round < Number(values.rounds); round++) {
@@ -104,8 +105,14 @@ async function main(): Promise<void> {
 function tableOf(entries: number, rounds: Record<string, Figures[]>): string {
   const head = [
     `${entries.toLocaleString("en")} entries`,
-    ...["create, µs", "on disk, B", "load all, ms", "load for one change, ms", "memory, MB"],
-    ...["one change, µs", "each of 100 changes, µs", "receive one, µs"],
+    "create, µs",
+    "on disk, B",
+    "load all, ms",
+    "load for one change, ms",
+    "memory, MB",
+    "one change, µs",
+    "each of 100 changes, µs",
+    "receive one, µs",
   ];
   const keys = ["make", "saved", "load", "loadOne", "memory", "one", "hundred", "receive"] as const;
   const rows = Object.entries(rounds).map(([subject, figures]) => [

@@ -91,7 +91,8 @@ try {
 
 async function first(files: number, megabytes: number) {
   await using pair = await Pair.make(join(folder, "first"), files, megabytes);
-  const [lux9, rsync]: number[][] = [[], []];
+  const lux9: number[] = [];
+  const rsync: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const turns = [async () => lux9.push(await pair.clone()), async () => rsync.push(await pair.rsyncAnew())];
     for (const turn of round % 2 === 0 ? turns : turns.reverse()) await turn();
@@ -103,7 +104,8 @@ async function changed(count: number) {
   await using pair = await Pair.make(join(folder, "changed"), FILES, 0);
   await pair.clone();
   await pair.rsyncAnew();
-  const [lux9, rsync]: number[][] = [[], []];
+  const lux9: number[] = [];
+  const rsync: number[] = [];
   for (let round = 0; round < rounds; round++) {
     await pair.change(count, round);
     const turns = [async () => lux9.push(await pair.sync()), async () => rsync.push(await pair.rsync())];
@@ -117,7 +119,8 @@ async function nothing() {
   await pair.clone();
   await pair.rsyncAnew();
   await pair.sync();
-  const [lux9, rsync]: number[][] = [[], []];
+  const lux9: number[] = [];
+  const rsync: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const turns = [async () => lux9.push(await pair.sync()), async () => rsync.push(await pair.rsync())];
     for (const turn of round % 2 === 0 ? turns : turns.reverse()) await turn();

@@ -78,8 +78,18 @@ export class Pair implements AsyncDisposable {
       if (there !== undefined) return there;
       const ino = store.nextIno();
       store.append({
-        ...{ kind: "create", ...common(), ino, parent, eid: store.nextEid(), name, mode },
-        ...{ uid: "root", gid: "root", flags: 0, rdev: 0, target: "" },
+        kind: "create",
+        ...common(),
+        ino,
+        parent,
+        eid: store.nextEid(),
+        name,
+        mode,
+        uid: "root",
+        gid: "root",
+        flags: 0,
+        rdev: 0,
+        target: "",
       });
       return ino;
     };

@@ -1,9 +1,7 @@
 /** One change of a document in one repo of automerge-repo until another has it; prints milliseconds, the median of some. */
 // Names that are found only where they are installed.
-const [repoName, networkName] = [
-  "@automerge/automerge-repo",
-  "@automerge/automerge-repo-network-messagechannel",
-];
+const repoName = "@automerge/automerge-repo";
+const networkName = "@automerge/automerge-repo-network-messagechannel";
 const { Repo } = await import(repoName);
 const { MessageChannelNetworkAdapter } = await import(networkName);
 

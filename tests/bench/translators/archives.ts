@@ -30,7 +30,10 @@ export async function measureArchives(
   files: number,
 ): Promise<string | undefined> {
   const missing = rigMissing("archivemount", "zip", "tar");
-  if (missing) return void console.error(`Archives are left out: ${missing}`);
+  if (missing) {
+    console.error(`Archives are left out: ${missing}`);
+    return undefined;
+  }
   await using rig = await Rig.start();
   await using mount = await rig.mount();
   const lux9 = byLux9(rig, mount);
@@ -148,7 +151,8 @@ async function measure(subject: Subject, archive: string, files: number, round: 
   };
   // The golden ratio spreads the rounds' members over the archive.
   const member = timeOf(Math.floor((round * 0.618) % 1 * files));
-  let [all, read] = [0, 0];
+  let all = 0;
+  let read = 0;
   while (read < files && all < ALL_MS_MAX) all += timeOf(read++);
   return { listing, member, all: all * files / read, isProjected: read < files };
 }

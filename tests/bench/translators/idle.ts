@@ -28,7 +28,8 @@ export async function measureIdle(
     try {
       const settle = () => new Promise((wake) => setTimeout(wake, SETTLE_MS));
       await settle();
-      const [idleMegabytes, isLoadedAtFirst] = [residentMegabytes(node.pid), isLoaded(node.pid)];
+      const idleMegabytes = residentMegabytes(node.pid);
+      const isLoadedAtFirst = isLoaded(node.pid);
       const place = { address: `tcp!127.0.0.1!${node.port}`, aname: "/" };
       await load9p(program, place, ["-o", "peek", "-n", "1"], undefined, ["x/small/bench/block"]);
       await settle();

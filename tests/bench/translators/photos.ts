@@ -91,7 +91,8 @@ export async function measureAgain(rounds: number, counts: readonly number[]): P
   const runs = async () => JSON.parse(await tree.readText("/translators/built-in/thumbnail/stats.json")).runs;
   const rows: string[][] = [];
   for (const count of counts) {
-    const [folder, top] = [`${lab.network.folder}/${count}`, `/data/${count}`];
+    const folder = `${lab.network.folder}/${count}`;
+    const top = `/data/${count}`;
     const photo = await writePhotos(`${folder}/photos`, count, 32);
     await node.run("put", "-r", folder, "/data/");
     await tree.writeFile(`${top}/thumbs.fn`, "each: photos/**/*.jpg\npipe: thumbnail\n");
@@ -100,7 +101,8 @@ export async function measureAgain(rounds: number, counts: readonly number[]): P
     await sh('cp -r "$1/photos" "$1/thumbs"', folder);
     const seconds: number[][] = [[], []];
     for (let round = 0; round < rounds; round++) {
-      const [changed, before] = [unique(photo), await runs()];
+      const changed = unique(photo);
+      const before = await runs();
       await tree.writeFile(`${top}/photos/${nameOf(round)}`, changed);
       await untilIdle(node.node.pid);
       await Deno.writeFile(`${folder}/photos/${nameOf(round)}`, changed);

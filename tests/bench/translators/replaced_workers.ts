@@ -54,8 +54,10 @@ export async function replacedWorkers(runs: number): Promise<Verdict> {
     collectGarbage();
     return { megabytes: Deno.memoryUsage().rss / MIB, descriptors: openDescriptors(Deno.pid) };
   };
-  const [half, whole] = [await usageAfter(runs >> 1), await usageAfter(runs)];
-  const [grown, kept] = [whole.megabytes - half.megabytes, whole.descriptors - half.descriptors];
+  const half = await usageAfter(runs >> 1);
+  const whole = await usageAfter(runs);
+  const grown = whole.megabytes - half.megabytes;
+  const kept = whole.descriptors - half.descriptors;
   const { replaced } = engine.status();
   return {
     holds: problems.length === 0 && replaced === expected.deaths + expected.hangs &&

@@ -67,7 +67,10 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
       const page = await Deno.readTextFile(`${folder}/public/${postName(0)}.html`);
       const index = await Deno.readTextFile(`${folder}/public/index.html`);
       assert.equal(index.split("<li>").length, Number(values.posts) + 1, work);
-      if (page.includes(mark) && index.includes(title)) return void times.getOrInsert(work, []).push(tookMs);
+      if (page.includes(mark) && index.includes(title)) {
+        times.getOrInsert(work, []).push(tookMs);
+        return;
+      }
     }
     assert.fail(`${work}: the edit has not reached the site`);
   }

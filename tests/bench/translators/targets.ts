@@ -21,7 +21,8 @@ const { values } = parseArgs({
     scale: { type: "string", default: "1" },
   },
 });
-const [rounds, scale] = [Number(values.rounds), Number(values.scale)];
+const rounds = Number(values.rounds);
+const scale = Number(values.scale);
 const work = fileURLToPath(new URL("../../../.lux9/bench", import.meta.url));
 await Deno.mkdir(work, { recursive: true });
 
@@ -46,7 +47,8 @@ async function measureReads(): Promise<string[][]> {
     await Deno.makeTempDir({ dir: work }),
     (made) => Deno.remove(made, { recursive: true }),
   );
-  const [home, tree] = [join(folder, "home"), join(folder, "tree")];
+  const home = join(folder, "home");
+  const tree = join(folder, "tree");
   await Deno.mkdir(tree);
   for (const { name, wasm } of await buildPrograms(folder)) {
     await Deno.mkdir(join(home, "translators", name), { recursive: true });

@@ -55,10 +55,8 @@ async function makeUpPacks(usb: string, secret: Uint8Array, bytes: number): Prom
   }
   for (let left = bytes / FULL_BYTES; left > 0; left -= PACKS_OF_PART) {
     const packs = Array.from({ length: PACKS_OF_PART }, () => {
-      const [name, ids] = [
-        randomBytes(16).toString("hex"),
-        randomBytes(32 * CHUNKS_OF_PACK).toString("latin1"),
-      ];
+      const name = randomBytes(16).toString("hex");
+      const ids = randomBytes(32 * CHUNKS_OF_PACK).toString("latin1");
       Deno.linkSync(`${usb}/${name[0]}`, `${usb}/${folder}/${name[0]}/${name}`);
       return {
         ref: { ...ref, name },

@@ -56,17 +56,13 @@ async function oneRound(
   readsCold: boolean,
 ): Promise<Record<string, [number, number]>> {
   const env = {
-    ...{
-      AWS_ACCESS_KEY_ID: KEYS.id,
-      AWS_SECRET_ACCESS_KEY: KEYS.secret,
-      AWS_CA_BUNDLE: "",
-      XDG_CACHE_HOME: `${root}/cache`,
-    },
-    ...{
-      RESTIC_REPOSITORY: `s3:${endpoint}/tests/restic${round}`,
-      RESTIC_PASSWORD: "secret",
-      RCLONE_CONFIG: `${root}/rclone.conf`,
-    },
+    AWS_ACCESS_KEY_ID: KEYS.id,
+    AWS_SECRET_ACCESS_KEY: KEYS.secret,
+    AWS_CA_BUNDLE: "",
+    XDG_CACHE_HOME: `${root}/cache`,
+    RESTIC_REPOSITORY: `s3:${endpoint}/tests/restic${round}`,
+    RESTIC_PASSWORD: "secret",
+    RCLONE_CONFIG: `${root}/rclone.conf`,
   };
   const bucket = `s3://tests/lux9-${round} --endpoint ${endpoint} --key key`;
   const sh = (script: string) => timed(root, script, env);

@@ -155,11 +155,9 @@ export const lasting: Rule[] = [
     async (t) => {
       const { client, home } = await t.start();
       await client.put(home, "file", "some text");
-      const [first, second, third] = [
-        await client.walk(home, "file"),
-        await client.walk(home, "file"),
-        await client.walk(home, "file"),
-      ];
+      const first = await client.walk(home, "file");
+      const second = await client.walk(home, "file");
+      const third = await client.walk(home, "file");
       for (const name of ["one", "two", "file again"]) await client.rename(first, home, name);
       await client.open(second, "r");
       assert.equal(await client.readText(second), "some text");

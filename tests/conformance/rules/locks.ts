@@ -133,7 +133,8 @@ export const locks: Rule[] = [
 
   rule("R41", "two that wait for each other do not wait for ever: one is told EDEADLK", LINUX, async (t) => {
     const { lock } = await twoLockers(t);
-    const [first, second] = [{ start: 0, length: 1 }, { start: 1, length: 1 }];
+    const first = { start: 0, length: 1 };
+    const second = { start: 1, length: 1 };
     await lock("one", LOCK.WRITE, first);
     await lock("two", LOCK.WRITE, second);
     const waiting = lock("one", LOCK.WRITE, { ...second, flags: WAIT });

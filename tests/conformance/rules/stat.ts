@@ -33,7 +33,8 @@ export const stat: Rule[] = [
       const reply = await client.wire.reply(client.wire.send("Tstat", { fid }));
       // size[4] Rstat tag[2] n[2] size[2] …
       const view = new DataView(reply.bytes.buffer);
-      const [outer, inner] = [view.getUint16(7, true), view.getUint16(9, true)];
+      const outer = view.getUint16(7, true);
+      const inner = view.getUint16(9, true);
       assert.deepEqual([outer, inner], [reply.bytes.byteLength - 9, reply.bytes.byteLength - 11]);
       const full = await client.stat(fid);
       for (const [at, by] of [[11, 1], [11, -1], [13, 1], [13, -1], [13, -20], [11, 1000]]) {

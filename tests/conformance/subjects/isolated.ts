@@ -14,13 +14,20 @@ export async function startIsolated(kind: "host" | "mem"): Promise<Started> {
   const ofMem = { blocking: undefined, plan9Flags: true, xattrs: true, devices: true };
   return {
     subject: {
-      ...{ name: `isolated ${kind}`, address: served.address, aname: "/it", dialects: ALL },
-      ...{ uname: "root", uid: 0, writable: true },
+      name: `isolated ${kind}`,
+      address: served.address,
+      aname: "/it",
+      dialects: ALL,
+      uname: "root",
+      uid: 0,
+      writable: true,
       features: {
         ...folder.features,
         // A confined process makes no device.
         ...kind === "mem" ? ofMem : { devices: false },
-        ...{ strictAddress: served.strictAddress, residue: served.residue, permissions: true },
+        strictAddress: served.strictAddress,
+        residue: served.residue,
+        permissions: true,
       },
     },
     async close() {

@@ -41,7 +41,8 @@ for (const [name, parser] of ALL_PARSERS) {
 
 /** The smaller of two clocks: the processor's counts other threads, and the wall's other programs. */
 async function costMs({ run }: Parser, input: Buffer): Promise<number> {
-  const [before, beganMs] = [process.cpuUsage(), performance.now()];
+  const before = process.cpuUsage();
+  const beganMs = performance.now();
   try {
     await run(input);
   } catch (thrown) {

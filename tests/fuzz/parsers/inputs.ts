@@ -16,7 +16,14 @@ const SIGNS = [
 const VALUES = [
   ..."null true -1 0 0.5 1e999 4294967296 99999999999999999999 .nan [] {} [[]] __proto__ constructor ** .. \\ud800 %ff"
     .split(" "),
-  ...['""', '{"toString":0,"valueOf":0}', "&a [*a]", "&a {a: *a}", "*a", "!!binary a", "!!set {a}", "? [a]"],
+  '""',
+  '{"toString":0,"valueOf":0}',
+  "&a [*a]",
+  "&a {a: *a}",
+  "*a",
+  "!!binary a",
+  "!!set {a}",
+  "? [a]",
 ];
 
 export function* mutations(samples: readonly Uint8Array[], count: number): Generator<Buffer> {

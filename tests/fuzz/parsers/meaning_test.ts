@@ -82,7 +82,8 @@ Deno.test("random tables give back their texts, and their amounts in the spellin
       name: `x${some(random, 6, () => random.pick([...'aé😀",;\t|\n '])).join("")}x`,
       sum: (1 + random.below(10 ** random.below(12))) / random.pick([100, -100]),
     }));
-    const [delimiter, end] = [random.pick([...",;\t"]), random.pick(["\n", "\r\n"])];
+    const delimiter = random.pick([...",;\t"]);
+    const end = random.pick(["\n", "\r\n"]);
     const text = [["name", "sum"], ...rows.map(({ name, sum }) => [name, format(sum)])].map((row) =>
       row.map(quoted).join(delimiter) + end
     ).join("");

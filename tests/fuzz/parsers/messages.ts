@@ -16,9 +16,23 @@ import { BUCKET, frame, type Parser, sender } from "./parsers.ts";
 const SECRET = new Uint8Array(32).fill(7);
 const KEY = signingKey(SECRET).publicKey.toHex();
 const HEAD: Head = {
-  ...{ format: FORMAT, volume: "v", name: "notes", time: 1, serial: 1, lineage: [], readers: [] },
-  ...{ paper: recipientOf(KEY), log: [], floor: [], vector: [], addedBytes: 0, catalog: [] },
-  ...{ lacking: [], statements: [], copies: [], writers: [] },
+  format: FORMAT,
+  volume: "v",
+  name: "notes",
+  time: 1,
+  serial: 1,
+  lineage: [],
+  readers: [],
+  paper: recipientOf(KEY),
+  log: [],
+  floor: [],
+  vector: [],
+  addedBytes: 0,
+  catalog: [],
+  lacking: [],
+  statements: [],
+  copies: [],
+  writers: [],
 };
 
 const page = (key: string, more: string) =>

@@ -142,7 +142,9 @@ class Work {
     if (code !== 0) throw new Error(`diff -r finds:\n${stdout}${stderr}`);
     for (const side of this.#sides) {
       await mustRun("git", ["fsck", "--full", "--strict"], {
-        ...{ cwd: `${side}/repo`, env: GIT_ENV, timeoutMs: JUDGING_MS_MAX },
+        cwd: `${side}/repo`,
+        env: GIT_ENV,
+        timeoutMs: JUDGING_MS_MAX,
       });
     }
     const text = await mustRun("sh", ["-c", 'cat "$1"/notes/*', "sh", a], { timeoutMs: JUDGING_MS_MAX });

@@ -116,7 +116,9 @@ function bookChapter(number: number, random: Random): { markdown: string; html: 
   let markdown = `# Chapter ${number}\n\n`;
   let html = `<h1 id="chapter-${number}">Chapter ${number}</h1>\n`;
   for (let paragraph = 0; paragraph < 20 + random(20); paragraph++) {
-    const [plain, strong, stressed] = [sentence(), sentence(), sentence()];
+    const plain = sentence();
+    const strong = sentence();
+    const stressed = sentence();
     markdown += `${plain}\n**${strong}** And *${stressed}*\n\n`;
     html += `<p>${plain}\n<strong>${strong}</strong> And <em>${stressed}</em></p>\n`;
   }

@@ -139,7 +139,10 @@ async function boot(args: string[], request: GuestRun): Promise<string> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const look = () => {
     const leftMs = request.timeoutMs * slowness() - (performance.now() - started);
-    if (leftMs > 0) return void (timer = setTimeout(look, leftMs));
+    if (leftMs > 0) {
+      timer = setTimeout(look, leftMs);
+      return;
+    }
     timedOut = true;
     child.kill("SIGKILL");
   };

@@ -47,7 +47,10 @@ class Commands {
         LAUNCHER,
         node.home,
       ],
-      ...{ cwd: this.lab.network.folder, stdin: "null", stdout: "piped", stderr: "piped" } as const,
+      cwd: this.lab.network.folder,
+      stdin: "null",
+      stdout: "piped",
+      stderr: "piped",
     }).spawn();
     const ended = child.output().then(({ code, stderr }) => ({
       code,

@@ -78,9 +78,11 @@ async function round(tree: Tree, operations: Operation[]): Promise<void> {
     return { operation, answer: answer || undefined };
   }
   // Unknown operations never end, and the checker's time doubles with each. So the names change now and then.
-  const [value, path] = [crypto.randomUUID(), `${Math.floor(nowUs() / 20e6)}`];
+  const value = crypto.randomUUID();
+  const path = `${Math.floor(nowUs() / 20e6)}`;
   const read = await record({ key: path, kind: "read", value: "" }, () => ask(tree, { kind: "read", path }));
-  const [expected, ifVersion] = [atob(read.answer?.data ?? ""), read.answer?.version ?? 0];
+  const expected = atob(read.answer?.data ?? "");
+  const ifVersion = read.answer?.version ?? 0;
   Object.assign(read.operation, { value: expected, result: "ok" });
   await record(
     { key: path, kind: "swap", value, expected },

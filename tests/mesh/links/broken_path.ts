@@ -9,8 +9,11 @@ async function connected(): Promise<{ port: number; ends: MemberStream[] }> {
   const identity = new Identity(newSecretKey());
   const taken = Promise.withResolvers<MemberStream>();
   const { port } = new Listener("127.0.0.1", 0, {
-    ...{ identity, proofMs: 30_000, lobby: new Lobby({ total: 1, perHost: 1 }) },
-    ...{ judge: () => undefined, report() {} },
+    identity,
+    proofMs: 30_000,
+    lobby: new Lobby({ total: 1, perHost: 1 }),
+    judge: () => undefined,
+    report() {},
     take: (_key, _kind, stream) => taken.resolve(stream),
   });
   const address = { net: "tcp", host: "127.0.0.1", port } as const;
@@ -18,7 +21,8 @@ async function connected(): Promise<{ port: number; ends: MemberStream[] }> {
   return { port, ends: [dialled, await taken.promise] };
 }
 
-const [broken, unread] = [await connected(), await connected()];
+const broken = await connected();
+const unread = await connected();
 void (async () => {
   for (;;) await unread.ends[0].write(new Uint8Array(64 * 1024));
 })();

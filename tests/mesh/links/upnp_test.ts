@@ -7,7 +7,8 @@ import { type Network, networkMissing } from "../network.ts";
 
 const PACKAGE = "miniupnpd-nftables";
 /** miniupnpd refuses the ranges that are reserved for examples. No packet leaves the lab's namespaces. */
-const [PUBLIC, FAR] = ["11.0.0.1", "11.0.0.2"];
+const PUBLIC = "11.0.0.1";
+const FAR = "11.0.0.2";
 const MAPPED = `tcp!${PUBLIC}!5641`;
 
 /** A router with NAT that lets nothing in but what miniupnpd adds to its chains. */

@@ -60,7 +60,8 @@ export const HOSTILE: readonly MeshCase[] = [{
     };
     const othersGoOn = async (beside: string) => {
       for (const [from, to] of [[alpha, beta], [beta, alpha]]) {
-        const [name, bytes] = [`${from.name} beside ${beside}`, randomBytes(100_000)];
+        const name = `${from.name} beside ${beside}`;
+        const bytes = randomBytes(100_000);
         await write(from, name, bytes);
         tell(`a change of ${name}: ${(await arrives(to, name, bytes)).toFixed(0)} ms`);
       }

@@ -38,7 +38,8 @@ const MISDEEDS = {
   },
 
   "makes thousands of authors"() {
-    const [{ meta }, { append }] = [IndexWriter.prototype, Journal.prototype];
+    const { meta } = IndexWriter.prototype;
+    const { append } = Journal.prototype;
     let secret: Uint8Array;
     IndexWriter.prototype.meta = function (name) {
       secret = meta.call(this, "secret") as Uint8Array;
@@ -50,8 +51,14 @@ const MISDEEDS = {
       const key = copyKey(secret);
       const records = Array.from({ length: AUTHORS }, () => {
         const record = {
-          ...{ author: authorOf(randomBytes(8)), key: key.publicKey, number: 1, time: sec },
-          ...{ previous: new Uint8Array(HASH_BYTES), changes: new Map(), vouches: [], seen: [] },
+          author: authorOf(randomBytes(8)),
+          key: key.publicKey,
+          number: 1,
+          time: sec,
+          previous: new Uint8Array(HASH_BYTES),
+          changes: new Map(),
+          vouches: [],
+          seen: [],
         };
         const hash = hashOf(record);
         this.authors.wrote({ record, hash }, key.publicKey);

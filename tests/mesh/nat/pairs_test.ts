@@ -89,7 +89,8 @@ interopTest(
 
     /** Syncs a file from alpha to beta, and returns the relay's share of it. */
     async function copy(pair: string): Promise<number> {
-      const [bytes, sent] = [randomBytes(COPY_BYTES), `${network.folder}/sent`];
+      const bytes = randomBytes(COPY_BYTES);
+      const sent = `${network.folder}/sent`;
       await Deno.writeFile(sent, bytes);
       const before = await network.receivedBytes("relay");
       await alpha.run("put", sent, `/data/${pair}`);

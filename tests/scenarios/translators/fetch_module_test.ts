@@ -23,7 +23,8 @@ Deno.test({ name: "a missing module is fetched by its hash", ignore: !WASMTIME.i
       );
       return stack.use(await Tree.dial(node.socket));
     }
-    const [alpha, beta] = [await start("alpha"), await start("beta")];
+    const alpha = await start("alpha");
+    const beta = await start("beta");
     await on("alpha", "mesh", "init", "lab", "--name", "alpha");
     await on("beta", "join", (await on("alpha", "invite")).trim(), "--name", "beta");
     for (const name of ["first", "denied", "unnamed"]) {

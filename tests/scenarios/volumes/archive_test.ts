@@ -72,7 +72,8 @@ async function makeTree(folder: string): Promise<void> {
 
 Deno.test("archives: GNU tar's goes into a volume and out again, and is what it was", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });
-  const [tree, copy] = [join(home, "tree"), join(home, "copy")];
+  const tree = join(home, "tree");
+  const copy = join(home, "copy");
   await makeTree(tree);
   await Deno.mkdir(copy);
   await using node = await TestNode.start({ home });
@@ -89,7 +90,8 @@ Deno.test("archives: GNU tar's goes into a volume and out again, and is what it 
   assert.equal(exported.code, 0, exported.err);
   await Deno.writeFile(join(home, "out.tar"), exported.stdout);
   await output("tar", ["-xpf", join(home, "out.tar"), "-C", copy]);
-  const [before, after] = [await listing(tree), await listing(copy)];
+  const before = await listing(tree);
+  const after = await listing(copy);
   assert.deepEqual(after, before);
   assert.match(before.join("\n"), NANO);
   // The archive of one moment left no snapshot behind; one of a snapshot is what was then.

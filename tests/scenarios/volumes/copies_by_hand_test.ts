@@ -167,7 +167,8 @@ Deno.test("copies: one of a thing is told as one, and who may not open /sync hea
 Deno.test("copies: a clone that fills the disk says how it goes on, its remains go from the full disk, and a home that may not be written is named", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
   await inFolder(async (folder) => {
-    const [disk, readOnly] = [`${folder}/disk`, `${folder}/read-only`];
+    const disk = `${folder}/disk`;
+    const readOnly = `${folder}/read-only`;
     for (const each of [disk, readOnly]) await Deno.mkdir(each);
     const a = await homeWithData(`${folder}/a`, LARGE_BYTES);
     await run("mount", "-t", "tmpfs", "-o", `size=${DISK_BYTES}`, "lux9-copies", disk);

@@ -37,7 +37,9 @@ function onDisk(name: string, ability: Ability, features: string, act: (disk: Di
   Deno.test(name, async () => {
     if (!skipUnless(name, ability)) return;
     await inFolder(async (folder) => {
-      const [image, point, home] = [`${folder}/image`, `${folder}/disk`, `${folder}/disk/home`];
+      const image = `${folder}/image`;
+      const point = `${folder}/disk`;
+      const home = `${folder}/disk/home`;
       await run(findTool("mkfs.ext4")!, "-q", "-b", "4096", "-O", features, image, "48M");
       await Deno.mkdir(point);
       await run("mount", "-o", "loop", image, point);

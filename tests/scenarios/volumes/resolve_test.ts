@@ -10,7 +10,8 @@ const utf8 = new TextEncoder();
 
 Deno.test("conflicts resolve refuses to destroy what a program writes, or to give a database another log", (t) =>
   inFolder(async (folder) => {
-    const [a, b] = [`${folder}/a`, `${folder}/b`];
+    const a = `${folder}/a`;
+    const b = `${folder}/b`;
     const put = async (node: TestNode, files: Record<string, string>) =>
       await node.asOwner(async (client) => {
         const data = await client.walk(client.root, "data");

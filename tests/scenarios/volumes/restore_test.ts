@@ -142,7 +142,8 @@ Deno.test("restore: after kill -9 at any moment all of it is there or nothing", 
     assert.equal((await lux9(home, ["snapshot create", "data", "now"])).code, 0);
     await node.stop();
   }
-  const [then, now] = [`${FILES} then`, `${FILES / 2} now`];
+  const then = `${FILES} then`;
+  const now = `${FILES / 2} now`;
   let before = now;
   for (let kill = 0; kill < KILLS; kill++) {
     await using node = await TestNode.start({ home, yaml: DATA });

@@ -15,7 +15,8 @@ const MIB = 1024 * 1024;
 
 Deno.test("a full disk: status says so, du shows why, purge frees it, and local folders leave the reserve", async (t) => {
   if (!skipUnless(t.name, MOUNTS)) return;
-  const [home, files] = [await Deno.makeTempDir(), await Deno.makeTempDir()];
+  const home = await Deno.makeTempDir();
+  const files = await Deno.makeTempDir();
   await run("mount", "-t", "tmpfs", "-o", `size=${32 * MIB},mode=700`, "lux9-scenario", home);
   try {
     const yaml = "retention: {daily: 90}\nlocal: [{volume: data, folders: [target]}]\n";

@@ -18,7 +18,8 @@ const SOCKET_PATH_MAX = 107;
 async function twoHomes(folder: string, count: number, isApart = true): Promise<[string, string]> {
   // The path of a home may be as long as that of the socket in it.
   const room = SOCKET_PATH_MAX - `${folder}/`.length - "/run/9p".length;
-  const [a, b] = [`${folder}/a`, `${folder}/${"b".repeat(Math.max(1, room))}`];
+  const a = `${folder}/a`;
+  const b = `${folder}/${"b".repeat(Math.max(1, room))}`;
   await Deno.mkdir(a);
   const fill = async () => {
     await using node = await TestNode.start({ home: a, yaml: "mounts: [{at: /data, volume: data}]\n" });
@@ -180,7 +181,8 @@ Deno.test("sync: killed and interrupted at any moment it goes on where it was", 
 
 Deno.test("sync: ^C ends the wait for a node that does not answer, and a clone that was stopped is removed as a volume is", async () => {
   await inFolder(async (folder) => {
-    const [home, socket] = [`${folder}/home`, `${folder}/silent`];
+    const home = `${folder}/home`;
+    const socket = `${folder}/silent`;
     await Deno.mkdir(`${home}/volumes`, { recursive: true });
     using listener = Deno.listen({ transport: "unix", path: socket });
     for (const words of [["sync", socket], ["volume", "clone", socket, "data"]]) {
@@ -343,7 +345,8 @@ Deno.test("sync: one volume that cannot be opened is told, as JSON too, and the 
 
 Deno.test("sync: a copy on demand reads from the other one while lux9 sync --watch goes on, and says what would help where it does not", async () => {
   await inFolder(async (folder) => {
-    const [a, b] = [`${folder}/a`, `${folder}/b`];
+    const a = `${folder}/a`;
+    const b = `${folder}/b`;
     const yaml = "mounts: [{at: /data, volume: data}]\n";
     await Deno.mkdir(a);
     await using nodeA = await TestNode.start({ home: a, yaml });

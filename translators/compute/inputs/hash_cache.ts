@@ -30,7 +30,10 @@ export class HashCache {
     if (size <= KEPT_BYTES_MAX) return undefined;
     const result = this.results?.get(keyOf(origin));
     // Only a long result comes later, and that is no hash.
-    if (result instanceof Promise) return void result.then((long) => long?.release());
+    if (result instanceof Promise) {
+      result.then((long) => long?.release());
+      return undefined;
+    }
     result?.release();
     return result?.bytes?.toHex();
   }

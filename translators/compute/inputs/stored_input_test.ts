@@ -155,7 +155,8 @@ Deno.test("A stored input that a run begins to read once more counts from there"
 });
 
 Deno.test("A short stored input is what it was when it was opened, among long ones as well", async () => {
-  const [short, long] = [await stored(1000), await stored(LONG)];
+  const short = await stored(1000);
+  const long = await stored(LONG);
   const inputs = [(await short.open())!, (await long.open())!];
   await short.write(0, new Uint8Array(10).fill(99));
   const { read } = await concatenated(inputs);
@@ -189,7 +190,8 @@ Deno.test("A long stored input that may have changed unseen is read anew for who
 
 Deno.test("A long stored input is read on for who is left, and no longer than anybody waits", async () => {
   const file = await stored(8 * MIB);
-  const [one, other] = [new AbortController(), new AbortController()];
+  const one = new AbortController();
+  const other = new AbortController();
   const opens = [file.open(one.signal), file.open(other.signal)] as Promise<Input>[];
   const given = rejects(opens[0], { code: "EINTR" });
   await new Promise((next) => setTimeout(next, 1));

@@ -105,7 +105,8 @@ export class MemberOutput extends Output {
   #openIn({ listed, key, bytes }: Block): Opened | undefined {
     const member = this.#memberOf(listed);
     if (member.block !== key || member.at! + member.size! > bytes.length) return undefined;
-    const [look, own] = [lookOf(member, listed)!, bytes.slice(member.at, member.at! + member.size!)];
+    const look = lookOf(member, listed)!;
+    const own = bytes.slice(member.at, member.at! + member.size!);
     return { look: () => look, read: (offset, into) => readBytes(own, offset, into), close() {} };
   }
 

@@ -11,7 +11,8 @@ export async function rangeInput(
   member: Member,
   { path, version, mtimeSec }: Pick<Input, "path" | "version" | "mtimeSec">,
 ): Promise<Input> {
-  const [at, size] = [member.at!, member.size!];
+  const at = member.at!;
+  const size = member.size!;
   const whole = await concatenated(source.list);
   if (at + size > whole.size) {
     throw new NineError(

@@ -102,7 +102,13 @@ export class Lens implements Disposable {
     const { path, hash, isStamped, size, version, mtimeSec, besideBytes } = input;
     this.#held.hold();
     return {
-      ...{ path, hash, isStamped, size, version, mtimeSec, besideBytes },
+      path,
+      hash,
+      isStamped,
+      size,
+      version,
+      mtimeSec,
+      besideBytes,
       whole: () => input.whole(),
       read: (offset, into) => input.read(offset, into),
       verify: () => input.verify(),

@@ -208,7 +208,8 @@ export class Views {
   }
 
   #checkRoom(user: string, what: keyof typeof LIMITS, wanted: number): void {
-    let [own, all] = [wanted, wanted];
+    let own = wanted;
+    let all = wanted;
     for (const [{ size }, writer] of this.#drafts) {
       all += what === "bytes" ? size : 1;
       if (writer === user) own += what === "bytes" ? size : 1;

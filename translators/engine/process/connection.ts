@@ -106,7 +106,8 @@ export class Connection {
       case "tell":
         return message;
       case "output":
-        return void await this.#spool(current, message.bytes);
+        await this.#spool(current, message.bytes);
+        return undefined;
       case "progress":
         if (current.spoolFailure !== undefined) return undefined;
         expect(message.bytes <= current.spooledBytes, "it reported more output than it sent");

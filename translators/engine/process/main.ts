@@ -8,7 +8,8 @@ import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
 import { Ticker } from "./ticker.ts";
 import { PIECE_BYTES_MAX } from "./wire.ts";
 
-const [RLIMIT_STACK, RLIMIT_CORE] = [3, 4];
+const RLIMIT_STACK = 3;
+const RLIMIT_CORE = 4;
 
 if (Deno.args.length > 0) serve(Deno.args[0]);
 

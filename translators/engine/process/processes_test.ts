@@ -70,7 +70,8 @@ engineTest({
     let isInWorker = false;
     await using test = testEngine({ workersMax: 1, trusts: () => isInWorker });
     const { engine, request, folder } = test;
-    const [first, second] = [command(""), command("nop")];
+    const first = command("");
+    const second = command("nop");
     textOf(await engine.run(request(first)));
     isInWorker = true;
     textOf(await engine.run(request(second)));

@@ -12,7 +12,12 @@ const piece = bytes.refine(({ length }) => length <= PIECE_BYTES_MAX);
 const change = z.custom<Change>((value) => typeof value === "object" && value !== null);
 const what = z.custom<Creation>((value) => typeof value === "object" && value !== null);
 
-const [node, handle, dir, offset, flags, name] = [count, count, count, count, count, text];
+const node = count;
+const handle = count;
+const dir = count;
+const offset = count;
+const flags = count;
+const name = text;
 const length = count.max(ANSWER_BYTES_MAX);
 const op = <Name extends string, Shape extends z.ZodRawShape>(names: Name[], shape: Shape) =>
   z.object({ op: z.literal(names), ...shape });

@@ -5,7 +5,8 @@ import type { Answer, Line } from "../protocol/control.ts";
 import type { RunOrder } from "../protocol/messages.ts";
 import { encode, frameFormat, type FromProcess, type ToProcess } from "./wire.ts";
 
-const [STDIN, STDOUT] = [0, 1];
+const STDIN = 0;
+const STDOUT = 1;
 /** A guest's calls ask whether the run was stopped. To look costs a system call, so it is done only this often. */
 const LOOK_MS = 1;
 const NOTHING = new Uint8Array(0);

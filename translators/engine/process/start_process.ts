@@ -61,8 +61,10 @@ export async function startProcess(options: ProcessOptions): Promise<EngineProce
   const reason = whyUnconfinable(landlockAbiMax);
   if (reason !== undefined) return startUnconfined(args, env, reason);
 
-  const [[ours, theirs], [ourErrors, theirErrors]] = [socketPair(), socketPair()];
-  const [stream, errors] = [new DescriptorStream(ours), new DescriptorStream(ourErrors)];
+  const [ours, theirs] = socketPair();
+  const [ourErrors, theirErrors] = socketPair();
+  const stream = new DescriptorStream(ours);
+  const errors = new DescriptorStream(ourErrors);
   const words = lastWords(errors);
   const starting = startConfined({
     name: "translators",

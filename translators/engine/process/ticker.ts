@@ -1,7 +1,8 @@
 import type { Pointer } from "../../wasmtime/mod.ts";
 import { TICK_MS } from "../protocol/clockwork.ts";
 
-const [CLOCK_MONOTONIC, SIGEV_THREAD] = [1, 2];
+const CLOCK_MONOTONIC = 1;
+const SIGEV_THREAD = 2;
 /** struct itimerspec: the interval and the first expiry, each in seconds and nanoseconds. */
 const TICKING = BigInt64Array.from([0, TICK_MS * 1e6, 0, TICK_MS * 1e6], BigInt);
 const STOPPED = new BigInt64Array(4);

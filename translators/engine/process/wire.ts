@@ -48,7 +48,9 @@ export function frameFormat(bounds: () => { jsonBytes: number; dataBytes: number
   return {
     headBytes: HEAD_BYTES,
     payloadBytes(head) {
-      const [jsonBytes, dataBytes, max] = [head.getUint32(0, true), head.getUint32(4, true), bounds()];
+      const jsonBytes = head.getUint32(0, true);
+      const dataBytes = head.getUint32(4, true);
+      const max = bounds();
       if (jsonBytes <= max.jsonBytes && dataBytes <= max.dataBytes) return jsonBytes + dataBytes;
       throw new NineError(
         "EMSGSIZE",

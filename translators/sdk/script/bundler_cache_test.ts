@@ -5,7 +5,8 @@ import { buildScriptFile } from "../build.ts";
 
 Deno.test("the first build needs no registry", async () => {
   await using work = new AsyncDisposableStack();
-  const [folder, own] = [await Deno.makeTempDir(), Deno.env.get("DENO_DIR")!];
+  const folder = await Deno.makeTempDir();
+  const own = Deno.env.get("DENO_DIR")!;
   work.defer(() => Deno.remove(folder, { recursive: true }));
   await Deno.symlink(`${own}/npm`, `${folder}/npm`);
   await Deno.writeTextFile(`${folder}/one.js`, "export default () => 1;");

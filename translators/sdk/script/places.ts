@@ -4,7 +4,8 @@ export const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz01234
 
 /** The lines of a source map (ECMA-426), without the columns of the sources and without the segments that stay in a line. */
 export function placesOf(files: readonly string[], mappings: string): Places {
-  let [file, line] = [0, 1];
+  let file = 0;
+  let line = 1;
   const lines = mappings.split(";").map((segments) => {
     const row: number[] = [];
     let column = 0;
@@ -24,14 +25,16 @@ export function placesOf(files: readonly string[], mappings: string): Places {
 /** Each digit has five bits and says by its sixth whether more follow. The lowest bit of a number is its sign. */
 function numbersOf(segment: string): number[] {
   const numbers: number[] = [];
-  let [value, shift] = [0, 0];
+  let value = 0;
+  let shift = 0;
   for (const char of segment) {
     const digit = BASE64.indexOf(char);
     value |= (digit & 31) << shift;
     shift += 5;
     if (digit & 32) continue;
     numbers.push(value & 1 ? -(value >>> 1) : value >>> 1);
-    [value, shift] = [0, 0];
+    value = 0;
+    shift = 0;
   }
   return numbers;
 }

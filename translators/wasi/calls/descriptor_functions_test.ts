@@ -232,7 +232,8 @@ Deno.test("fd_renumber moves a descriptor over another, which is closed", () => 
   using guest = withTree();
   guest.file("a", "A");
   guest.file("b", "B");
-  const [a, b] = [guest.mustOpen("a"), guest.mustOpen("b")];
+  const a = guest.mustOpen("a");
+  const b = guest.mustOpen("b");
   guest.must("fd_renumber", a, b);
   assert.equal(guest.read(b), "A");
   assert.equal(guest.call("fd_close", a), "BADF");

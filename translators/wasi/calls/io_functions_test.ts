@@ -26,7 +26,8 @@ Deno.test("fd_write and fd_read move a list of buffers, and a file's position wi
   assert.equal(guest.u32(result), 6);
   assert.equal(guest.read(fd), "");
   guest.must("fd_seek", fd, -5n, 1, guest.room(8));
-  const [first, second] = [guest.room(8), guest.room(8)];
+  const first = guest.room(8);
+  const second = guest.room(8);
   guest.must("fd_read", fd, ...guest.iovecs([first, 2], [second, 8]), result);
   assert.equal(guest.u32(result), 5);
   assert.equal(guest.text(first, 3) + guest.text(second, 4), "bc\0def\0");
@@ -35,7 +36,8 @@ Deno.test("fd_write and fd_read move a list of buffers, and a file's position wi
 Deno.test("fd_pread and fd_pwrite leave the position alone", () => {
   using guest = withTree();
   const fd = guest.mustOpen("file", CREATE);
-  const [result, buffer] = [guest.room(4), guest.room(8)];
+  const result = guest.room(4);
+  const buffer = guest.room(8);
   guest.must("fd_pwrite", fd, ...guest.iovecs(guest.put("xyz")), 3n, result);
   assert.equal(guest.u32(result), 3);
   guest.must("fd_pread", fd, ...guest.iovecs([buffer, 8]), 2n, result);
@@ -129,7 +131,8 @@ Deno.test("fd_read of stdin gives what is there and does not wait for more", () 
     },
   };
   using guest = new Guest({ stdin });
-  const [buffer, result] = [guest.room(16), guest.room(4)];
+  const buffer = guest.room(16);
+  const result = guest.room(4);
   guest.must("fd_read", 0, ...guest.iovecs([buffer, 0], [buffer, 8], [buffer + 8, 8]), result);
   assert.equal(guest.u32(result), 8);
   assert.deepEqual(reads, [8]);
@@ -253,7 +256,8 @@ Deno.test("a buffer over the list itself harms nobody", () => {
     tree.memory.view.setUint32(at + 8 * i, at, true);
     tree.memory.view.setUint32(at + 8 * i + 4, 64, true);
   }
-  const [before, result] = [tree.memory.bytes.slice(at + 64), tree.room(4)];
+  const before = tree.memory.bytes.slice(at + 64);
+  const result = tree.room(4);
   tree.must("fd_read", fd, at, 8, result);
   assert.equal(tree.u32(result), 64);
   tree.memory.view.setUint32(result, 0, true);

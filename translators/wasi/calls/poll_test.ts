@@ -30,7 +30,8 @@ function poll(guest: Guest, ...subscriptions: Subscription[]) {
     view.setBigUint64(at + 24, timeout, true);
     view.setUint16(at + 40, flags, true);
   });
-  const [events, result] = [guest.room(32 * subscriptions.length), guest.room(4)];
+  const events = guest.room(32 * subscriptions.length);
+  const result = guest.room(4);
   guest.must("poll_oneoff", list, events, subscriptions.length, result);
   return Array.from({ length: guest.u32(result) }, (_, i) => {
     const at = events + 32 * i;

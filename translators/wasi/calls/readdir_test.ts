@@ -16,7 +16,8 @@ const withTree = () => new Guest({ preopens: [preopen(mem())] });
 
 /** One call: the whole entries in the buffer, and how many bytes of it were used. */
 function readdir(guest: Guest, fd: number, length: number, cookie = 0n): { entries: Dirent[]; used: number } {
-  const [buffer, result] = [guest.room(length), guest.room(4)];
+  const buffer = guest.room(length);
+  const result = guest.room(4);
   guest.must("fd_readdir", fd, buffer, length, cookie, result);
   const used = guest.u32(result);
   const entries: Dirent[] = [];

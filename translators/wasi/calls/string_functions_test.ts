@@ -10,9 +10,11 @@ Deno.test("args_get and environ_get give the strings that the sizes announce", (
     ["environ", ["HOME=/", "EMPTY="]],
   ] as const;
   for (const [name, strings] of cases) {
-    const [count, bytes] = [guest.room(4), guest.room(4)];
+    const count = guest.room(4);
+    const bytes = guest.room(4);
     guest.must(`${name}_sizes_get`, count, bytes);
-    const [pointers, buffer] = [guest.room(4 * guest.u32(count)), guest.room(guest.u32(bytes) + 1)];
+    const pointers = guest.room(4 * guest.u32(count));
+    const buffer = guest.room(guest.u32(bytes) + 1);
     guest.memory.bytes[buffer + guest.u32(bytes)] = 0xff;
     guest.must(`${name}_get`, pointers, buffer);
     const text = guest.text(buffer, guest.u32(bytes));

@@ -185,7 +185,8 @@ export class Guest implements Disposable {
 
   /** The text from fd_read, or the name of the errno. */
   read(fd: number, length = 100): string {
-    const [buffer, result] = [this.room(length), this.room(4)];
+    const buffer = this.room(length);
+    const result = this.room(4);
     const errno = this.call("fd_read", fd, ...this.iovecs([buffer, length]), result);
     return errno === "SUCCESS" ? this.text(buffer, this.u32(result)) : errno;
   }

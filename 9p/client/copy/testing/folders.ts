@@ -31,7 +31,9 @@ export async function folders(): Promise<Folders> {
   await ns.bind("/top", "/bound", owner, { label: "/top" });
   const side = serverSide(ns.server as FileServer<object>, owner);
   return {
-    ...{ folder, side, ns },
+    folder,
+    side,
+    ns,
     at: (path) => ({ side, path }),
     text: (path) => Deno.readTextFileSync(`${folder}/${path}`),
     async [Symbol.asyncDispose]() {

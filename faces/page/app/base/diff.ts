@@ -51,7 +51,8 @@ function shortestEdit(left: string[], right: string[]): number[][] | undefined {
 
 function step(trace: number[][], d: number, k: number): { start: number; isInsert: boolean } {
   if (d === 0) return { start: 0, isInsert: false };
-  const [below, above] = [trace[d - 1][(k + d) / 2 - 1], trace[d - 1][(k + d) / 2]];
+  const below = trace[d - 1][(k + d) / 2 - 1];
+  const above = trace[d - 1][(k + d) / 2];
   const isInsert = k === -d || k !== d && below < above;
   return { start: isInsert ? above : below + 1, isInsert };
 }

@@ -35,7 +35,8 @@ export async function listing(
   const next = latest(signal);
   const list = longList(signal, (entry: FileInfo) => JSON.stringify([entry, isComputed(entry)]), row);
   const marks = selectionActions && selection(list, signal, selectionActions);
-  const [below, layout] = [div(""), div("")];
+  const below = div("");
+  const layout = div("");
   const count = h("span", { class: "muted grow", role: "status" });
   const search = h("input", {
     type: "search",

@@ -33,7 +33,8 @@ export function longList<Item>(
     const rows = Math.ceil(items.length / columns);
     const { top } = element.getBoundingClientRect();
     const rowAt = (px: number) => Math.max(0, Math.min(rows, Math.floor((px - top) / rowPx)));
-    const [first, end] = [rowAt(-SPARE_PX), rowAt(innerHeight + SPARE_PX + rowPx)];
+    const first = rowAt(-SPARE_PX);
+    const end = rowAt(innerHeight + SPARE_PX + rowPx);
     if (range === (range = [first, end, columns, rowPx].join())) return;
     element.style.height = `${rows * rowPx}px`;
     element.style.paddingTop = `${first * rowPx}px`;
@@ -84,7 +85,9 @@ export function longList<Item>(
         element.replaceChildren();
         drawn.clear();
       }
-      [items, range, element.className] = [next, "", classes];
+      items = next;
+      range = "";
+      element.className = classes;
       update();
     },
   };

@@ -47,7 +47,8 @@ export function neighbours(path: string, signal: AbortSignal): HTMLElement {
   }, { signal });
   addEventListener("touchend", ({ changedTouches: [end] }) => {
     if (!start) return;
-    const [across, down] = [end.clientX - start.clientX, end.clientY - start.clientY];
+    const across = end.clientX - start.clientX;
+    const down = end.clientY - start.clientY;
     if (Math.abs(across) > Math.max(SWIPE_PX, 2 * Math.abs(down))) step(across < 0 ? "next" : "prev");
   }, { signal });
   // A token may cover a file and not its folder.

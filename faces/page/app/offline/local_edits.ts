@@ -21,8 +21,14 @@ export async function write(tables: Tables, path: string, { blob, etag, modified
   await checkPlace(tables, path);
   const id = crypto.randomUUID().replaceAll("-", "");
   const copy: Copy = {
-    ...{ path, name: nameOf(path), type: "file", mode: old?.mode ?? 0o644 },
-    ...{ size: blob.size, modified, etag: `"offline-${id}"`, blob },
+    path,
+    name: nameOf(path),
+    type: "file",
+    mode: old?.mode ?? 0o644,
+    size: blob.size,
+    modified,
+    etag: `"offline-${id}"`,
+    blob,
   };
   // Saves that follow each other are one edit, and so make one conflict at most. It gets a new key, since the old one may be on its way.
   const edits: Edit[] = await resultOf(tables.edits.getAll());

@@ -22,7 +22,9 @@ export interface Output {
 
 /** The pane beside a stage. While a half-typed filter fails, the last good output stays below the error. */
 export function output(label: string, path: string, type?: string): Output {
-  const [error, notes, modes] = [div(""), div(""), div("modes")];
+  const error = div("");
+  const notes = div("");
+  const modes = div("modes");
   const facts = h(
     "span",
     { class: "grow", role: "status" },

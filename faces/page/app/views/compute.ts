@@ -69,7 +69,9 @@ export const view: View = async (place) => {
 function builder({ path, query, signal }: Place, translators: Translator[]): Child {
   const next = latest(signal);
   const source = output("Input", path);
-  const [flow, actions, command] = [h("ol", { class: "flow" }), div("row"), div("")];
+  const flow = h("ol", { class: "flow" });
+  const actions = div("row");
+  const command = div("");
   const stepOf = (translator: Translator, values = {}): Step => ({
     name: translator.name,
     values,

@@ -14,7 +14,8 @@ import { mayBeText, preview } from "../parts/preview.ts";
 
 export function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place): Child {
   const next = latest(signal);
-  const [facts, body] = [span("grow"), div("", note("Reading…"))];
+  const facts = span("grow");
+  const body = div("", note("Reading…"));
   const isEditing = () => body.querySelector("textarea") !== null;
 
   async function show(): Promise<void> {

@@ -21,7 +21,8 @@ const SECTIONS = [
 ];
 
 export const view: View = async ({ path, signal }) => {
-  const [verdict, body] = [h("div", { role: "status" }), div("stack")];
+  const verdict = h("div", { role: "status" });
+  const body = div("stack");
   function show({ level, verdict: text, lines }: Overview, isKnown = true): void {
     verdict.className = `verdict ${level}`;
     if (verdict.textContent !== text) {

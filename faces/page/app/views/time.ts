@@ -32,7 +32,10 @@ export const view: View = async ({ path, signal }) => {
   let history: History;
   const next = latest(signal);
   const slider = h("input", { type: "range", min: 0, "aria-label": "Version", oninput: show });
-  const [about, ticks, ends, body] = [div("grow"), div("ticks"), div("row spread muted"), div("card")];
+  const about = div("grow");
+  const ticks = div("ticks");
+  const ends = div("row spread muted");
+  const body = div("card");
   const outcome = h("div", { role: "status" });
   /** How many versions back the slider stands. */
   const back = () => Number(slider.max) - slider.valueAsNumber;

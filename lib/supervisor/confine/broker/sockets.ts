@@ -22,7 +22,8 @@ import type { Mandate } from "./broker.ts";
 import { cText, type Notification } from "./notification.ts";
 
 const EINPROGRESS = 115;
-const [SO_REUSEADDR, SO_REUSEPORT] = [[1, 2], [1, 15]] as const;
+const SO_REUSEADDR = [1, 2] as const;
+const SO_REUSEPORT = [1, 15] as const;
 const BACKLOG = 511;
 const DNS_PORT = 53;
 /** For one granted name. */

@@ -6,11 +6,16 @@ export const hash = (digit: string): string => digit.repeat(64);
 
 export const MEASURED: Measurements = {
   release: { version: "0.3.0", arch: "x86_64", digest: hash("d"), changedSinceStart: 0 },
-  ...{ runtime: hash("1"), configuration: hash("2"), servers: [], modules: [] },
+  runtime: hash("1"),
+  configuration: hash("2"),
+  servers: [],
+  modules: [],
 };
 
 export const NODE: AnsweringNode = {
-  ...{ mesh: hash("a"), node: hash("b"), tpm: undefined },
+  mesh: hash("a"),
+  node: hash("b"),
+  tpm: undefined,
   measure: () => Promise.resolve(MEASURED),
 };
 

@@ -97,7 +97,9 @@ export class Comparisons {
 
   async #ask(key: Key, partner: Partner): Promise<void> {
     if (partner.isAsking) return;
-    [partner.isAsking, partner.due, this.#quietBeats] = [true, undefined, 0];
+    partner.isAsking = true;
+    partner.due = undefined;
+    this.#quietBeats = 0;
     this.#partners.delete(key);
     this.#partners.set(key, partner);
     try {

@@ -157,7 +157,10 @@ export class Contact {
 
   /** The held link has begun, been replaced, or ended for that reason. */
   heldChanged(reason?: string): void {
-    if (reason !== undefined) [this.#reason, this.#hasFailed] = [reason, true];
+    if (reason !== undefined) {
+      this.#reason = reason;
+      this.#hasFailed = true;
+    }
     this.#connected();
   }
 
@@ -259,7 +262,8 @@ export class Contact {
   #reviewGrace(now: number, shouldProbe: boolean): void {
     const grace = this.#grace;
     if (!grace) return;
-    const [beatMs, { probe }] = [this.#beatMs, this.#options];
+    const beatMs = this.#beatMs;
+    const { probe } = this.#options;
     if (now - Math.max(this.#aliveAt, this.streams.heardAt) >= SILENT_BEATS * beatMs) {
       if (grace.wasWanted) this.streams.close();
       return this.#endGrace();

@@ -13,7 +13,10 @@ const CLOSED = { isSilent: false, isDialable: true, isMeant: false };
 function neighbour(answers: boolean, link: Link = DIRECT) {
   const clock = ownClock();
   const contact: Contact = new Contact("b", {
-    ...{ beatMs: BEAT_MS, isSecond: true, held: () => undefined, onChange() {} },
+    beatMs: BEAT_MS,
+    isSecond: true,
+    held: () => undefined,
+    onChange() {},
     dial: () => new Promise(() => {}),
     probe: () =>
       answers ? Promise.resolve(contact.heard()) : Promise.reject(new NineError("EHOSTUNREACH", "No")),
@@ -25,7 +28,9 @@ function neighbour(answers: boolean, link: Link = DIRECT) {
   way();
   clock.ms++;
   return {
-    ...{ contact, stream, way },
+    contact,
+    stream,
+    way,
     async beats(count: number, between?: () => void) {
       for (let i = 0; i < count; i++) {
         await new Promise((done) => setTimeout(done));

@@ -209,7 +209,8 @@ export class Presence {
     this.#unsentAt = undefined;
     const last = states.get(own);
     if (!last || !records.differsOnlyInLinks(fields)) return false;
-    const [before, now] = [new Set(last.through), new Set(fields.through)];
+    const before = new Set(last.through);
+    const now = new Set(fields.through);
     const hasOtherRelays = (now.size > 0 && now.isDisjointFrom(before)) ||
       now.symmetricDifference(before).keys().some((key) => !last.isOpenRelay && states.get(key)?.isOpenRelay);
     const beats = recordDelayBeats({ own, states, links: edges, wanted, members: contacts.size });

@@ -78,7 +78,9 @@ export class Records {
     const sequence = Math.min(last + 1, Number.MAX_SAFE_INTEGER);
     const record = signRecord(signer, mesh, { sequence, run, replaces: this.#replaces, ...fields, twins });
     this.states.take(record);
-    [this.#fields, this.#rival, this.#signedAt] = [{ ...fields, twins }, undefined, performance.now()];
+    this.#fields = { ...fields, twins };
+    this.#rival = undefined;
+    this.#signedAt = performance.now();
     return record;
   }
 

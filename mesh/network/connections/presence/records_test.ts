@@ -13,7 +13,8 @@ function recordsOf(signer: Signer, run: string, mesh = "test"): Records {
 }
 
 Deno.test("Records: takes a member's newest record, and refuses forged and malformed ones", () => {
-  const [here, there] = [recordsOf(one, "a"), recordsOf(other, "b")];
+  const here = recordsOf(one, "a");
+  const there = recordsOf(other, "b");
   const first = there.renew(FIELDS)!.bytes;
   assert.equal(there.renew(FIELDS), undefined);
   const second = there.renew({ ...FIELDS, relays: false })!.bytes;
@@ -35,7 +36,8 @@ Deno.test("Records: takes a member's newest record, and refuses forged and malfo
 
 Deno.test("Records: outbids an earlier run's record, and knows a twin by its answer", () => {
   using clock = ownClock();
-  const [earlier, later] = [recordsOf(one, "earlier"), recordsOf(one, "later")];
+  const earlier = recordsOf(one, "earlier");
+  const later = recordsOf(one, "later");
   later.renew(FIELDS);
   let last = earlier.renew(FIELDS)!;
   while (!later.states.isNews(last)) last = earlier.renew({ ...FIELDS, relays: !last.relays })!;

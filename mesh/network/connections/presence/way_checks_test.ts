@@ -6,8 +6,12 @@ import { WayChecks } from "./way_checks.ts";
 Deno.test("WayChecks: tries a direct route to a member that once came through a relay", async () => {
   for (const isReachable of [true, false]) {
     const contact = new Contact("b", {
-      ...{ beatMs: 1000, isSecond: true, held: () => undefined, onChange() {} },
-      ...{ dial: () => Promise.resolve(), probe: () => Promise.resolve() },
+      beatMs: 1000,
+      isSecond: true,
+      held: () => undefined,
+      onChange() {},
+      dial: () => Promise.resolve(),
+      probe: () => Promise.resolve(),
     });
     contact.linked({ key: "b", address: "relayed", relay: "c", isDialler: false, speaks: "node" });
     contact.place({ isReached: true, isWanted: false });

@@ -93,16 +93,24 @@ export class Gossip {
       allowPublishToZeroTopicPeers: true,
       ignoreDuplicatePublishError: true,
       tagMeshPeers: false,
-      ...{ D: STOCK_MAX, Dlo: STOCK_MAX, Dhi: STOCK_MAX, Dout: 0 },
+      D: STOCK_MAX,
+      Dlo: STOCK_MAX,
+      Dhi: STOCK_MAX,
+      Dout: 0,
       // Every subscriber gets whole messages. IHAVE and IDONTWANT would add nothing, and show the ids of closed topics.
-      ...{ Dlazy: 0, gossipFactor: 0, idontwantMinDataSize: Infinity, mcacheLength: 1, mcacheGossip: 1 },
+      Dlazy: 0,
+      gossipFactor: 0,
+      idontwantMinDataSize: Infinity,
+      mcacheLength: 1,
+      mcacheGossip: 1,
       heartbeatInterval: 5000,
       directConnectTicks: Infinity,
       maxInboundDataLength: 2 * GOSSIP_BYTES_MAX,
       maxOutboundBufferSize: BACKLOG_BYTES,
       scoreParams: { IPColocationFactorWeight: 0, decayInterval: 10_000, retainScore: 60_000 },
     })(Object.create(components, { registrar: { value: registrar } })) as Router;
-    const [receive, send] = [router.handleReceivedRpc.bind(router), router.sendRpc.bind(router)];
+    const receive = router.handleReceivedRpc.bind(router);
+    const send = router.sendRpc.bind(router);
     router.handleReceivedRpc = (from, rpc) =>
       this.#screen(from, rpc) ? receive(from, rpc) : Promise.resolve();
     // Every message leaves here: published, forwarded, or asked for by IWANT.

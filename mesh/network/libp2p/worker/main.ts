@@ -43,7 +43,10 @@ const requests = new Map<number, AbortController>();
 
 // `reportError` ends the Worker, and the supervisor starts another one.
 scope.onmessage = ({ data }) => {
-  if (data.type !== "start") return void started.then((peer) => obey(peer, data)).catch(reportError);
+  if (data.type !== "start") {
+    started.then((peer) => obey(peer, data)).catch(reportError);
+    return;
+  }
   started = Peer.start(data.settings, post);
   started.then(() => post({ type: "ready" }), reportError);
 };
@@ -59,7 +62,8 @@ function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
     case "look":
       return peer.discovery?.ask();
     case "carry":
-      return void peer.dialler.carry(message.key, message.isDialler, message.address, message.port);
+      peer.dialler.carry(message.key, message.isDialler, message.address, message.port);
+      return;
     case "hang up":
       return peer.links.hangUp(message.key, message.reason, message.onlyIdle);
     case "publish":
@@ -67,7 +71,8 @@ function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
     case "verdict":
       return peer.gossip.decide(message.id, message.verdict);
     case "request":
-      return void answer(peer, message.id, message.request);
+      answer(peer, message.id, message.request);
+      return;
     case "cancel":
       return requests.get(message.id)?.abort();
   }

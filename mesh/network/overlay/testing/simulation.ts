@@ -76,9 +76,15 @@ export function simulate(random: Random, count: number): Figures {
   for (const node of world.running) node.side = 0;
   const beatsToHeal = world.settle();
   return {
-    ...{ nodes: count, linksMean, linksMax: world.linksMax, recordsOfOneChange: records },
-    ...{ messagesOfOneRecord: Math.round(messages / records), hopsOfOneRecord: hopsMax },
-    ...{ beatsToStart, beatsAfterChurn, beatsToHeal },
+    nodes: count,
+    linksMean,
+    linksMax: world.linksMax,
+    recordsOfOneChange: records,
+    messagesOfOneRecord: Math.round(messages / records),
+    hopsOfOneRecord: hopsMax,
+    beatsToStart,
+    beatsAfterChurn,
+    beatsToHeal,
   };
 }
 
@@ -215,7 +221,10 @@ class World {
   #publish(node: Node): void {
     const links = [...node.links.keys()].sort();
     const last = node.states.get(node.key);
-    if (last?.links.join() === links.join()) return void (node.unsentBeat = undefined);
+    if (last?.links.join() === links.join()) {
+      node.unsentBeat = undefined;
+      return;
+    }
     node.unsentBeat ??= this.#beats;
     const change = { own: node.key, states: node.states, links: new Set(links), wanted: node.plan!.wanted };
     if (this.#beats - node.unsentBeat < recordDelayBeats({ ...change, members: this.keys.length - 1 })) {
@@ -231,7 +240,8 @@ class World {
   }
 
   #flood(origin: Node, state: LinkState): { messages: number; hops: number } {
-    let [messages, hops] = [0, -1];
+    let messages = 0;
+    let hops = -1;
     for (let front = [{ node: origin, from: origin }]; front.length > 0; hops++) {
       const next: typeof front = [];
       for (const { node, from } of front) {

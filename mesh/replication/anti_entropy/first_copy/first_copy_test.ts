@@ -79,7 +79,9 @@ Deno.test("large contents of a first copy come from several peers at once, altho
         },
         onRefused: (reason: string) => void refused.push(reason),
       });
-      const [source, one, other] = [holder(0), holder(0), holder(1)];
+      const source = holder(0);
+      const one = holder(0);
+      const other = holder(1);
       const haveAnswered = (): boolean => refused.length > 0 && Math.min(one.bytes, other.bytes) > 500_000;
       const away = { connect: () => Promise.reject(new Error("away")), onRefused: assert.fail };
       const target = `${folder}-new`;

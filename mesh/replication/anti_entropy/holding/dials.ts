@@ -45,7 +45,9 @@ export class Dials implements Disposable {
     if (running !== undefined) return running.over.promise;
     const late = () => this.#fail(peer, dial, `It did not answer for ${DIAL_MS / 1000} s`);
     const dial: Dial = {
-      ...{ sinceMs: performance.now(), stop: new AbortController(), over: Promise.withResolvers() },
+      sinceMs: performance.now(),
+      stop: new AbortController(),
+      over: Promise.withResolvers(),
       timer: setTimeout(late, stretched(DIAL_MS)).unref(),
     };
     this.#running.set(peer.key, dial);

@@ -48,7 +48,9 @@ export function peerStates(own: Holding, peers: readonly PeerFacts[]): PeerState
       [own, facts.holding].some((side) => side?.folders?.gaps.length);
     const isEqual = hasSameRecords && isSafe && !hasGap && !facts.holding?.unsent.files;
     return {
-      ...{ ...rest, hasSameRecords, isComplete: isComplete(facts) },
+      ...rest,
+      hasSameRecords,
+      isComplete: isComplete(facts),
       behind: has === undefined ? 0 : recordsIn(own.has) - recordsIn(has),
       state: isExchanging
         ? "exchanging"

@@ -108,7 +108,8 @@ export class Survey {
     const { index, log } = this.#options.store;
     const vector = index.authors().map(({ author, number }): [string, number] => [author, number]);
     return {
-      ...{ ...this.holding, log: { taken: log.last, passed: index.applied } },
+      ...this.holding,
+      log: { taken: log.last, passed: index.applied },
       ...vector.length <= VECTOR_MAX && { vector },
       ...this.#leaving > 0 && { hasAll: false },
     };
@@ -177,7 +178,8 @@ export class Survey {
     const enough = Promise.withResolvers<void>();
     const answers: Promise<unknown>[] = [];
     const isOpen = (key: string) => (met.find(key)?.connections.length ?? 0) > 0;
-    const [open, closed] = [keys.filter(isOpen), keys.filter((key) => !isOpen(key))];
+    const open = keys.filter(isOpen);
+    const closed = keys.filter((key) => !isOpen(key));
     const askEach = async (left: string[]) => {
       for (let key = left.shift(); key !== undefined; key = left.shift()) {
         await holders.reach(key);

@@ -137,10 +137,24 @@ export class AntiEntropySchedule {
 
   met(key: string, leads: boolean, nowMs: number): void {
     this.#peers.set(key, {
-      ...{ leads, has: undefined, from: undefined, deferredUntilMs: 0, told: undefined, lacks: this.#lacks },
-      ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isIdle: false },
-      ...{ failures: 0, notBeforeMs: 0, refused: undefined },
-      ...{ wasLacking: false, wantMs: Infinity, wants: 0, heardMeanwhile: undefined, isDeclined: false },
+      leads,
+      has: undefined,
+      from: undefined,
+      deferredUntilMs: 0,
+      told: undefined,
+      lacks: this.#lacks,
+      promiseEndMs: 0,
+      before: undefined,
+      startedMs: 0,
+      isIdle: false,
+      failures: 0,
+      notBeforeMs: 0,
+      refused: undefined,
+      wasLacking: false,
+      wantMs: Infinity,
+      wants: 0,
+      heardMeanwhile: undefined,
+      isDeclined: false,
       checkMs: this.#later(nowMs, CHECK_MS),
       statementMs: this.#later(nowMs, STATEMENT_MS),
     });

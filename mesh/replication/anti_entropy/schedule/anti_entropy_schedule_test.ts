@@ -16,7 +16,8 @@ Deno.test("AntiEntropySchedule: all nodes converge soon after changes, connectio
     const count = 2 + below(6);
     const world = new ScheduleWorld(count, random(seed), { failing: 0.1 });
     for (let step = 0; step < 60; step++) {
-      const [a, b] = [below(count), below(count)];
+      const a = below(count);
+      const b = below(count);
       const what = below(10);
       if (what < 4) world.connect(a, b);
       else if (what < 6) world.cut(a, b);

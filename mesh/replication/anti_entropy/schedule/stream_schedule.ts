@@ -109,7 +109,8 @@ export class StreamSchedule {
   }
 
   changed(own: Own, nowMs: number): void {
-    const [before, wasSearching] = [this.#own, this.#isSearching];
+    const before = this.#own;
+    const wasSearching = this.#isSearching;
     this.#own = own;
     this.#exchanges.changed(own.has, own.lacks ?? false);
     if (!this.#isSearching) this.#search.end();
@@ -230,7 +231,8 @@ export class StreamSchedule {
   gossiped(key: string, has: string, nowMs: number): boolean {
     if (!this.#others.mayDial(key)) return false;
     const contact = this.#others.contact(key);
-    [contact.gossiped, contact.gossipedMs] = [has, nowMs];
+    contact.gossiped = has;
+    contact.gossipedMs = nowMs;
     contact.claim ??= this.#claimOf(has, true, nowMs);
     return this.#isAhead(has);
   }

@@ -84,7 +84,9 @@ Deno.test("StreamSchedule: holders that see different groups converge, also with
     const world = worldOf(count, seed, { failing: 0.1, degree: 2 + 2 * below(3) });
     world.hasGossip = below(2) === 0;
     for (let step = 0; step < 60; step++) {
-      const [node, other, what] = [world.nodes[below(count)], below(count), below(10)];
+      const node = world.nodes[below(count)];
+      const other = below(count);
+      const what = below(10);
       if (what < 3) node.isThere = !node.isThere;
       else if (what < 4) node.isPaused = !node.isPaused;
       else if (what < 6) world.cut(node.number, other);
@@ -92,7 +94,10 @@ Deno.test("StreamSchedule: holders that see different groups converge, also with
       if (what < 4) world.renew(3000);
       world.run(world.nowMs + below(below(4) === 0 ? 30_000 : 100));
     }
-    for (const node of world.nodes) [node.isThere, node.isPaused] = [true, false];
+    for (const node of world.nodes) {
+      node.isThere = true;
+      node.isPaused = false;
+    }
     world.renew(3000);
     world.run(world.nowMs + 60_000, () => world.isOne);
     assert.ok(world.isOne, `seed ${seed}: not one after a minute`);

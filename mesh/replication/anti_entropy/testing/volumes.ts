@@ -16,8 +16,19 @@ export function put(store: VolumeStore, name: string, contents: string | Uint8Ar
   const ino = there?.ino ?? store.nextIno();
   if (there === undefined) {
     store.append({
-      ...{ kind: "create", by: "me", time: now(), ino, parent: ROOT_INO, eid: store.nextEid(), name },
-      ...{ mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      by: "me",
+      time: now(),
+      ino,
+      parent: ROOT_INO,
+      eid: store.nextEid(),
+      name,
+      mode: S.IFREG | 0o644,
+      uid: "me",
+      gid: "us",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
   }
   store.append({ kind: "write", by: "me", time: now(), ino, offset: 0, bytes });
@@ -68,7 +79,9 @@ export async function openNode(
   const troubles: string[] = [];
   const store = await VolumeStore.open(folder, options);
   const copies = new AntiEntropy({
-    ...{ store, self: { key: keyOf(number), name: `node${number}` }, ...more },
+    store,
+    self: { key: keyOf(number), name: `node${number}` },
+    ...more,
     onTrouble: (peer, reason) => troubles.push(`${peer.name}: ${reason}`),
   });
   return { store, copies, troubles };

@@ -211,7 +211,8 @@ export class PeerConnection {
     if (kind === PEER.question && this.#questions !== undefined) {
       const question = parseJson(questionSchema, frame);
       this.#options.onHas(question.has, question.contents);
-      return void this.#questions.heardQuestion(question).catch(() => this.close());
+      this.#questions.heardQuestion(question).catch(() => this.close());
+      return;
     }
     if (kind === PEER.answer && this.#questions !== undefined) {
       const answer = parseJson(answerSchema, frame);
@@ -242,7 +243,10 @@ export class PeerConnection {
     }
     this.#heard = channel;
     const part = this.#isTooOften() ? "busy" : onOpen(open);
-    if (typeof part !== "string") return void this.#run(channel, part).catch(() => this.close());
+    if (typeof part !== "string") {
+      this.#run(channel, part).catch(() => this.close());
+      return;
+    }
     this.#post(PEER.close, channel, { failed: part } satisfies PeerClose);
   }
 
@@ -281,7 +285,8 @@ export class PeerConnection {
     const begun = Promise.race([beginning, givenUp.promise]);
     let stalledMs: number | undefined;
     let movedMs = performance.now();
-    let [aliveMs, saidMs] = [movedMs, movedMs];
+    let aliveMs = movedMs;
+    let saidMs = movedMs;
     let isIdle = false;
     this.#channels.set(channel, {
       async take(message) {

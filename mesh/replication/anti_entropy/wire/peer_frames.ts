@@ -131,7 +131,9 @@ const holding = z.object({
   isReceiveOnly: z.boolean().optional(),
   /** A `FolderSummary`. Older versions send none of these three. */
   folders: z.object({
-    ...{ count, gaps: gapStates, sendingGaps: gapStates },
+    count,
+    gaps: gapStates,
+    sendingGaps: gapStates,
     progress: z.object({ nowMs: count, lookedMs: count, copiedMs: count, steps: count }).optional(),
   }).optional(),
   /** The last operation in its log, and the last one that is in a record. */
@@ -196,7 +198,8 @@ export function parseJson<T>(schema: z.ZodType<T>, { kind, payload }: PeerFrame)
 export const PEER_FRAMES: FrameFormat<PeerFrame> = {
   headBytes: HEAD_BYTES,
   payloadBytes(head) {
-    const [length, kind] = [head.getUint32(0, true), head.getUint8(4)];
+    const length = head.getUint32(0, true);
+    const kind = head.getUint8(4);
     const max = kind === PEER.message ? PEER_FRAME_BYTES_MAX : JSON_BYTES_MAX;
     if (kind >= PEER.hello && kind <= PEER.answer && length <= max) return length;
     throw new NineError(

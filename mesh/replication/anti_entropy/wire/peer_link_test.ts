@@ -5,7 +5,8 @@ import { PeerLink } from "./peer_link.ts";
 
 Deno.test("PeerLink: keeps to its bandwidth limit, and sends frames in order", async () => {
   const [here, there] = duplexPair();
-  const [link, other] = [new PeerLink(here, () => 1_000_000), new PeerLink(there)];
+  const link = new PeerLink(here, () => 1_000_000);
+  const other = new PeerLink(there);
   const startedMs = performance.now();
   const sizes = [100_000, 0, 200_000, 5];
   const sent = sizes.map((size, channel) =>

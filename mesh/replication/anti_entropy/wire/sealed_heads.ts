@@ -114,7 +114,8 @@ export class SealedHeads {
         cipher.update(message.subarray(HEAD_BYTES, HEAD_BYTES + PLAIN_BYTES)),
         cipher.final(),
       ]);
-      const [share, digest] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES + 8)];
+      const share = plain.subarray(0, SHARE_BYTES);
+      const digest = plain.subarray(SHARE_BYTES + 8);
       return { share: share.toHex(), has: `${plain.readBigUInt64BE(SHARE_BYTES)}-${digest.toHex()}` };
     } catch {
       // Another member's slot has the same mark, or the author sealed nonsense.

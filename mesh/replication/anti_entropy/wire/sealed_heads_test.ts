@@ -10,7 +10,9 @@ function member(mesh = "mesh") {
 }
 
 Deno.test("SealedHeads: every member can check the author, and only the recipients can read", async () => {
-  const [writer, holder, former] = [member(), member(), member()];
+  const writer = member();
+  const holder = member();
+  const former = member();
   const before = await writer.heads.seal(HEADS, [holder.key, former.key], 5);
   const after = await writer.heads.seal(HEADS, [holder.key], 5);
   for (const { heads } of [holder, former]) {
@@ -37,7 +39,9 @@ Deno.test("SealedHeads: two messages have the same size and no common bytes but 
 });
 
 Deno.test("SealedHeads: a message that was changed, cut or made for another mesh has no author", async () => {
-  const [writer, holder, elsewhere] = [member(), member(), member("other")];
+  const writer = member();
+  const holder = member();
+  const elsewhere = member("other");
   // A key of small order is skipped.
   const message = await writer.heads.seal(HEADS, ["0".repeat(64), holder.key], 2);
   assert.deepEqual(holder.heads.open(message, writer.key), HEADS);

@@ -149,7 +149,8 @@ export function checkRestored(
   const cameFrom = new Map<number, number>();
   for (const shot of thenBelow) {
     const is = after.get(shot.path)!;
-    const [first, origin] = [became.get(shot.ino) ?? is.ino, cameFrom.get(is.ino) ?? shot.ino];
+    const first = became.get(shot.ino) ?? is.ino;
+    const origin = cameFrom.get(is.ino) ?? shot.ino;
     assert.equal(is.ino, first, `${what}: ${shot.path} leads to the file that its other names lead to`);
     assert.equal(origin, shot.ino, `${what}: ${shot.path} leads to a file of its own`);
     became.set(shot.ino, is.ino);
@@ -183,7 +184,8 @@ export function checkRestored(
     else assert.notEqual(is.mtime, was.mtime, `${at}, its time`);
   }
   for (const shot of thenBelow) {
-    const [same, folder] = [before.get(shot.path), kept.has(shot.parent)];
+    const same = before.get(shot.path);
+    const folder = kept.has(shot.parent);
     if (folder && same?.eid === shot.eid) {
       assert.equal(after.get(shot.path)!.eid, shot.eid, `${what}: ${shot.path} is the same name`);
     }

@@ -63,41 +63,50 @@ export class RandomClient {
     const { server, below, root } = this;
     const all = places(server, root);
     const dirs = all.filter(({ inode }) => inode.isDirectory);
-    const [dir, any] = [dirs[below(dirs.length)], all[below(all.length)]];
+    const dir = dirs[below(dirs.length)];
+    const any = all[below(all.length)];
     const name = `n${below(NAMES)}`;
     if (all.length > NAMES_MAX) return this.#removeAll(any);
     switch (below(20)) {
       case 0:
       case 1:
-        return void now(
+        now(
           server.make(dir, name, { mode: S.IFDIR | 0o755 | below(2) * S.ISGID, uid: "me" }, call),
         );
+        return;
       case 2:
       case 3:
-        return void put(server, dir, name, `text ${below(1000)}`);
+        put(server, dir, name, `text ${below(1000)}`);
+        return;
       case 4:
-        return void now(server.remove(any, call));
+        now(server.remove(any, call));
+        return;
       case 5:
         return this.#removeAll(any);
       case 6:
       case 7:
       case 8:
       case 9:
-        return void now(server.rename(any, dir, name, false, call));
+        now(server.rename(any, dir, name, false, call));
+        return;
       case 10:
       case 11:
-        return void (any.inode.isDirectory || now(server.link(any, dir, name, call)));
+        any.inode.isDirectory || now(server.link(any, dir, name, call));
+        return;
       case 12:
-        return void (any.inode.contents && rewrite(server, any, `text ${below(1000)}`));
+        any.inode.contents && rewrite(server, any, `text ${below(1000)}`);
+        return;
       case 13:
         return this.#setattr(any);
       case 14: {
         const value = below(3) === 0 ? null : new Uint8Array([below(9)]);
-        return void now(server.setxattr(any, `user.${below(3)}`, value, 0, call));
+        now(server.setxattr(any, `user.${below(3)}`, value, 0, call));
+        return;
       }
       case 15: {
         const link = { mode: S.IFLNK | 0o777, uid: "me", target: `target ${below(9)}` };
-        return void now(server.make(dir, name, below(2) ? link : { mode: S.IFIFO | 0o600, uid: "me" }, call));
+        now(server.make(dir, name, below(2) ? link : { mode: S.IFIFO | 0o600, uid: "me" }, call));
+        return;
       }
       case 16:
         server.hold(any);
@@ -107,7 +116,8 @@ export class RandomClient {
       case 17:
         return this.#open(any, dir, name);
       case 18:
-        return void this.write();
+        this.write();
+        return;
       case 19:
         return this.#close();
     }

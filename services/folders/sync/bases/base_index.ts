@@ -112,7 +112,10 @@ export class BaseIndex implements Disposable {
       [mode, mtime, xattrs, version]: [number, string, string, number],
     ) => ({ id, stamp, mode, mtime, xattrs, version: version ?? undefined }) satisfies Recorded;
     return {
-      ...{ kind: row[0], size: row[1], hashes, content: content ?? undefined },
+      kind: row[0],
+      size: row[1],
+      hashes,
+      content: content ?? undefined,
       folder: recorded(row[2], row[3], folder),
       tree: recorded(row[4], row[5], tree),
     };
@@ -122,7 +125,8 @@ export class BaseIndex implements Disposable {
     const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree)]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
-    const [totals, row] = [this.#totals, [...split(path), ...values]];
+    const totals = this.#totals;
+    const row = [...split(path), ...values];
     if (this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) === 0) {
       this.#write("REPLACE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row);
     } else if (totals) {

@@ -156,11 +156,9 @@ export function openForWriting(): NineError {
 /** The entry of the last stat. */
 export function lastEntry(): Entry {
   const { size, nlink } = stat;
-  const [kind, mode, mtime] = [
-    kindOf(stat.mode),
-    copiedBits(stat.mode),
-    `${stat.mtimeSec}.${stat.mtimeNsec}`,
-  ];
+  const kind = kindOf(stat.mode);
+  const mode = copiedBits(stat.mode);
+  const mtime = `${stat.mtimeSec}.${stat.mtimeNsec}`;
   // Inode numbers are used again at once.
   const id = `${stat.inoLow}.${stat.inoHigh}.${stat.btimeNsec}`;
   return {

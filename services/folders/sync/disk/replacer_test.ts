@@ -41,7 +41,8 @@ function interfered(
     Deno.writeTextFileSync(`${root}/f`, "old");
     Deno.utimeSync(`${root}/f`, 1000, 1000);
     const replacer = newReplacer(root);
-    const [old, staged] = [disk.stat("f")!, replacer.stage("f")];
+    const old = disk.stat("f")!;
+    const staged = replacer.stage("f");
     Deno.writeTextFileSync(`${root}/${staged}`, "incoming");
     let steps = 0;
     let later: void | (() => void) = undefined;

@@ -49,7 +49,8 @@ export class Watches {
 
   /** Ends the watches at and below a path. They would follow a directory out of the folder, and use up the user's limit. */
   remove(watcher: Watcher, path = ""): void {
-    let [above, dir]: (Watched | undefined)[] = [undefined, this.#roots.get(watcher)];
+    let above: Watched | undefined = undefined;
+    let dir: Watched | undefined = this.#roots.get(watcher);
     for (const name of namesOf(path)) [above, dir] = [dir, dir?.below.get(name)];
     if (dir === undefined) return;
     this.#end(watcher, dir, path);

@@ -28,7 +28,8 @@ export async function syncAttributes(
   const kind = local.entry.kind as Base["kind"];
   let folder = recorded(local.entry, local.xattrs, local.isRacy);
   let tree = recorded(remote.entry, remote.xattrs);
-  const [toFolder, toTree]: Field[][] = [[], []];
+  const toFolder: Field[] = [];
+  const toTree: Field[] = [];
   for (const field of FIELDS[kind]) {
     if (folder[field] === tree[field]) continue;
     if (base ? tree[field] !== base.tree[field] : direction !== "send-only") toFolder.push(field);

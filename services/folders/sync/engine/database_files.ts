@@ -37,7 +37,10 @@ export async function findDatabase(pass: Pass, path: string): Promise<DatabaseNa
   const entries = await tree.stat(dir, suffixes.map((suffix) => name + suffix));
   const listed = disk.keepsNames ? undefined : disk.list(dir);
   const names = suffixes.map((suffix, i) => ({
-    ...{ suffix, path: path + suffix, tree: entries[i], base: index.get(path + suffix) },
+    suffix,
+    path: path + suffix,
+    tree: entries[i],
+    base: index.get(path + suffix),
     folder: listed?.has(name + suffix) === false ? undefined : disk.stat(path + suffix),
   }));
   for (const one of names) if (listed && one.base && !one.folder) disk.checkGone(one.path, listed);

@@ -15,7 +15,8 @@ import { attempt } from "../disk/disk.ts";
 
 /** Whether a side has the base's contents. Undefined if that cannot be told yet. */
 export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
-  const [entry, base] = [name[side]!, name.base!];
+  const entry = name[side]!;
+  const base = name.base!;
   const { disk, deleting } = pass.options;
   // A deletion may wait through many passes. The file is read only in one that can remove it.
   const mustRead = side === "folder" && deleting.size > 0 && !isStampProof(disk, entry);
@@ -30,7 +31,8 @@ export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<b
 }
 
 async function isTreeUnchanged(pass: Pass, name: Name): Promise<boolean> {
-  const [seen, base] = [await seeTree(pass, name), name.base!];
+  const seen = await seeTree(pass, name);
+  const base = name.base!;
   // Reading new contents would stop the pass until they have arrived. Equal bytes with other cuts count as an edit.
   if (seen.hashes === undefined && base.size > LONG_BYTES && base.content) {
     const content = await pass.options.tree.contentOf(seen.entry);

@@ -100,7 +100,12 @@ export class FolderSync implements Watcher {
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
     this.#sides = new Sides({
-      ...{ folder, path: options.path, isSingle, root: this.#root, tree, signal: this.#stopping.signal },
+      folder,
+      path: options.path,
+      isSingle,
+      root: this.#root,
+      tree,
+      signal: this.#stopping.signal,
       watch: (disk) => watches.add(this, disk.directory(""), ""),
       onStep: () => void this.#steps++,
     });
@@ -190,7 +195,8 @@ export class FolderSync implements Watcher {
     } catch {
       // The next pass meets the same error, and reports it.
     }
-    const [problems, unsynced] = [this.#backlog.notes("problems"), this.#backlog.notes("unsynced")];
+    const problems = this.#backlog.notes("problems");
+    const unsynced = this.#backlog.notes("unsynced");
     const { state, reason, failures } = this.progress();
     const mounts = this.#backlog.mounts();
     return {
@@ -319,7 +325,8 @@ export class FolderSync implements Watcher {
   async #run(): Promise<void> {
     const startMs = performance.now();
     for (const waiter of this.#waiters) if (waiter.rounds === 0 || !this.#jobs.isBusy) waiter.rounds++;
-    [this.#noticedMs.running, this.#noticedMs.next] = [this.#noticedMs.next, Infinity];
+    this.#noticedMs.running = this.#noticedMs.next;
+    this.#noticedMs.next = Infinity;
     try {
       await this.#round().catch((thrown) => {
         if (!BaseIndex.isDamage(thrown)) throw thrown;
@@ -406,8 +413,16 @@ export class FolderSync implements Watcher {
       (path, item) => deleting.has(path) || item.kind === "retry" && item.dueMs <= nowMs + 1,
     );
     const pass = new Pass({
-      ...{ disk, index, direction, hasAdmit, excluded, deleting },
-      ...{ tree: this.#tree, backlog: this.#backlog, replacer: this.#replacer, only: this.#only },
+      disk,
+      index,
+      direction,
+      hasAdmit,
+      excluded,
+      deleting,
+      tree: this.#tree,
+      backlog: this.#backlog,
+      replacer: this.#replacer,
+      only: this.#only,
       jobs: this.#jobs,
       keys: this.#keys!,
       signal: this.#stopping.signal,
@@ -451,7 +466,8 @@ export class FolderSync implements Watcher {
       if (side === "folder") await this.#learnConfirmed(index);
       const all = [...waiting];
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
-      const [nowMs, total] = [performance.now(), index.totals().files];
+      const nowMs = performance.now();
+      const total = index.totals().files;
       const isDoubtful = this.#guards[side].holds(files, total, nowMs) || side === "tree" && this.#mayBeClone;
       const isHeld = isDoubtful &&
         (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
@@ -469,7 +485,8 @@ export class FolderSync implements Watcher {
 
   /** A deletion that was confirmed on another node needs no second confirmation here. */
   async #learnConfirmed(index: BaseIndex): Promise<void> {
-    const [known, count] = [Number(index.meta("confirmed")), await this.#tree.confirmed()];
+    const known = Number(index.meta("confirmed"));
+    const count = await this.#tree.confirmed();
     if (count > known) this.#guards.folder.allow(count - known, performance.now());
     index.setMeta("confirmed", String(count));
   }
@@ -484,7 +501,8 @@ export class FolderSync implements Watcher {
 }
 
 function dueMsOf(deletions: readonly (readonly [string, Deletion])[]): number {
-  let [firstMs, lastMs] = [Infinity, -Infinity];
+  let firstMs = Infinity;
+  let lastMs = -Infinity;
   for (const [, { sinceMs }] of deletions) {
     [firstMs, lastMs] = [Math.min(firstMs, sinceMs), Math.max(lastMs, sinceMs)];
   }

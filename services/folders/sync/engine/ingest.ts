@@ -74,7 +74,8 @@ async function bySpools(
     appending.catch(() => {});
   };
   try {
-    let [spooled, bytesMax] = [0, SPOOL_BYTES_MIN];
+    let spooled = 0;
+    let bytesMax = SPOOL_BYTES_MIN;
     for await (const block of blocks) {
       if (writer.bytes >= Math.min(bytesMax, writer.bytesMax)) {
         spooled += writer.bytes;
@@ -103,7 +104,8 @@ async function byWrites(
   part: string,
   blocks: AsyncIterable<Uint8Array>,
 ): Promise<string> {
-  let [hashes, offset] = ["", 0];
+  let hashes = "";
+  let offset = 0;
   for await (const block of blocks) {
     const hash = hashOf(block);
     if (!isHashOfZeros(hash)) await tree.writePart(part, offset, block.slice(), longPath);

@@ -246,7 +246,9 @@ export class Pass {
       this.#hasWrittenNotes = true;
     }
     const sends = this.#sends;
-    [this.#sends, this.#sendBytes, this.#sending] = [[], 0, undefined];
+    this.#sends = [];
+    this.#sendBytes = 0;
+    this.#sending = undefined;
     using spool = this.#spool;
     this.#spool = undefined;
     if (sends.length === 0 && !spool) return;
@@ -285,7 +287,8 @@ export class Pass {
       }
       killPoint();
     }
-    [this.#staged, this.#stagedBytes] = [[], 0];
+    this.#staged = [];
+    this.#stagedBytes = 0;
   }
 
   /** Finishes all batches, and makes both sides durable before the index. */

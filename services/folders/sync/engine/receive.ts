@@ -65,7 +65,9 @@ export async function stageFile(
   const copy = (own: Pass) => staging(own, (staged) => write(own, name, staged, remote, local, attributes));
   const copyBeside = () =>
     pass.long({
-      ...{ kind: "receive", path, inputs: `${remote.entry.stamp} ${local?.entry.stamp} ${base?.hashes}` },
+      kind: "receive",
+      path,
+      inputs: `${remote.entry.stamp} ${local?.entry.stamp} ${base?.hashes}`,
       discard({ staged }: Written) {
         using own = new Disk(disk.root);
         replacer.discard(own, staged);
@@ -169,7 +171,8 @@ async function writeBlocks(
   file: LocalFile,
   old: LocalFile | undefined,
 ): Promise<Pick<Written, "hashes" | "content">> {
-  const [{ base }, { entry, entry: { size } }] = [name, remote];
+  const { base } = name;
+  const { entry, entry: { size } } = remote;
   const count = blockCount(size);
   const { content, same } = await sameBlocks(pass, old && base, entry);
   // With reflinks only the changed blocks need room, so the old file's are checked as they are copied.

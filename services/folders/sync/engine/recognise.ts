@@ -17,7 +17,8 @@ const TICK_SEC = 2;
  * roots have one inode number, and sticks from one image share a serial number. `isSingle`: other names are no sign.
  */
 export function recognise(disk: Disk, index: BaseIndex, isSingle = false): Verdict {
-  const [serial, known] = [disk.serial(), index.meta("serial")];
+  const serial = disk.serial();
+  const known = index.meta("serial");
   const isSameDisk = serial && known ? serial === known : undefined;
   const looksSame = index.meta("folder") === disk.identity;
   if (isSameDisk !== false && looksSame && disk.hasBirthTime && !disk.isLikeFat) return "same";
@@ -72,7 +73,8 @@ export async function fitToCopy(
     for (const [name] of index.children(dir)) {
       await breathe();
       const path = childOf(dir, name);
-      const [found, base] = [attempt(() => disk.find(path)), index.get(path)!];
+      const found = attempt(() => disk.find(path));
+      const base = index.get(path)!;
       if (found?.kind !== base.kind) {
         index.forget(path);
         continue;
@@ -103,6 +105,7 @@ function hasContents(disk: Disk, path: string, found: Entry, base: Base): boolea
 }
 
 function secondsAfter(found: Entry, base: Base): number {
-  const [now, before] = [parseTime(found.mtime), parseTime(base.folder.mtime)];
+  const now = parseTime(found.mtime);
+  const before = parseTime(base.folder.mtime);
   return now.sec - before.sec + (now.nsec - before.nsec) / 1e9;
 }

@@ -40,15 +40,20 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
     if (folder?.kind === "mount") {
       const reason =
         "Another file system is mounted here: name it in .lux9ignore, or mount it elsewhere and add it as a folder";
-      return void backlog.note(path, "skipped", reason, { isMount: true });
+      backlog.note(path, "skipped", reason, { isMount: true });
+      return undefined;
     }
     const reason = tree?.kind === "mount"
       ? "In the tree this is a mount or a local folder, and no part of the volume"
       : "Devices, fifos and sockets are not copied";
     // Programs leave sockets and fifos in many folders.
-    return void backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason);
+    backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason);
+    return undefined;
   }
-  if (!folder && !tree) return void index.forget(path);
+  if (!folder && !tree) {
+    index.forget(path);
+    return undefined;
+  }
   if (folder?.kind === tree?.kind) {
     return await inBoth(pass, {
       ...name,
@@ -60,9 +65,15 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
     if (!base || name[side]?.kind !== base.kind) continue;
     const isAsBase = await isUnchanged(pass, name, side);
     if (isAsBase === undefined) return;
-    if (isAsBase) return void await deleted(pass, name, side);
+    if (isAsBase) {
+      await deleted(pass, name, side);
+      return undefined;
+    }
   }
-  if (folder && tree) return void await conflict(pass, name);
+  if (folder && tree) {
+    await conflict(pass, name);
+    return undefined;
+  }
   const side = folder ? "folder" : "tree";
   if (!base && await followRename(pass, name, side)) return;
   return await (folder ? create : fetch)(pass, { ...name, isAlone: true });
@@ -70,7 +81,10 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
 
 async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, tree, base } = name;
-  if (folder!.kind !== "directory") return void await inBothFiles(pass, name);
+  if (folder!.kind !== "directory") {
+    await inBothFiles(pass, name);
+    return undefined;
+  }
   if (folder!.stamp !== base?.folder.stamp || tree!.stamp !== base.tree.stamp) {
     await syncAttributes(pass, name, (await seeLocal(pass, name))!, await seeTree(pass, name));
   }
@@ -149,7 +163,9 @@ async function merge(pass: Pass, { path, base }: Name, local: Seen, remote: Seen
   const source = { bytes, earlier: local.bytes };
   const entry = await pass.sendNow({ op: "put", path, expected: remote.entry.stamp, source, attributes });
   index.set(path, {
-    ...{ kind: "file", size: local.entry.size, hashes: local.hashes! },
+    kind: "file",
+    size: local.entry.size,
+    hashes: local.hashes!,
     folder: { ...base.folder, stamp: "" },
     tree: { ...base.tree, id: entry!.id, stamp: "", version: undefined },
   });
@@ -188,7 +204,8 @@ async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
   // Old bases below a new directory would make its missing files look deleted.
   if (base || folder!.kind === "directory") index.forget(path);
   if (folder!.kind !== "directory") {
-    return void await sendFile(pass, { ...name, base: undefined }, local, undefined);
+    await sendFile(pass, { ...name, base: undefined }, local, undefined);
+    return undefined;
   }
   const { entry, xattrs } = local;
   pass.send(
@@ -210,11 +227,15 @@ async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
 async function fetch(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, tree, base } = name;
   const { index, disk, direction } = pass.options;
-  if (direction === "send-only") return void await pass.mayReceive(path, "write");
+  if (direction === "send-only") {
+    await pass.mayReceive(path, "write");
+    return undefined;
+  }
   const remote = await seeTree(pass, name);
   if (base || tree!.kind === "directory") index.forget(path);
   if (tree!.kind !== "directory") {
-    return void await receiveFile(pass, { ...name, base: undefined }, remote, undefined);
+    await receiveFile(pass, { ...name, base: undefined }, remote, undefined);
+    return undefined;
   }
   const { entry, xattrs } = remote;
   if (!await pass.mayReceive(path, "mkdir", entry.stamp)) return;

@@ -88,7 +88,8 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   const hasSameData = files.every(({ data }) => data.folder === data.tree);
   const isKeptBack = direction === (source === "folder" ? "receive-only" : "send-only");
   if (source === "both" || isKeptBack && !hasSameData && !base && folder && tree) {
-    return void await conflict(pass, files);
+    await conflict(pass, files);
+    return;
   }
   // A program that only reads makes a `-shm` and an empty log. Its close has an event.
   const mayTidy = use === "idle" || use === "unknown" && source === "folder";

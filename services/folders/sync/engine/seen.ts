@@ -61,9 +61,13 @@ export async function seeLocal(
   if (file.entry.id !== entry.id) throw changedMeanwhile(path);
   if (entry.kind === "directory") return { entry: file.entry, xattrs: file.xattrs(), hashes: "" };
   const { size } = file.entry;
-  const [isOpen, racy] = [file.isOpenForWriting(), racyMs(file.entry)];
+  const isOpen = file.isOpenForWriting();
+  const racy = racyMs(file.entry);
   if (isOpen && waitsForRest(pass, path, file.entry)) return undefined;
-  if (racy > 0 && size > BLOCK_BYTES && !isOpen) return void backlog.postpone(path, racy);
+  if (racy > 0 && size > BLOCK_BYTES && !isOpen) {
+    backlog.postpone(path, racy);
+    return undefined;
+  }
   // The close of an open file has an event.
   if (racy > 0 && !isOpen) backlog.postpone(path, racy);
   // Writes through a mapping change the time only now and then.
@@ -114,7 +118,8 @@ export async function hashBlocks(
   like: string | undefined,
 ): Promise<Pick<Seen, "hashes" | "changed">> {
   const before = blocksOf(like);
-  let [hashes, block] = ["", 0];
+  let hashes = "";
+  let block = 0;
   let changed: Map<number, Uint8Array> | undefined = new Map();
   for await (const bytes of blocksOfFile(pass, path, entry)) {
     const hash = hashLike(before[block], block, bytes, pass.options.keys.idOf);
@@ -166,7 +171,8 @@ export async function withBytes(pass: Pass, name: Name, seen: Seen): Promise<See
 /** The hashes of the tree's file. Reads the blocks that the volume does not know to be those of the base. */
 export async function treeHashes(pass: Pass, name: Name, seen: Seen): Promise<string> {
   if (seen.hashes !== undefined) return seen.hashes;
-  const [{ path, base, isAlone }, { entry }] = [name, seen];
+  const { path, base, isAlone } = name;
+  const { entry } = seen;
   if (isAlone && entry.size > LONG_BYTES) {
     const inputs = `${entry.stamp} ${base?.hashes}`;
     return await pass.long(

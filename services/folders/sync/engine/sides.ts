@@ -82,7 +82,8 @@ export class Sides {
     }
     index.commit();
     if (earlier && isRetired(earlier)) removeIndexFile(earlier);
-    [this.#watch, this.acceptsOther] = [watch, false];
+    this.#watch = watch;
+    this.acceptsOther = false;
     stack.move();
     return { ...treeRoot, disk, needsScan };
   }

@@ -58,7 +58,8 @@ async function readLog(
   { path, tree }: DatabaseFile,
 ): Promise<{ pageBytes: number; frames: Set<string> }> {
   const frames = new Set<string>();
-  let [pageBytes, rest] = [0, Buffer.alloc(0)];
+  let pageBytes = 0;
+  let rest = Buffer.alloc(0);
   for (let block = 0; block < blockCount(tree!.size); block++) {
     rest = Buffer.concat([rest, (await pass.options.tree.readBlock(path, tree!, block))[0]]);
     if (block === 0 && rest.length >= WAL_HEADER_BYTES) {

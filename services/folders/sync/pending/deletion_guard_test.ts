@@ -8,7 +8,8 @@ Deno.test("DeletionGuard holds a large part, or everything", () => {
 });
 
 Deno.test("DeletionGuard adds up a slow deletion, but not files that come and go", () => {
-  const [slow, build] = [new DeletionGuard(), new DeletionGuard()];
+  const slow = new DeletionGuard();
+  const build = new DeletionGuard();
   let total = 100;
   for (; !slow.holds(5, total, 0); total -= 5) slow.passed(5, total, 0);
   assert.equal(total, 75);

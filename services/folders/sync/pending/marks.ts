@@ -28,7 +28,8 @@ export class Marks {
   add(path: string, look: number): void {
     if (this.#count > MARKS_MAX) {
       this.children.clear();
-      [path, look] = ["", Look.ALL];
+      path = "";
+      look = Look.ALL;
     }
     const node = (path === "" ? [] : path.split("/")).reduce<Marks>(
       (above, name) => above.children.getOrInsertComputed(name, () => (this.#count++, new Marks())),

@@ -94,7 +94,8 @@ export class TreeFiles {
     for (const name of path === "" ? [] : path.split("/")) {
       const found = await this.find(node, this.nameOf(dir, name));
       if (found === undefined || this.entryOf(found).kind !== "directory") throw changedMeanwhile(path);
-      [node, dir] = [found.node, name];
+      node = found.node;
+      dir = name;
     }
     return this.hold(node);
   }
@@ -183,7 +184,9 @@ export class TreeFiles {
 
 export function entryOf(attr: Attr): Entry {
   const { qid, size, nlink } = attr;
-  const [id, mode, mtime] = [String(qid.path), copiedBits(attr.mode), `${attr.mtimeSec}.${attr.mtimeNsec}`];
+  const id = String(qid.path);
+  const mode = copiedBits(attr.mode);
+  const mtime = `${attr.mtimeSec}.${attr.mtimeNsec}`;
   const stamp = `${id} ${qid.version} ${size} ${mode} ${mtime} ${attr.ctimeSec}.${attr.ctimeNsec}`;
   return { kind: kindOf(attr.mode), id, stamp, size, mode, mtime, nlink, version: qid.version };
 }

@@ -44,8 +44,14 @@ export function simulate(seed: number, decide = nextStep): Record<string, number
   const quorum = [0, 1, 2, 2, 3, 4][voterCount];
   let final: Shared = { order: NO_ORDER, turn: NO_TURN, reports: new Map() };
   const nodes = Array.from({ length: size }, (_, at): Node => ({
-    ...{ name: `n${at}`, isVoter: at < voterCount, channel: pick(["latest", "manual"] as const), state: {} },
-    ...{ isUp: true, isCut: false, seen: final, holderSince: { step: 0 } },
+    name: `n${at}`,
+    isVoter: at < voterCount,
+    channel: pick(["latest", "manual"] as const),
+    state: {},
+    isUp: true,
+    isCut: false,
+    seen: final,
+    holderSince: { step: 0 },
   }));
   const releases: Release[] = [];
   const bad = new Set<string>();
@@ -68,22 +74,24 @@ export function simulate(seed: number, decide = nextStep): Record<string, number
     }
     const noWayBack = rollbackRefusal(state);
     return {
-      ...{ ...seen, voters: voters(), quorum, releases, members: new Set(nodes.map((one) => one.name)) },
-      ...{ turnAgeMs: now - node.holderSince.step, nowMs: random.below(2 ** 40), random: `${now}` },
+      ...seen,
+      voters: voters(),
+      quorum,
+      releases,
+      members: new Set(nodes.map((one) => one.name)),
+      turnAgeMs: now - node.holderSince.step,
+      nowMs: random.below(2 ** 40),
+      random: `${now}`,
       self: {
-        ...{
-          name,
-          version: versionOf(node),
-          arch: "x86_64",
-          channel: node.channel,
-          mayWrite: true,
-          noWayBack,
-        },
-        ...{
-          previous: noWayBack ? undefined : state.previous?.version,
-          last: state.last,
-          fetched: node.fetched,
-        },
+        name,
+        version: versionOf(node),
+        arch: "x86_64",
+        channel: node.channel,
+        mayWrite: true,
+        noWayBack,
+        previous: noWayBack ? undefined : state.previous?.version,
+        last: state.last,
+        fetched: node.fetched,
         turnMsMax: TURN_STEPS_MAX,
       },
     };

@@ -99,15 +99,15 @@ export class Copy {
     const { world, store } = this;
     await store.caughtUp();
     const job: UpdateJob = {
-      ...{
-        volume: volumeFacts(store, "data"),
-        secrets: [this.secret],
-        members: world.members,
-        memory: this.memory,
-        node: this.name,
-        readiness: { isOnTrial: world.isOnTrial, others: [] },
-      },
-      ...{ paper: await paperRecipient(world.paperKey), work: `${store.folder}-work`, ...more },
+      volume: volumeFacts(store, "data"),
+      secrets: [this.secret],
+      members: world.members,
+      memory: this.memory,
+      node: this.name,
+      readiness: { isOnTrial: world.isOnTrial, others: [] },
+      paper: await paperRecipient(world.paperKey),
+      work: `${store.folder}-work`,
+      ...more,
     };
     await world.locked("create", (locked) =>
       update(job, {

@@ -56,7 +56,8 @@ export async function largeDirectory(home: string, count: number): Promise<Figur
   }
   const at = (show: (one: typeof flat[number]) => string) =>
     flat.map((one) => `${show(one)} at ${one.size}`).join(", ");
-  const [first, last] = [flat[0], flat[flat.length - 1]];
+  const first = flat[0];
+  const last = flat[flat.length - 1];
   figures.push({
     what: "listing, a name",
     measured: at(({ listUs }) => `${listUs.toFixed(2)} µs`),

@@ -41,7 +41,8 @@ export async function manyEdits(home: string, count: number): Promise<Figure[]> 
     for (const { edits, size } of curve) {
       figures.push({ what: `store after ${edits} edits`, measured: sizeText(size) });
     }
-    const [half, whole] = [curve[Math.floor(curve.length / 2) - 1], curve[curve.length - 1]];
+    const half = curve[Math.floor(curve.length / 2) - 1];
+    const whole = curve[curve.length - 1];
     const living = ({ documents, changes }: StoreSize) => documents + changes;
     figures.push({
       what: "documents and journal, at half of the edits and at the end",

@@ -99,7 +99,8 @@ async function ask(node: VolumeNode, count: number) {
 function flatness(flat: readonly { size: number; p50Us: number; p99Us: number; listMs: number }[]): Figure[] {
   const at = (show: (one: typeof flat[number]) => string) =>
     flat.map((one) => `${show(one)} at ${one.size}`).join(", ");
-  const [first, last] = [flat[0], flat[flat.length - 1]];
+  const first = flat[0];
+  const last = flat[flat.length - 1];
   return [
     {
       what: "lookup (walk and getattr, one at a time), p50 and p99",
@@ -131,8 +132,18 @@ async function fill(folder: string, from: number, to: number): Promise<void> {
   const create = (parent: number, name: string, mode: number) => {
     const ino = store.nextIno();
     store.append({
-      ...{ kind: "create", ...common(), ino, parent, eid: store.nextEid(), name, mode },
-      ...{ uid: "root", gid: "root", flags: 0, rdev: 0, target: "" },
+      kind: "create",
+      ...common(),
+      ino,
+      parent,
+      eid: store.nextEid(),
+      name,
+      mode,
+      uid: "root",
+      gid: "root",
+      flags: 0,
+      rdev: 0,
+      target: "",
     });
     return ino;
   };
@@ -169,7 +180,8 @@ async function* archive(from: number, to: number): AsyncGenerator<Uint8Array> {
       whole.set(piece, at);
       at += piece.byteLength;
     }
-    [pieces, bytes] = [[], 0];
+    pieces = [];
+    bytes = 0;
     return whole;
   };
   for (let i = from; i < to; i++) {
@@ -185,16 +197,18 @@ async function* archive(from: number, to: number): AsyncGenerator<Uint8Array> {
 
 function entry(kind: "file" | "directory", path: string, size: number): TarEntry {
   return {
-    ...{
-      kind,
-      path,
-      size,
-      mode: kind === "file" ? 0o644 : 0o755,
-      uid: 0,
-      gid: 0,
-      uname: "root",
-      gname: "root",
-    },
-    ...{ mtime: { sec: 1_700_000_000, nsec: 0 }, target: "", major: 0, minor: 0, xattrs: new Map() },
+    kind,
+    path,
+    size,
+    mode: kind === "file" ? 0o644 : 0o755,
+    uid: 0,
+    gid: 0,
+    uname: "root",
+    gname: "root",
+    mtime: { sec: 1_700_000_000, nsec: 0 },
+    target: "",
+    major: 0,
+    minor: 0,
+    xattrs: new Map(),
   };
 }

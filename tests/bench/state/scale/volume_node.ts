@@ -69,7 +69,8 @@ export class VolumeNode {
 
   /** The memory as a line of the table. */
   memory(when: string): Figure {
-    const [peak, now] = [this.watched(), this.resident];
+    const peak = this.watched();
+    const now = this.resident;
     const { anonymous } = this;
     say(`resident memory ${when}: ${now.toFixed(0)} MB, at most ${peak.toFixed(0)} MB`);
     return {

@@ -42,7 +42,8 @@ async function obey(line: SocketLine): Promise<void> {
     case "pid":
       return done({ bytes: new TextEncoder().encode(String(Deno.pid)), loaded: 8n });
     case "huge frame":
-      return void Deno.stdout.writeSync(encode({ kind: "ready" }).fill(255, 4, 8));
+      Deno.stdout.writeSync(encode({ kind: "ready" }).fill(255, 4, 8));
+      return;
     case "ready again":
       return line.post({ kind: "ready" });
     case "other run":

@@ -64,18 +64,19 @@ export class ScheduleWorld {
       .sort();
     const whole = overlayOf(keys, degree);
     this.nodes = keys.map((key, number) => ({
-      ...{
-        number,
-        key,
-        has: new Set(),
-        contents: new Set(),
-        streams: new Map(),
-        digest: "",
-        wakeMs: Infinity,
-      },
-      ...{ isThere: false, isPaused: false, isOnDemand: false },
+      number,
+      key,
+      has: new Set(),
+      contents: new Set(),
+      streams: new Map(),
+      digest: "",
+      wakeMs: Infinity,
+      isThere: false,
+      isPaused: false,
+      isOnDemand: false,
       schedule: new StreamSchedule({
-        ...{ self: key, random },
+        self: key,
+        random,
         overlayOf: (some) => some.length === count ? whole : overlayOf(some, degree),
       }),
     }));
@@ -149,7 +150,9 @@ export class ScheduleWorld {
 
   /** Makes a change on one node. Returns the time until all running nodes have it, and the costs until 40 s after that. */
   spread(number: number, what: string, msMax = 10 * 60_000): Costs & { ms: number } {
-    const [before, startMs, left] = [{ ...this.costs }, this.nowMs, this.running];
+    const before = { ...this.costs };
+    const startMs = this.nowMs;
+    const left = this.running;
     const isDone = () => {
       while (
         left.length > 0 && (left.at(-1)!.isOnDemand ? left.at(-1)!.has : left.at(-1)!.contents).has(what)
@@ -176,7 +179,10 @@ export class ScheduleWorld {
   run(untilMs: number, isDone: () => boolean = () => false): void {
     while (!isDone()) {
       const next = this.#events.at(-1);
-      if (next === undefined || next.atMs > untilMs) return void (this.nowMs = untilMs);
+      if (next === undefined || next.atMs > untilMs) {
+        this.nowMs = untilMs;
+        return;
+      }
       this.nowMs = next.atMs;
       this.#events.pop();
       next.act();
@@ -185,7 +191,8 @@ export class ScheduleWorld {
 
   #later(ms: number, act: () => void): void {
     const atMs = this.nowMs + ms;
-    let [low, high] = [0, this.#events.length];
+    let low = 0;
+    let high = this.#events.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.#events[middle].atMs > atMs) low = middle + 1;
