@@ -9,6 +9,8 @@ import { amount } from "../support/amount.ts";
 import { mustRun } from "../interop/command.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { BUCKET_RELEASE, launchCommandOf, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import { RULE_SET } from "../../mesh/membership/rules/membership.ts";
+import { knownRuleSet } from "../../node/releases/manifest/mod.ts";
 
 const read = (path: string) => Deno.readTextFileSync(`${PROGRAM_ROOT}/${path}`);
 
@@ -26,6 +28,10 @@ Deno.test("the paths that installed nodes look for are packed", () => {
 Deno.test("the version and the storage format can be read as text", () => {
   assert.equal(/^export const VERSION = "(.*)";$/m.exec(read("cli/version.ts"))?.[1], VERSION);
   assert.equal(/^export const FORMAT = (\d+);$/m.exec(read("state/store/schema.ts"))?.[1], String(FORMAT));
+});
+
+Deno.test("the rule set of membership can be read as text", async () => {
+  assert.equal(await knownRuleSet(PROGRAM_ROOT), RULE_SET);
 });
 
 // The later release asks for the same paths, so it is checked only with `--all`.
