@@ -225,11 +225,10 @@ export class FolderSync implements Watcher {
     const isSynced = this.#isSettled() && sinceMs === Infinity;
     const { state = isSynced ? "synced" : "syncing", reason } = this.#troubled() ?? {};
     const { next, running } = this.#noticedMs;
-    const [nowMs, lookedMs, copiedMs] = [
-      performance.now(),
-      Math.min(next, running),
-      Math.min(next, running, state === "held" ? Infinity : sinceMs),
-    ].map((ms, _, [now]) => performance.timeOrigin + Math.min(ms, now));
+    const now = performance.now();
+    const nowMs = performance.timeOrigin + now;
+    const lookedMs = performance.timeOrigin + Math.min(now, next, running);
+    const copiedMs = state === "held" ? lookedMs : Math.min(lookedMs, performance.timeOrigin + sinceMs);
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
   }
 
