@@ -11,6 +11,7 @@ import { freePort } from "../../tools/test/free_port.ts";
 const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 /** A node that has said nothing by then will not. A busy machine starts it in a second. */
 const START_MS = 15_000;
+const STOP_MS = 30_000;
 
 export interface NodeOptions {
   /** A home that is there already and stays; else a new one, which goes with the node. */
@@ -181,6 +182,8 @@ export class TestNode implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // A killed process writes no coverage.
+    if (!this.#isGone && Deno.env.has("DENO_COVERAGE_DIR")) await within(STOP_MS, this.stop());
     if (!this.#isGone) this.#child.kill("SIGKILL");
     await this.ended;
     if (this.ownsHome) await Deno.remove(this.home, { recursive: true });
