@@ -262,8 +262,8 @@ function applyAgain(
     keeper.resume(damage);
     do {
       keeper.apply(Math.min(last, keeper.applied + 1 + random.below(most)), damage);
-      if (random.once(5)) keeper.tidy(true);
-      if (random.once(10)) keeper.removePacks(keeper.collect(RETENTION).packs);
+      if (random.once(5)) keeper.garbage.tidy(true);
+      if (random.once(10)) keeper.garbage.removePacks(keeper.garbage.collect(RETENTION).packs);
       if (random.once(10)) keeper.checkpoint();
       applied = keeper.applied;
     } while (applied < last && !random.once(10));

@@ -8,9 +8,9 @@ import { type Copy, meet, World } from "../testing/copies.ts";
 const NOTHING = { everything: 0, hourly: 0, daily: 0 };
 
 function collect(copy: Copy): void {
-  const { packs } = copy.keeper.collect(NOTHING);
+  const { packs } = copy.keeper.garbage.collect(NOTHING);
   copy.index.renew();
-  copy.keeper.removePacks(packs);
+  copy.keeper.garbage.removePacks(packs);
 }
 
 function storeOf(copy: Copy, beforeTake = () => {}): SyncStore & Disposable {

@@ -6,16 +6,16 @@ import { type Copy, meet, World } from "../testing/copies.ts";
 import { type PurgeReport, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
 
 function collect(copy: Copy, retention: Retention, purged?: string): void {
-  const { packs } = copy.keeper.collect(retention, purged?.split("/"));
+  const { packs } = copy.keeper.garbage.collect(retention, purged?.split("/"));
   copy.index.renew();
-  assert.ok(copy.keeper.removePacks(packs));
+  assert.ok(copy.keeper.garbage.removePacks(packs));
 }
 
 const purge = (copy: Copy, path: string) => collect(copy, RETENTION, path);
 const reportOf = (copy: Copy, path: string) =>
-  copy.keeper.report({ about: "purge", path: path.split("/") }) as PurgeReport;
+  copy.keeper.garbage.report({ about: "purge", path: path.split("/") }) as PurgeReport;
 const usageOf = (copy: Copy, ...path: string[]) =>
-  copy.keeper.report({ about: "usage", path }) as UsageReport;
+  copy.keeper.garbage.report({ about: "usage", path }) as UsageReport;
 
 function isInPacks({ folder }: Copy, text: string): boolean {
   return Array.from(Deno.readDirSync(`${folder}/packs`))

@@ -67,7 +67,7 @@ async function meetsLiar(
     honest.apply();
     const refused = honest.keeper.copy.receive(news, number, new Set());
     reasons = refused.map(({ reason }) => reason);
-    honest.keeper.collect({ everything: 0, hourly: 0, daily: 0 });
+    honest.keeper.garbage.collect({ everything: 0, hourly: 0, daily: 0 });
     void [...honest.keeper.copy.store({ name: "", heals: true, take: () => Promise.resolve([]) }).lacking()];
     // An accepted forgery is unreadable, and does no other harm.
     honest.write("mine", "still here");

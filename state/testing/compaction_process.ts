@@ -14,10 +14,10 @@ const options = {
 };
 const keeper = new Keeper(realDisk(folder), folder, options, guard);
 keeper.recover(keeper.applied);
-keeper.collect(RETENTION);
+keeper.garbage.collect(RETENTION);
 const say = (text: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${text}\n`));
 say("begins");
-while (keeper.tidy(true)) {
+while (keeper.garbage.tidy(true)) {
   say("step");
   keeper.checkpoint();
 }

@@ -182,10 +182,10 @@ export class PowerLossCopy extends Copy {
 
   /** Does what `lux9 volume gc` and an idle Worker do. */
   collect(): void {
-    const { packs } = this.keeper.collect(RETAIN_NOTHING);
+    const { packs } = this.keeper.garbage.collect(RETAIN_NOTHING);
     this.index.renew();
-    this.keeper.removePacks(packs);
-    for (let steps = 0; steps < 20 && this.keeper.tidy(true); steps++);
+    this.keeper.garbage.removePacks(packs);
+    for (let steps = 0; steps < 20 && this.keeper.garbage.tidy(true); steps++);
     this.index.renew();
   }
 

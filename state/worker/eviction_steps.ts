@@ -10,9 +10,9 @@ export async function runEvictionStep(
   exclusiveWork: ExclusiveWork,
 ): Promise<EvictionResults[keyof EvictionResults]> {
   if (step.do === "settle") return await exclusiveWork.run((keeper) => keeper.makeDurable());
-  if (step.do === "count") return keeper.beginEviction(step).bytes;
-  if (keeper.eviction === undefined) throw new NineError("EAGAIN", "The eviction was interrupted");
+  if (step.do === "count") return keeper.evictor.beginRound(step).bytes;
+  if (keeper.evictor.round === undefined) throw new NineError("EAGAIN", "The eviction was interrupted");
   return step.do === "offer"
-    ? keeper.eviction.offer(step.bytes)
-    : await exclusiveWork.run((keeper) => keeper.evict(step.ids));
+    ? keeper.evictor.round.offer(step.bytes)
+    : await exclusiveWork.run((keeper) => keeper.evictor.evict(step.ids));
 }

@@ -6,25 +6,13 @@ import { LogReader } from "../log/mod.ts";
 import {
   ChunkRowsWriter,
   IndexWriter,
-  mayBeBehind,
   openDatabase,
   RecordTimes,
   ReplicaRows,
   ROOT_INO,
 } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
-import type {
-  EvictionStep,
-  KeeperOptions,
-  LeftFile,
-  LostWrite,
-  PurgeReport,
-  Question,
-  Retention,
-  Rights,
-  Together,
-  UsageReport,
-} from "../volume/mod.ts";
+import type { KeeperOptions, LeftFile, LostWrite, Rights, Together } from "../volume/mod.ts";
 import { type ClockAndRandom, MACHINE, startNewIncarnation } from "../identity/mod.ts";
 import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../documents/mod.ts";
 import {
@@ -35,31 +23,26 @@ import {
   Transactions,
   UnsettledWrites,
 } from "../apply/mod.ts";
-import { CacheEviction, Collector, FreePages } from "../collect/mod.ts";
+import { Collector } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
-import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
+import { ReplicaKeeper } from "../copies/mod.ts";
+import { Evictor } from "./evictor.ts";
+import { GarbageCollection } from "./garbage_collection.ts";
+import { finishMigration } from "./migrations.ts";
 import { addRoot, nameVolume } from "./new_volume.ts";
-
-/** Nodes per transaction when migrating an older volume. */
-const RECONCILED_AT_ONCE = 1000;
-/** A key of `meta`, set until the migration from format 5 is complete. */
-const IS_OF_FORMAT_5 = "isOfFormat5";
-/** The approximate growth of the WAL per step of tidying. */
-const TIDY_BYTES = 1024 * 1024;
 
 /**
  * Applies logged operations to the database, and moves their contents into packs. It is the only writer of
- * both. It blocks, so it runs in a Worker.
+ * both. It blocks, so it runs in a Worker. Its parts `copy`, `garbage` and `evictor` write through its
+ * transactions.
  */
 export class Keeper implements Disposable {
   readonly #surroundings: ClockAndRandom;
-  readonly #disk: Disk;
   readonly #db: DatabaseSync;
   readonly #index: IndexWriter;
   readonly #log: LogReader;
   readonly #logged: LoggedOperations;
   readonly #unsettled = new UnsettledWrites();
-  readonly #chunks: ChunkRowsWriter;
   readonly #contents: ContentWriter;
   readonly #transactions: Transactions;
   #incarnation: Incarnation;
@@ -67,12 +50,11 @@ export class Keeper implements Disposable {
   readonly #copies: ReplicaRows;
   /** This replica's exchange with its peers. */
   readonly copy: ReplicaKeeper;
-  /** The round of eviction that runs. */
-  eviction: CacheEviction | undefined;
+  readonly garbage: GarbageCollection;
+  readonly evictor: Evictor;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
   readonly #checkpoints: Checkpoints;
-  readonly #freePages: FreePages;
   readonly #guard: DatabaseGuard;
   #rights: Rights | undefined;
   /** Whether every commit is durable and marked as shared. */
@@ -97,7 +79,6 @@ export class Keeper implements Disposable {
   ) {
     this.#options = options;
     this.#rights = options.rights;
-    this.#disk = disk;
     this.#guard = guard;
     this.#surroundings = surroundings;
     this.#db = openDatabase(`${folder}/${DATABASE}`);
@@ -124,7 +105,7 @@ export class Keeper implements Disposable {
         keyFile: options.keyFile,
       },
     );
-    const chunks = this.#chunks = new ChunkRowsWriter(this.#db);
+    const chunks = new ChunkRowsWriter(this.#db);
     this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);
     undone.defer(() => this.#contents.close());
     this.#contents.store.packs.fit(options.cacheBytes);
@@ -171,15 +152,24 @@ export class Keeper implements Disposable {
     });
     chunks.found.subscribe((row) => this.copy.noteFound(row));
     this.#collector = new Collector(this.#db, chunks, this.#contents, this.#fetched);
-    this.#freePages = new FreePages(this.#db, guard);
+    this.evictor = new Evictor({
+      db: this.#db,
+      index: this.#index,
+      chunks,
+      contents: this.#contents,
+      fetched: this.#fetched,
+      guard,
+      collector: this.#collector,
+      transactions: this.#transactions,
+      settleAll: () => this.#settleAll(),
+      makeDurable: () => this.makeDurable(),
+    });
     this.#incarnation = this.#newIncarnation();
     undone.defer(() => this.#incarnation.documents.free());
     if (this.#index.node(ROOT_INO) === undefined) {
       addRoot(this.#index, this.#incarnation.documents, options.owned);
     }
     const first = Math.min(...this.#index.unsettled().values(), Infinity);
-    // A killed process's commits may be only in the page cache. Sync them before the log drops their
-    // operations.
     this.#checkpoints = new Checkpoints({
       disk,
       db: this.#db,
@@ -187,9 +177,32 @@ export class Keeper implements Disposable {
       operationsMax: options.checkpointOperations,
       applied: () => this.applied,
     });
+    this.garbage = new GarbageCollection({
+      disk,
+      db: this.#db,
+      guard,
+      index: this.#index,
+      copies: this.#copies,
+      fetched: this.#fetched,
+      checkpoints: this.#checkpoints,
+      collector: this.#collector,
+      transactions: this.#transactions,
+      documents: () => this.#incarnation.documents,
+      applied: () => this.applied,
+      nowSec: () => surroundings.nowSec(),
+      checkpoint: () => this.checkpoint(),
+    });
+    // A killed process's commits may be only in the page cache. Sync them before the log drops their
+    // operations.
     this.makeDurable();
-    if (isOld) this.#reconcileAll();
-    if (this.#index.meta(IS_OF_FORMAT_5) !== undefined) this.#migrateFromFormat5();
+    finishMigration({
+      index: this.#index,
+      documents: this.#incarnation.documents,
+      commit: (act) => this.#transaction(() => void act()),
+      within: (act) => this.#within(act),
+      reconcile: (nodes) => this.#reconcile(nodes, this.applied, () => true),
+      makeDurable: () => this.makeDurable(),
+    }, isOld);
     try {
       this.#checkpoints.copyWal();
       // The folder may have been copied, so its current texts must stay available as merge bases.
@@ -420,107 +433,6 @@ export class Keeper implements Disposable {
   }
 
   /**
-   * Runs one step of compacting the documents and the journal, in a transaction of its own. Unless `isIdle`,
-   * only urgent steps run. Returns whether there was a step to run. Snapshots and history are not affected.
-   */
-  tidy(isIdle: boolean): boolean {
-    if (this.#incarnation.documents.compaction.isDue(isIdle)) {
-      this.#transactions.record(() => {
-        this.#incarnation.documents.compaction.step(this.#index.seq, this.#surroundings.nowSec());
-        return this.applied;
-      });
-    } else if (!isIdle || !this.#freePages.release()) return false;
-    this.#checkpoints.note(TIDY_BYTES, 0);
-    return true;
-  }
-
-  /** Reports a path's disk usage, or the effect of purging it. */
-  report(question: Question): UsageReport | PurgeReport {
-    return this.#collector.report(question);
-  }
-
-  /**
-   * Thins out history and compacts packs. Returns the packs that have space to free, any damage, and whether
-   * a full disk left work for another call.
-   */
-  collect(
-    retention: Retention,
-    purged?: readonly string[],
-  ): { packs: number[]; problems: string[]; isMore: boolean } {
-    this.#guard.recordCheckpoint();
-    const problems: string[] = [];
-    const nowSec = this.#surroundings.nowSec();
-    this.#collector.beginRound(this.#disk.room?.().available);
-    if (purged !== undefined) this.#collector.purge(purged);
-    if (!this.#collector.isMore) this.#collector.dropParts();
-    if (!this.#collector.isMore) this.#collector.thin(retention, nowSec, (text) => problems.push(text));
-    if (!mayBeBehind(this.#db, nowSec)) this.#transactions.write(() => this.#copies.noteNow(nowSec));
-    const packs = this.#collector.move((reason) => problems.push(reason));
-    const { isMore } = this.#collector;
-    if (!isMore) {
-      this.#incarnation.documents.compaction.collect();
-      this.#freePages.collected();
-    }
-    return { packs, problems, isMore };
-  }
-
-  /**
-   * Begins to evict the contents of files that have not changed since record `seq`. Each call of the result
-   * runs one step, and returns whether more remain.
-   */
-  evicting(seq: number): () => boolean {
-    const eviction = new Eviction(this.#db, this.#chunks, this.#contents.reader, seq);
-    return () => {
-      // Settling needs the contents around the writes, so settle before evicting.
-      this.#settleAll();
-      let isLeft = false;
-      this.#transactions.write(() => void (isLeft = eviction.step()));
-      this.makeDurable();
-      return isLeft;
-    };
-  }
-
-  beginEviction(step: Extract<EvictionStep, { do: "count" }>): CacheEviction {
-    this.#fetched.flush();
-    return this.eviction = new CacheEviction({
-      ...step,
-      db: this.#db,
-      index: this.#index,
-      chunks: this.#chunks,
-      reader: this.#contents.reader,
-    });
-  }
-
-  /** Evicts chunks that the round has offered, and returns their bytes. Local changes must be blocked. */
-  evict(ids: readonly Uint8Array[]): number {
-    let bytes = 0;
-    this.#transactions.write(() => void (bytes = this.eviction?.evict(ids, this.#fetched.spared()) ?? 0));
-    this.#contents.reader.forgetPlaces();
-    this.makeDurable();
-    return bytes;
-  }
-
-  /** Ends the round, and returns the same figures as `collect`. */
-  compact(): ReturnType<Keeper["collect"]> {
-    this.eviction = undefined;
-    this.#guard.recordCheckpoint();
-    const problems: string[] = [];
-    return { packs: this.#collector.compact((reason) => problems.push(reason)), problems, isMore: false };
-  }
-
-  /**
-   * Frees the space in packs that are no longer read, and returns whether all of it is free. If the
-   * checkpoint is incomplete, the database file still refers to the chunks, and they wait for the next
-   * collection.
-   */
-  removePacks(packs: readonly number[]): boolean {
-    // A fetched chunk is in a pack before it has a row, and must not be taken for garbage.
-    this.#fetched.flush();
-    this.checkpoint();
-    return this.#checkpoints.isComplete && this.#collector.free(packs);
-  }
-
-  /**
    * Checkpoints the database, so that the log can drop the applied operations. The WAL restarts only if no
    * reader uses an older state, both now and until the next transaction.
    */
@@ -600,28 +512,6 @@ export class Keeper implements Disposable {
     for (const ino of this.#incarnation.reconcile(nodes, version, isHeld)) {
       this.#changed.add(ino);
       this.#collector.noteShown(() => this.#index.node(ino)?.content);
-    }
-  }
-
-  #migrateFromFormat5(): void {
-    const { documents } = this.#incarnation;
-    this.#transaction(() => void documents.keepMerged());
-    this.#within(() => {
-      this.#reconcile(documents.decideAnew(), this.applied, () => true);
-      this.#index.removeMeta(IS_OF_FORMAT_5);
-    });
-    this.makeDurable();
-  }
-
-  /**
-   * Reconciles every node: older formats did not keep some times in the index equal to those in the
-   * documents.
-   */
-  #reconcileAll(): void {
-    const { tree } = this.#incarnation.documents;
-    for (let nodes = tree.after("", RECONCILED_AT_ONCE); nodes.length > 0;) {
-      this.#within(() => this.#reconcile(new Set(nodes), this.applied, () => true));
-      nodes = tree.after(nodes[nodes.length - 1], RECONCILED_AT_ONCE);
     }
   }
 }

@@ -65,7 +65,7 @@ export function keeperExchanges(
   const evict = async (seq: number) => {
     let began: { readonly keeper: Keeper; readonly step: () => boolean } | undefined;
     const step = (keeper: Keeper) => {
-      if (began?.keeper !== keeper) began = { keeper, step: keeper.evicting(seq) };
+      if (began?.keeper !== keeper) began = { keeper, step: keeper.evictor.evicting(seq) };
       return began.step();
     };
     while (await exclusiveWork.run(step));

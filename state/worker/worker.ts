@@ -5,6 +5,7 @@ import { c } from "../../os/libc/mod.ts";
 import { realDisk, roomAt } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
+import type { CollectionResult } from "./garbage_collection.ts";
 import { Keeper } from "./keeper.ts";
 import { keeperExchanges } from "./keeper_exchanges.ts";
 import { PageChecks } from "./page_checks.ts";
@@ -131,7 +132,7 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Collect even while applying fails: it may make the room that applying needs.
-      beginRound(() => currentKeeper().collect(message.retention, message.purged));
+      beginRound(() => currentKeeper().garbage.collect(message.retention, message.purged));
       // Disks also corrupt data while a node runs.
       return checks.again();
     case "question":
@@ -143,7 +144,7 @@ function take(message: ToWorker): void {
       );
       return;
     case "compact":
-      return beginRound(() => currentKeeper().compact());
+      return beginRound(() => currentKeeper().evictor.compact());
     case "shrink":
       isShrinkDue = true;
       return applySome();
@@ -202,7 +203,7 @@ function take(message: ToWorker): void {
  * Begins a round of collection. If applying has filled the disk, the round reuses the WAL's room, and applying
  * waits: it would use up the ballast that was released for the round.
  */
-function beginRound(move: () => ReturnType<Keeper["collect"]>): void {
+function beginRound(move: () => CollectionResult): void {
   const run = (): void => {
     try {
       const moved = move();
@@ -224,7 +225,7 @@ function beginRound(move: () => ReturnType<Keeper["collect"]>): void {
 
 function endRound(packs: readonly number[]): void {
   // A running clone still reads the packs, so they wait for the next collection.
-  isFreed = !exchanges.needsPacks && currentKeeper().removePacks(packs);
+  isFreed = !exchanges.needsPacks && currentKeeper().garbage.removePacks(packs);
   if (retry !== undefined && isMoreToFree && roomAt(volume.folder).free === 0) {
     retryAfter(RETRY_AFTER_ROUND_MS);
     return scope.postMessage({ kind: "collected", isFreed });
@@ -237,7 +238,7 @@ function endRound(packs: readonly number[]): void {
 /** A query changes nothing, so its failure concerns only the caller. */
 function answer(question: Extract<ToWorker, { kind: "question" }>): void {
   try {
-    scope.postMessage({ kind: "answer", id: question.id, report: currentKeeper().report(question) });
+    scope.postMessage({ kind: "answer", id: question.id, report: currentKeeper().garbage.report(question) });
   } catch (thrown) {
     scope.postMessage({ kind: "answer", id: question.id, error: errorMessage(thrown) });
   }
@@ -274,7 +275,7 @@ function applySome(): void {
     together = together.filter(({ to }) => to > done);
     exclusiveWork.noteChanged(current);
     exclusiveWork.ask();
-    current.tidy(false);
+    current.garbage.tidy(false);
     if (current.isCheckpointDue) return afterRenewal(() => checkpoint(currentKeeper()));
     postApplied(current, false);
     setTimeout(continueWork, 0);
@@ -288,7 +289,7 @@ function tidySome(current: Keeper): void {
   isApplying = true;
   try {
     if (isShrinkDue) return afterRenewal(() => checkpoint(currentKeeper(), emptyWal));
-    if (current.tidy(true)) {
+    if (current.garbage.tidy(true)) {
       if (current.isCheckpointDue) afterRenewal(() => checkpoint(currentKeeper()));
       else setTimeout(continueWork, 0);
       return;
