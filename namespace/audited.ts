@@ -13,7 +13,7 @@ import { type Action, may } from "../policies/mod.ts";
 import type { Auditor } from "./auditor.ts";
 import { actionOf, type Guard } from "./guard.ts";
 import type { Node } from "./node.ts";
-import type { Handle } from "./serve.ts";
+import type { Handle } from "./handle.ts";
 import type { Tree } from "./tree.ts";
 import { attempt } from "../lib/async/later.ts";
 

@@ -3,7 +3,7 @@ import { type Call, type FileServer, type Later, then, type U64 } from "../9p/mo
 import { pause } from "../lib/async/pause.ts";
 import type { Events } from "./events.ts";
 import type { Node } from "./node.ts";
-import type { Handle } from "./serve.ts";
+import type { Handle } from "./handle.ts";
 
 type Server = FileServer<Node, Handle>;
 

@@ -4,7 +4,7 @@ import { filteredPage } from "../lib/pages/filtered_page.ts";
 import { namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
 import type { Positions } from "./positions.ts";
-import type { Handle } from "./serve.ts";
+import type { Handle } from "./handle.ts";
 import type { Tree } from "./tree.ts";
 
 type Server = FileServer<Node, Handle>;

@@ -18,7 +18,7 @@ import { type Ask, passing } from "./members.ts";
 import type { Mount } from "./mount.ts";
 import type { Backing, Node } from "./node.ts";
 import { Point } from "./point.ts";
-import type { Handle } from "./serve.ts";
+import type { Handle } from "./handle.ts";
 import { recover } from "../lib/async/later.ts";
 
 /** Who owns the directories that only lead to mounts. */

@@ -1,8 +1,8 @@
 /** A server such as kv stores writes at fsync or close. A borrow that began after the writes has to hold these calls back. */
-import { type Call, DURABLE_XATTR, type Later, NineError, reasonOf } from "../9p/mod.ts";
-import { pause } from "../lib/async/pause.ts";
-import type { BorrowGate, Use } from "./borrow_gate.ts";
-import type { Backing } from "./node.ts";
+import { type Call, DURABLE_XATTR, type Later, NineError, reasonOf } from "../../9p/mod.ts";
+import { pause } from "../../lib/async/pause.ts";
+import type { BorrowGate, Use } from "../borrow_gate.ts";
+import type { Backing } from "../node.ts";
 
 const RETRY_MS = 200;
 

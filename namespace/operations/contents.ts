@@ -1,0 +1,125 @@
+import {
+  type Call,
+  type Entry,
+  type FileServer,
+  type Later,
+  NineError,
+  then,
+  type U64,
+} from "../../9p/mod.ts";
+import type { BorrowGate } from "../borrow_gate.ts";
+import { afterwards, type Events } from "../events.ts";
+import type { Guard } from "../guard.ts";
+import { storeDraft } from "./held_drafts.ts";
+import type { Backing, Node } from "../node.ts";
+import type { Tree } from "../tree.ts";
+import type { ChangeReports } from "../change_reports.ts";
+import { type Handle, innerHandle } from "../handle.ts";
+
+/**
+ * Reads and writes the contents of files, directories and symbolic links. Modes were checked when the file
+ * was opened, so only policies and borrows are checked here.
+ */
+export function contentOperations(
+  tree: Tree,
+  guard: Guard,
+  gate: BorrowGate,
+  events: Events,
+  reports: ChangeReports,
+): Pick<FileServer<Node, Handle>, "read" | "lend" | "write" | "list" | "readlink" | "locks" | "fsync"> {
+  function write(
+    node: Node,
+    file: Backing,
+    handle: Handle,
+    offset: number,
+    data: Uint8Array,
+    call: Call,
+  ): Later<number> {
+    const written = file.mount.server.write!(file.inner, innerHandle(handle), offset, data, call);
+    if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
+    if (events.isWatched) reports.wrote(node, handle, call);
+    return events.isCached ? afterwards(written, () => reports.invalidate(node, undefined, call)) : written;
+  }
+
+  function list(
+    dir: Backing,
+    handle: Handle,
+    cookie: U64,
+    max: number,
+    withAttr: boolean,
+    call: Call,
+  ): Later<Entry[]> {
+    const { mount, inner } = dir;
+    if (handle.union) return handle.union.list(cookie, max, withAttr, call);
+    if (!mount.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
+    return then(
+      mount.server.list(inner, innerHandle(handle), cookie, max, withAttr, call),
+      (entries) =>
+        entries.map(({ name, qid: foreign, cookie, mode, attr }) => {
+          const qid = mount.source.qid(foreign);
+          return { name, qid, cookie, mode, attr: attr && { ...attr, qid } };
+        }),
+    );
+  }
+
+  return {
+    // A new deny holds at once, also for files that are open.
+    read: (node, handle, offset, into, call) => {
+      guard.checkRules(node, "read", call);
+      const file = tree.file(node, handle);
+      const { mount, inner } = file;
+      if (!mount.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
+      const wait = gate.borrows?.wait({ kind: "read", file, handle }, call);
+      if (!wait) return mount.server.read(inner, innerHandle(handle), offset, into, call);
+      // `into` dies when this function returns.
+      const { length } = into;
+      return wait(() => {
+        const own = new Uint8Array(length);
+        const read = mount.server.read!(inner, innerHandle(handle), offset, own, call);
+        return typeof read === "number" ? own.subarray(0, read) : read;
+      });
+    },
+
+    lend: (node, handle, offset, length, call) => {
+      guard.checkRules(node, "read", call);
+      const file = tree.file(node, handle);
+      if (gate.borrows?.wait({ kind: "read", file, handle }, call)) return undefined;
+      return file.mount.server.lend?.(file.inner, innerHandle(handle), offset, length, call);
+    },
+
+    write: (node, handle, offset, data, call) => {
+      guard.checkRules(node, "write", call);
+      const file = tree.file(node, handle);
+      if (!file.mount.server.write) throw new NineError("EROFS", "The file server cannot write files");
+      const wait = gate.borrows?.wait({ kind: "write", file, handle }, call);
+      if (!wait) return write(node, file, handle, offset, data, call);
+      const copy = data.slice();
+      return wait(() => write(node, file, handle, offset, copy, call));
+    },
+
+    list: (dir, handle, cookie, max, withAttr, call) => {
+      if (!handle.union) guard.checkRules(dir, "read", call);
+      const act = () => list(dir as Backing, handle, cookie, max, withAttr, call);
+      const places = gate.borrows && handle.parts.map(({ backing }) => backing);
+      return gate.borrows?.wait({ kind: "read", places, handle }, call)?.(act) ?? act();
+    },
+
+    readlink: (node, call) => {
+      guard.checkRules(node, "read", call);
+      const { mount, inner } = tree.file(node, undefined);
+      if (!mount.server.readlink) throw new NineError("EINVAL", "Not a symbolic link");
+      return mount.server.readlink(inner, call);
+    },
+
+    locks: (node, handle, isLocked) => {
+      const backing = tree.backing(node, handle);
+      return backing?.mount.server.locks?.(backing.inner, innerHandle(handle), isLocked);
+    },
+
+    fsync: (node, handle, dataOnly, call) => {
+      const backing = tree.backing(node, handle);
+      const sync = () => backing?.mount.server.fsync?.(backing.inner, innerHandle(handle), dataOnly, call);
+      return backing && handle?.writes ? storeDraft(gate, backing, handle, call, sync) : sync();
+    },
+  };
+}

@@ -1,0 +1,233 @@
+import {
+  type Call,
+  type Created,
+  type Creation,
+  type FileServer,
+  type Later,
+  NineError,
+  then,
+} from "../../9p/mod.ts";
+import type { BorrowGate } from "../borrow_gate.ts";
+import { afterwards, type Events } from "../events.ts";
+import type { Guard } from "../guard.ts";
+import type { Backing, Node } from "../node.ts";
+import type { Tree } from "../tree.ts";
+import type { ChangeReports } from "../change_reports.ts";
+import type { Handle } from "../handle.ts";
+import { newHandle } from "./open_close.ts";
+
+/**
+ * Creates, removes, renames and links directory entries. In a union it chooses the member that gets the name.
+ * It refuses to change a mount point, and to make a name that a mount or an earlier member would hide.
+ */
+export function entryOperations(
+  tree: Tree,
+  guard: Guard,
+  gate: BorrowGate,
+  events: Events,
+  reports: ChangeReports,
+): Pick<
+  FileServer<Node, Handle>,
+  "holderOfNew" | "create" | "make" | "removable" | "remove" | "rename" | "link"
+> {
+  /** The member that a new name is about to be made in. */
+  function creatable(member: Node): Backing {
+    const { point } = member;
+    if (point && point.members.length > 0) {
+      throw new NineError(
+        "EROFS",
+        point.path === "/"
+          ? "The root of the tree stores no files: use a folder that lux9 volume ls lists, or add one with lux9 serve"
+          : `No member of the union ${point.path} accepts new files: add one with lux9 bind --after --create`,
+      );
+    }
+    return tree.file(member, undefined);
+  }
+
+  /** Throws where the node is a place that something is mounted on or below. */
+  function notPoint(node: Node, what: string): Backing {
+    if (node.point) {
+      throw new NineError(
+        "EBUSY",
+        `Something is mounted at or below ${tree.path(node)}: unmount it to ${what} it`,
+      );
+    }
+    return node as Backing;
+  }
+
+  /** Adds a name to a directory, when no borrow is in the way. */
+  function addName<T>({ mount, inner }: Backing, name: string, call: Call, act: () => Later<T>): Later<T> {
+    return gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act);
+  }
+
+  function renamed(
+    node: Node,
+    dir: Node,
+    target: Node | undefined,
+    name: string,
+    noReplace: boolean,
+    call: Call,
+  ): Later<void> {
+    const { mount, inner } = notPoint(node, "rename");
+    if (!target) {
+      throw new NineError(
+        "EXDEV",
+        `${tree.path(node)} and ${tree.path(dir)} are on different servers: copy instead`,
+      );
+    }
+    if (dir.point?.children.has(name)) {
+      throw new NineError("EBUSY", `Something is mounted at or below ${name} in ${tree.path(dir)}`);
+    }
+    if (!mount.server.rename) throw new NineError("EROFS", "The file server cannot rename files");
+    const places = [{ mount, inner }, { mount: target.mount!, inner: target.inner!, name }];
+    return gate.change({ kind: "move", places }, call, () => {
+      const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
+      return afterwards(
+        mount.server.rename!(inner, target.inner!, name, noReplace, call),
+        () => from && reports.tellRename(from, target, name, call),
+      );
+    });
+  }
+
+  /** A rename must replace the file that a union shows, or the new one would lie hidden behind it. */
+  function memberForRename(node: Node, dir: Node, name: string, call: Call): Later<Node | undefined> {
+    const member = tree.memberFor(node, dir);
+    return then(memberHiding(dir, member, name, call), (hiding) => {
+      if (!hiding || hiding.mount!.source === node.mount!.source) return hiding ?? member;
+      throw new NineError(
+        "EXDEV",
+        `${tree.path(dir, name)} is on another server of the union: write to it, or remove it first`,
+      );
+    });
+  }
+
+  function memberHiding(
+    dir: Node,
+    member: Node | undefined,
+    name: string,
+    call: Call,
+  ): Later<Node | undefined> {
+    return dir.point && member && tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call));
+  }
+
+  /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */
+  function checkNew(dir: Node, member: Node, name: string, wanted: Creation, call: Call): Later<Creation> {
+    return then(
+      guard.create(member, name, wanted, call),
+      (allowed) => then(checkFree(dir, member, name, call), () => allowed),
+    );
+  }
+
+  /** A name that is mounted or in an earlier member is there, whatever `member` says. */
+  function checkFree(dir: Node, member: Node | undefined, name: string, call: Call): Later<void> {
+    if (dir.point?.children.has(name)) {
+      throw new NineError("EEXIST", `Something is mounted at ${name} in ${tree.path(dir)}`);
+    }
+    return then(memberHiding(dir, member, name, call), (hiding) => {
+      if (hiding) {
+        throw new NineError("EEXIST", `An earlier member of the union ${tree.path(dir)} has ${name}`);
+      }
+    });
+  }
+
+  return {
+    holderOfNew: (dir) => tree.memberForNew(dir),
+
+    create: (dir, name, wanted, flags, call) => {
+      const member = tree.memberForNew(dir);
+      return then(checkNew(dir, member, name, wanted, call), (what): Later<Created<Node, Handle>> => {
+        const { mount, inner } = creatable(member);
+        if (!mount.server.create) throw new NineError("EROFS", "The file server cannot make files");
+        const creating = addName(
+          { mount, inner },
+          name,
+          call,
+          () => mount.server.create!(inner, name, what, flags, call),
+        );
+        return afterwards(
+          then(creating, ({ node, handle }) => {
+            const made = mount.node(node);
+            return {
+              node: made,
+              handle: newHandle(gate, [{ backing: made as Backing, handle }], flags, call),
+            };
+          }),
+          () => reports.tell("create", member, name, call),
+        );
+      });
+    },
+
+    make: (dir, name, wanted, call) => {
+      const member = tree.memberForNew(dir);
+      return then(checkNew(dir, member, name, wanted, call), (what): Later<Node> => {
+        const { mount, inner } = creatable(member);
+        if (!mount.server.make) {
+          throw new NineError("EROFS", "The file server cannot make files of this type");
+        }
+        const making = addName(
+          { mount, inner },
+          name,
+          call,
+          () => mount.server.make!(inner, name, what, call),
+        );
+        return afterwards(
+          then(making, (made) => mount.node(made)),
+          () => reports.tell("create", member, name, call),
+        );
+      });
+    },
+
+    removable: (node, call) => guard.remove(node, call),
+
+    remove: (node, call) =>
+      then(guard.remove(node, call), () => {
+        const { mount, inner } = notPoint(node, "remove");
+        if (!mount.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
+        return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {
+          const dir = events.isWatched ? tree.holder(node) : undefined;
+          const name = mount.server.name(inner);
+          return afterwards(mount.server.remove!(inner, call), () =>
+            dir && reports.tell("remove", dir, name, call));
+        });
+      }),
+
+    rename: (node, dir, name, noReplace, call) =>
+      then(memberForRename(node, dir, name, call), (target) => {
+        if (call.user.standing === "owner") return renamed(node, dir, target, name, noReplace, call);
+        return then(
+          target && tree.ifThere(() => tree.walk(target, name, call)),
+          (replaced) =>
+            then(
+              guard.rename(node, target ?? dir, name, replaced, call),
+              () => renamed(node, dir, target, name, noReplace, call),
+            ),
+        );
+      }),
+
+    link: (node, dir, name, call) => {
+      const target = tree.memberFor(node, dir);
+      const allowed = guard.link(node, target ?? dir, name, call);
+      return then(then(allowed, () => checkFree(dir, target, name, call)), () => {
+        const { mount, inner } = notPoint(node, "link");
+        if (!target) {
+          throw new NineError("EXDEV", `${tree.path(node)} and ${tree.path(dir)} are on different servers`);
+        }
+        if (!mount.server.link) {
+          throw new NineError("EOPNOTSUPP", "The file server cannot make hard links");
+        }
+        const places = [{ mount: target.mount!, inner: target.inner!, name }];
+        return afterwards(
+          gate.change(
+            { kind: "write", file: { mount, inner }, places },
+            call,
+            () => mount.server.link!(inner, target.inner!, name, call),
+          ),
+          () => {
+            reports.invalidate(node, undefined, call);
+            reports.tell("create", target, name, call);
+          },
+        );
+      });
+    },
+  };
+}
