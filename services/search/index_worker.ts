@@ -1,8 +1,15 @@
 import { rmSync } from "node:fs";
 import { pause } from "../../lib/async/pause.ts";
 import { NineError } from "../../os/mod.ts";
-import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
-import type { Calls, Report, Request, Start } from "./messages.ts";
+import {
+  CallChannel,
+  type CallMessage,
+  Child,
+  type Instance,
+  type Run,
+  WorkerThread,
+} from "../../lib/supervisor/mod.ts";
+import type { Calls, Report, Start } from "./messages.ts";
 
 export interface IndexWorkerOptions {
   readonly socket: string;
@@ -17,9 +24,8 @@ const POLL_MS = 5;
 /** The supervised Worker, and calls to it. It starts with the first call. */
 export class IndexWorker {
   readonly child = new Child({ spawn: (run) => this.#spawn(run) });
-  #thread: WorkerThread<Start | Request, Report> | undefined;
-  readonly #answers = new Map<number, PromiseWithResolvers<unknown>>();
-  #lastId = 0;
+  /** Set while a Worker is ready for calls. */
+  #channel: CallChannel | undefined;
   #isFirst = true;
   #hasRested = false;
   #isClosed = false;
@@ -29,7 +35,7 @@ export class IndexWorker {
   constructor(readonly options: IndexWorkerOptions) {}
 
   get isReady(): boolean {
-    return this.#thread !== undefined;
+    return this.#channel !== undefined;
   }
 
   /** Throws EAGAIN if the Worker exits meanwhile. */
@@ -37,7 +43,7 @@ export class IndexWorker {
     name: Name,
     ...args: Parameters<Calls[Name]>
   ): Promise<Awaited<ReturnType<Calls[Name]>>> {
-    while (!this.#thread) {
+    while (!this.#channel) {
       if (this.#isClosed) throw new NineError("ECONNRESET", "The node is stopping");
       if (this.child.trouble) {
         throw new NineError("EIO", `The Worker for search ${this.child.trouble}: see lux9 ps`);
@@ -45,15 +51,13 @@ export class IndexWorker {
       this.child.send("need");
       await pause(POLL_MS);
     }
-    const answer = Promise.withResolvers<unknown>();
-    this.#answers.set(++this.#lastId, answer);
-    this.#thread.post({ id: this.#lastId, name, args });
-    return await answer.promise as Awaited<ReturnType<Calls[Name]>>;
+    const method = this.#channel.remote<Calls>()[name];
+    return await Reflect.apply(method, undefined, args) as Awaited<ReturnType<Calls[Name]>>;
   }
 
   /** Ends a Worker that has no work, until the next call. */
   rest(): void {
-    if (this.#answers.size > 0 || !this.#thread) return;
+    if (!this.#channel || this.#channel.hasPending) return;
     this.#hasRested = true;
     this.#end();
   }
@@ -85,31 +89,30 @@ export class IndexWorker {
   #spawn(run: Run): Instance {
     const { socket, folder, onReady, onExit } = this.options;
     const kill = (reason?: string) => {
-      this.#thread = undefined;
+      this.#channel = undefined;
       thread.kill(reason || undefined);
     };
-    const thread = new WorkerThread<Start | Request, Report>(new URL("./worker.ts", import.meta.url), {
+    const channel: CallChannel = new CallChannel({ post: (message) => thread.post(message) });
+    const thread = new WorkerThread<Start | CallMessage, Report>(new URL("./worker.ts", import.meta.url), {
       name: "search",
       onMessage: (report) => {
         if (report.kind === "ready") {
-          this.#thread = thread;
+          this.#channel = channel;
           run.ready();
           onReady(this.#hasRested);
           this.#isFirst = this.#hasRested = false;
-        } else if (report.kind === "answer") {
-          this.#answers.get(report.id)!.resolve(report.value);
-          this.#answers.delete(report.id);
+        } else if (report.kind === "call") {
+          channel.receive(report);
         } else {
           this.#isUnwanted ||= report.isDamaged;
           kill(report.reason);
         }
       },
       onExit: (reason) => {
-        this.#thread = undefined;
-        for (const { reject } of this.#answers.values()) {
-          reject(new NineError("EAGAIN", `The Worker for search has ended${reason ? `: ${reason}` : ""}`));
-        }
-        this.#answers.clear();
+        this.#channel = undefined;
+        channel.close(
+          new NineError("EAGAIN", `The Worker for search has ended${reason ? `: ${reason}` : ""}`),
+        );
         this.#deleteIfUnwanted();
         onExit();
         run.exited(reason);

@@ -1,3 +1,4 @@
+import type { CallMessage } from "../../lib/supervisor/mod.ts";
 import type { Place } from "./places.ts";
 import type { Candidates, Cursor, Row } from "./search_index.ts";
 import type { Excerpt, Term } from "./terms.ts";
@@ -34,14 +35,8 @@ export interface Calls {
   status(): Progress & { names: number; waiting: number; unread: number };
 }
 
-export interface Request {
-  readonly id: number;
-  readonly name: keyof Calls;
-  readonly args: readonly unknown[];
-}
-
 export type Report =
   | { readonly kind: "ready" }
-  | { readonly kind: "answer"; readonly id: number; readonly value: unknown }
+  | CallMessage
   /** The Worker cannot go on. Without a reason, the node is stopping. */
   | { readonly kind: "fault"; readonly reason?: string; readonly isDamaged: boolean };

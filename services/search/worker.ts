@@ -1,10 +1,10 @@
 /** The Worker that owns the index. */
 import { reasonOf, Tree } from "../../9p/mod.ts";
-import { supervised } from "../../lib/supervisor/mod.ts";
+import { CallChannel, invoke, supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { NO_INDEX } from "./crawler.ts";
 import { Indexer } from "./indexer.ts";
-import type { Calls, Report, Request, Start } from "./messages.ts";
+import type { Calls, Report, Start } from "./messages.ts";
 import { ForeignIndex, SearchIndex, State } from "./search_index.ts";
 import { excerptOf } from "./terms.ts";
 
@@ -38,13 +38,19 @@ async function serve({ socket, folder, isFirst }: Start): Promise<void> {
     excerpts: (terms, ids) => ids.map((id) => excerptOf(index.text(id), terms)),
     status: () => ({ ...indexer.progress, ...index.counts() }),
   };
-  port.onmessage = async ({ data: { id, name, args } }: MessageEvent<Request>) => {
-    try {
-      port.postMessage({ kind: "answer", id, value: await Reflect.apply(calls[name], undefined, args) });
-    } catch (thrown) {
-      fault(thrown);
-    }
-  };
+  const channel = new CallChannel({
+    post: (message) => port.postMessage(message),
+    async serve(call) {
+      try {
+        return await invoke(calls, call);
+      } catch (thrown) {
+        // The index may be damaged. The fault ends this Worker, so the caller gets EAGAIN instead of this error.
+        fault(thrown);
+        throw thrown;
+      }
+    },
+  });
+  port.onmessage = ({ data }) => channel.receive(data);
   port.postMessage({ kind: "ready" });
 }
 

@@ -1,9 +1,10 @@
+import type { CallMessage } from "../../lib/supervisor/mod.ts";
 import type { Principal } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { LeftFile } from "../operation/mod.ts";
 import type { Frame } from "./exchange_port.ts";
-import type { Question } from "./reports.ts";
+import type { Question, Reports } from "./reports.ts";
 
 /** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
 export const STATEMENT_SEC = 24 * 3600;
@@ -111,6 +112,12 @@ export const RETENTION: Retention = { everything: 2, hourly: 14, daily: 180 };
 /** How many days a silent replica is waited for. Until then the journal keeps the records that it lacks. */
 export const COPY_DAYS = 180;
 
+/** The state Worker's methods. The failure of one concerns only its caller. */
+export interface StateCalls {
+  report(question: Question): Reports[keyof Reports];
+  runEvictionStep(step: EvictionStep): Promise<EvictionResults[keyof EvictionResults]>;
+}
+
 /** Messages from the main isolate to the state Worker. */
 export type ToWorker =
   /**
@@ -137,8 +144,8 @@ export type ToWorker =
     readonly retention: Retention;
     readonly purged: readonly string[] | undefined;
   }
-  | ({ readonly kind: "question"; readonly id: number } & Question)
-  | { readonly kind: "eviction"; readonly id: number; readonly step: EvictionStep }
+  /** A call of one of `StateCalls`. */
+  | CallMessage
   /** Like `collect`, but it only frees the space that no chunk uses. */
   | { readonly kind: "compact" }
   /** Once everything is applied, checkpoint the database and truncate its WAL. */
@@ -271,12 +278,8 @@ export type FromWorker =
   }
   /** `isFreed`: no unused chunk had to stay in a pack. */
   | { readonly kind: "collected"; readonly isFreed: boolean }
-  | {
-    readonly kind: "answer";
-    readonly id: number;
-    readonly report?: unknown;
-    readonly error?: { readonly errno: number; readonly message: string };
-  }
+  /** The answer to a call. */
+  | CallMessage
   | { readonly kind: "shrunk" }
   /** The Worker waits for `renewed`, although it has applied nothing. */
   | { readonly kind: "renew" }

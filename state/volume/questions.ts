@@ -1,52 +1,46 @@
-import type { EvictionResults, EvictionStep, FromWorker, ToWorker } from "./messages.ts";
+import { CallChannel, type CallMessage, type Remote } from "../../lib/supervisor/mod.ts";
+import type { EvictionResults, EvictionStep, StateCalls } from "./messages.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Reports } from "./reports.ts";
 import type { StateWorker } from "./supervision/state_worker.ts";
 
-/** Queries that scan a volume's whole history. The Worker answers them in order. */
+/** Calls to the state Worker: queries that scan a volume's whole history, and the steps of an eviction. */
 export class Questions {
-  readonly #state: StateWorker;
-  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
-  #last = 0;
+  /** One channel serves all Workers of the volume, since a call starts a Worker if there is none. */
+  readonly #channel: CallChannel;
   #isClosed = false;
 
   constructor(state: StateWorker) {
-    this.#state = state;
+    this.#channel = new CallChannel({ post: (message) => state.say(message) });
   }
 
   get isAny(): boolean {
-    return this.#waiting.size > 0;
+    return this.#channel.hasPending;
   }
 
-  ask<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
-    return this.#send({ kind: "question", id: ++this.#last, about, path });
+  async ask<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
+    return await this.#worker().report({ about, path }) as Reports[About];
   }
 
-  evicting<Step extends EvictionStep>(step: Step): Promise<EvictionResults[Step["do"]]> {
-    return this.#send({ kind: "eviction", id: ++this.#last, step });
+  async evicting<Step extends EvictionStep>(step: Step): Promise<EvictionResults[Step["do"]]> {
+    return await this.#worker().runEvictionStep(step) as EvictionResults[Step["do"]];
   }
 
-  #send<Answer>(message: ToWorker & { readonly id: number }): Promise<Answer> {
-    if (this.#isClosed) return Promise.reject(new NineError("EBADF", "The volume was closed"));
-    const answer = Promise.withResolvers<unknown>();
-    this.#waiting.set(message.id, answer);
-    this.#state.say(message);
-    return answer.promise as Promise<Answer>;
-  }
-
+  /** Refuses new calls. Pending ones still get their answers. */
   close(): void {
     this.#isClosed = true;
   }
 
-  took({ id, report, error }: Extract<FromWorker, { kind: "answer" }>): void {
-    const answer = this.#waiting.get(id);
-    this.#waiting.delete(id);
-    if (error === undefined) answer?.resolve(report);
-    else answer?.reject(new NineError(error.errno, error.message));
+  took(message: CallMessage): void {
+    this.#channel.receive(message);
   }
 
   fail(error: NineError): void {
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
+    this.#channel.failPending(error);
+  }
+
+  #worker(): Remote<StateCalls> {
+    if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
+    return this.#channel.remote<StateCalls>();
   }
 }

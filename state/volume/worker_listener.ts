@@ -181,7 +181,7 @@ export class WorkerListener implements StateWorkerListener {
       collections.done(message.isFreed);
       idleWatch.worked();
       idleWatch.watch();
-    } else if (message.kind === "answer") {
+    } else if (message.kind === "call") {
       questions.took(message);
       idleWatch.worked();
     } else if (message.kind === "shrunk") {

@@ -1,6 +1,6 @@
 /** The state Worker: the only writer of a volume's database and packs. */
-import { supervised } from "../../lib/supervisor/mod.ts";
-import { reasonOf, type WorkerScope } from "../../os/mod.ts";
+import { CallChannel, invoke, supervised } from "../../lib/supervisor/mod.ts";
+import { NineError, reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { realDisk, roomAt } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
@@ -12,6 +12,7 @@ import { PageChecks } from "./page_checks.ts";
 import { removeRejoin } from "../copies/mod.ts";
 import { errorMessage } from "./error_message.ts";
 import type { FromWorker, Together, ToWorker } from "../volume/mod.ts";
+import type { StateCalls } from "../volume/for_worker.ts";
 import { runEvictionStep } from "./eviction_steps.ts";
 
 /** Deno types `self` as a window here. */
@@ -53,6 +54,22 @@ const exchanges = keeperExchanges({
     const payload = message.kind === "exchange" ? message.frame.payload : undefined;
     const isWhole = payload?.byteLength === payload?.buffer.byteLength;
     scope.postMessage(message, payload && isWhole ? [payload.buffer as ArrayBuffer] : []);
+  },
+});
+const calls: StateCalls = {
+  report: (question) => currentKeeper().garbage.report(question),
+  runEvictionStep: (step) => runEvictionStep(step, currentKeeper(), exclusiveWork),
+};
+const channel = new CallChannel({
+  post: (message) => scope.postMessage(message),
+  async serve(call) {
+    try {
+      return await invoke(calls, call);
+    } catch (thrown) {
+      // SQLite's errors have no errno of their own.
+      const { errno, message } = errorMessage(thrown);
+      throw new NineError(errno, message);
+    }
   },
 });
 /** Set while the main isolate waits for a collection and the tidying after it. */
@@ -135,14 +152,8 @@ function take(message: ToWorker): void {
       beginRound(() => currentKeeper().garbage.collect(message.retention, message.purged));
       // Disks also corrupt data while a node runs.
       return checks.again();
-    case "question":
-      return answer(message);
-    case "eviction":
-      Promise.try(() => runEvictionStep(message.step, currentKeeper(), exclusiveWork)).then(
-        (report) => scope.postMessage({ kind: "answer", id: message.id, report }),
-        (thrown) => scope.postMessage({ kind: "answer", id: message.id, error: errorMessage(thrown) }),
-      );
-      return;
+    case "call":
+      return channel.receive(message);
     case "compact":
       return beginRound(() => currentKeeper().evictor.compact());
     case "shrink":
@@ -233,15 +244,6 @@ function endRound(packs: readonly number[]): void {
   isCollecting = true;
   if (retry === undefined) applySome();
   else retryAfter(0);
-}
-
-/** A query changes nothing, so its failure concerns only the caller. */
-function answer(question: Extract<ToWorker, { kind: "question" }>): void {
-  try {
-    scope.postMessage({ kind: "answer", id: question.id, report: currentKeeper().garbage.report(question) });
-  } catch (thrown) {
-    scope.postMessage({ kind: "answer", id: question.id, error: errorMessage(thrown) });
-  }
 }
 
 function resume(): void {

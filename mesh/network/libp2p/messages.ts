@@ -1,4 +1,4 @@
-import type { ErrnoName } from "../../../os/mod.ts";
+import type { CallMessage } from "../../../lib/supervisor/mod.ts";
 import type { Link, P2pOptions, Verdict } from "./types.ts";
 
 /** Messages between the main isolate and the Worker. Keys are 64 hex characters; ports are transferred. */
@@ -13,21 +13,26 @@ export type ToWorker =
   | { type: "carry"; key: string; isDialler: boolean; address: string; port: MessagePort }
   | { type: "hang up"; key: string; reason: string; onlyIdle: boolean }
   | { type: "publish"; topic: string; data: Uint8Array }
-  | { type: "verdict"; id: number; verdict: Verdict }
-  /** Each request is answered by `done` or `failed`, also after `cancel`. */
-  | { type: "request"; id: number; request: Request }
-  | { type: "cancel"; id: number };
+  | { type: "call"; call: CallMessage };
 
-export type Request =
-  | { type: "accept"; fd: number; address: string }
-  | { type: "dial"; key: string; addresses: readonly Endpoint[] }
-  | { type: "dial through"; key: string; relay: string }
-  | { type: "open"; key: string };
+/** The Worker's methods, which the main isolate calls. */
+export interface WorkerCalls {
+  /** This call cannot be cancelled, since the descriptor is lent until the Worker answers or exits. */
+  accept(fd: number, address: string): Promise<void>;
+  dial(key: string, addresses: readonly Endpoint[], signal?: AbortSignal): Promise<void>;
+  dialThrough(key: string, relay: string, signal?: AbortSignal): Promise<void>;
+  open(key: string, signal?: AbortSignal): Promise<StreamEnd>;
+}
+
+/** The main isolate's methods, which the Worker calls. */
+export interface MainCalls {
+  /** Judges a message of gossip. The buffer of `data` is transferred. */
+  validate(data: Uint8Array, topic: string, from: string, signal: AbortSignal): Promise<Verdict>;
+}
 
 export type FromWorker =
   | { type: "ready" }
-  | { type: "done"; id: number; stream?: StreamEnd }
-  | { type: "failed"; id: number; errno: ErrnoName; reason: string }
+  | { type: "call"; call: CallMessage }
   | { type: "incoming"; key: string; stream: StreamEnd }
   | { type: "link"; link: Link }
   | { type: "unlink"; key: string; reason: string; isSilent: boolean }
@@ -35,7 +40,6 @@ export type FromWorker =
   | { type: "twin"; key: string }
   | { type: "found"; key: string; addresses: readonly Endpoint[] }
   | { type: "reserved"; relays: readonly string[] }
-  | { type: "validate"; id: number; topic: string; from: string; data: Uint8Array }
   | { type: "offence"; offence: Offence }
   | { type: "report"; message: string; key?: string };
 

@@ -3,10 +3,17 @@ import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from ".
 import { escapeText } from "../../../lib/text/escape.ts";
 import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { within } from "../../../lib/async/pause.ts";
-import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
+import {
+  CallChannel,
+  Child,
+  type Instance,
+  invoke,
+  type Run,
+  WorkerThread,
+} from "../../../lib/supervisor/mod.ts";
 import type { Key } from "../../membership/mod.ts";
 import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";
-import type { Endpoint, FromWorker, Request, StreamEnd, ToWorker } from "./messages.ts";
+import type { Endpoint, FromWorker, MainCalls, StreamEnd, ToWorker, WorkerCalls } from "./messages.ts";
 import { Offences } from "./offences.ts";
 import { PortStream } from "./port_stream.ts";
 import { GOSSIP_BYTES_MAX, type Link, type P2pOptions, type Topic, type Verdict } from "./types.ts";
@@ -26,16 +33,15 @@ export class P2p {
   reserved: ReadonlySet<Key> = new Set();
   readonly #child = new Child({ spawn: (run) => this.#spawn(run) });
   #thread: WorkerThread<ToWorker, FromWorker> | undefined;
+  #channel: CallChannel | undefined;
   /** Resolves when `#thread` is set again, or never will be. */
   #spawned = Promise.withResolvers<void>();
   #members = new Set<Key>();
   #addresses: readonly Endpoint[] = [];
   #relays: readonly Key[] = [];
   readonly #topics = new Map<string, Topic>();
-  readonly #waiting = new Map<number, PromiseWithResolvers<PortStream | undefined>>();
   readonly #streams = new Set<PortStream>();
   readonly #offences = new Offences();
-  #lastId = 0;
   #isClosed = false;
 
   /** Starts the Worker. It admits nobody before `allow`. */
@@ -67,7 +73,7 @@ export class P2p {
 
   /** Runs libp2p on a duplicate of an accepted socket. `fd` must stay open until this resolves, which it does when the other end has proven a member's key, or is closed. */
   async accept(fd: number, address: string): Promise<void> {
-    await this.#ask({ type: "accept", fd, address }).catch(() => {});
+    await this.#call((worker) => worker.accept(fd, address)).catch(() => {});
   }
 
   /** Runs libp2p on a proven stream with a node of the first release, until either ends. One of both ends is the dialler. */
@@ -84,13 +90,15 @@ export class P2p {
    * Throws EACCES if another key answers or the member hangs up on this node, EPROTO if the port speaks no libp2p (as that
    * of the first release), EHOSTUNREACH, or the reason of `signal`.
    */
-  dial(key: Key, addresses: readonly string[], signal?: AbortSignal): Promise<Link> {
-    return this.#link(key, { type: "dial", key, addresses: endpointsOf(addresses) }, signal);
+  async dial(key: Key, addresses: readonly string[], signal?: AbortSignal): Promise<Link> {
+    await this.#call((worker) => worker.dial(key, endpointsOf(addresses), signal), signal);
+    return this.#dialledLink(key);
   }
 
   /** Connects through `relay`, unless there is a link. This node needs a direct or carried link with `relay`, and `key` a reservation there. */
-  dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link> {
-    return this.#link(key, { type: "dial through", key, relay }, signal);
+  async dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link> {
+    await this.#call((worker) => worker.dialThrough(key, relay, signal), signal);
+    return this.#dialledLink(key);
   }
 
   /** Ends the link, and the streams on it. */
@@ -106,7 +114,7 @@ export class P2p {
 
   /** Opens a stream on the link. Throws EHOSTUNREACH without a link, the other end's refusal of `kind`, or the reason of `signal`. */
   async open(key: Key, kind: string, signal?: AbortSignal): Promise<MemberStream> {
-    const stream = (await this.#ask({ type: "open", key }, signal))!;
+    const stream = this.#hold(await this.#call((worker) => worker.open(key, signal), signal));
     using _listener = onAbort(signal, () => stream.close());
     using _timer = setTimeout(() => stream.close(), stretched(KIND_MS));
     try {
@@ -167,6 +175,13 @@ export class P2p {
         run.exited(reason);
       },
     });
+    const main: MainCalls = { validate: (data, topic, from) => this.#validate(data, topic, from) };
+    this.#channel = new CallChannel({
+      post: (call) => thread.post({ type: "call", call }),
+      serve: (call) => invoke(main, call),
+      // Only `open` has a result.
+      onLateResult: (stream) => stream && this.#hold(stream as StreamEnd).close(),
+    });
     const { secret, run: name, relay, mdns, beatMs } = this.options;
     thread.post({ type: "start", settings: { secret, run: name, relay, mdns, beatMs } });
     this.#tellMembers();
@@ -181,8 +196,8 @@ export class P2p {
     this.#thread = undefined;
     if (!this.#isClosed) this.#spawned = Promise.withResolvers();
     this.reserved = new Set();
-    for (const { reject } of this.#waiting.values()) reject(new NineError("EHOSTUNREACH", reason));
-    this.#waiting.clear();
+    this.#channel?.close(new NineError("EHOSTUNREACH", reason));
+    this.#channel = undefined;
     for (const stream of [...this.#streams]) stream.close();
     if (this.#isClosed) return this.links.clear();
     this.options.report({ message: reason });
@@ -198,44 +213,26 @@ export class P2p {
     this.#thread?.post({ type: "allow", members, closedTo });
   }
 
-  async #link(key: Key, request: Request, signal?: AbortSignal): Promise<Link> {
-    await this.#ask(request, signal);
+  #dialledLink(key: Key): Link {
     const link = this.links.get(key);
     if (link === undefined) throw new NineError("EHOSTUNREACH", "The link ended at once");
     return link;
   }
 
-  /** Without a signal this settles only when the Worker has answered or exited, so a descriptor can be lent to it. */
-  async #ask(request: Request, signal?: AbortSignal): Promise<PortStream | undefined> {
-    if (this.#thread === undefined) await orAborted(within(RESTART_MS, this.#spawned.promise), signal);
-    signal?.throwIfAborted();
-    const thread = this.#thread;
-    if (thread === undefined) {
+  /** Makes a call, after waiting for a Worker that restarts. `signal` ends that wait. */
+  async #call<T>(call: (worker: WorkerCalls) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    if (this.#channel === undefined) await orAborted(within(RESTART_MS, this.#spawned.promise), signal);
+    if (this.#channel === undefined) {
       throw new NineError("EHOSTUNREACH", "The libp2p Worker of this node does not run");
     }
-    const id = ++this.#lastId;
-    const waiting = Promise.withResolvers<PortStream | undefined>();
-    this.#waiting.set(id, waiting);
-    thread.post({ type: "request", id, request });
-    try {
-      return await orAborted(waiting.promise, signal);
-    } catch (thrown) {
-      if (this.#waiting.has(id)) thread.post({ type: "cancel", id });
-      waiting.promise.then((late) => late?.close(), () => {});
-      throw thrown;
-    }
+    return await call(this.#channel.remote<WorkerCalls>());
   }
 
   #receive(message: Exclude<FromWorker, { type: "ready" }>): void {
     const { options } = this;
     switch (message.type) {
-      case "done":
-      case "failed": {
-        const waiting = this.#waiting.get(message.id)!;
-        this.#waiting.delete(message.id);
-        if (message.type === "failed") return waiting.reject(new NineError(message.errno, message.reason));
-        return waiting.resolve(message.stream && this.#hold(message.stream));
-      }
+      case "call":
+        return this.#channel?.receive(message.call);
       case "incoming":
         this.#admit(message.key, this.#hold(message.stream));
         return;
@@ -261,9 +258,6 @@ export class P2p {
       case "reserved":
         this.reserved = new Set(message.relays);
         return;
-      case "validate":
-        this.#validate(message);
-        return;
       case "offence": {
         const { offence } = message;
         if (offence.kind === "no member" && this.#members.has(offence.key!)) return;
@@ -280,18 +274,14 @@ export class P2p {
     if (this.links.delete(key)) this.options.onUnlink(key, reason, isSilent);
   }
 
-  async #validate({ id, topic, from, data }: FromWorker & { type: "validate" }): Promise<void> {
-    const thread = this.#thread;
-    let verdict: Verdict = "ignore";
+  async #validate(data: Uint8Array, topic: string, from: Key): Promise<Verdict> {
+    if (!this.#members.has(from)) return "ignore";
     try {
-      if (this.#members.has(from)) {
-        verdict = await this.#topics.get(topic)?.validate(data, from) ?? "ignore";
-      }
+      return await this.#topics.get(topic)?.validate(data, from) ?? "ignore";
     } catch (thrown) {
       this.options.report({ message: `Cannot validate gossip on ${topic}: ${reasonOf(thrown)}`, key: from });
+      return "ignore";
     }
-    // A successor numbers its messages anew.
-    if (thread === this.#thread) thread?.post({ type: "verdict", id, verdict });
   }
 
   /** libp2p has proven the other end's key. The stream then names its kind, as a direct one does. */

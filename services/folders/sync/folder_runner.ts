@@ -2,8 +2,17 @@ import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
 import { NineError, Subscribers, unless } from "../../../os/mod.ts";
-import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../../../lib/supervisor/mod.ts";
-import { type CallMessage, Calls, type Remote } from "./calls.ts";
+import {
+  type CallChannel,
+  type CallMessage,
+  Child,
+  type Instance,
+  type Remote,
+  type Run,
+  STOP_MS,
+  WorkerThread,
+} from "../../../lib/supervisor/mod.ts";
+import { folderChannel } from "./folder_channel.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retireIndexFile } from "./index_files.ts";
 import type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
@@ -69,7 +78,7 @@ export class FolderRunner {
   readonly #excluded: readonly string[];
   readonly #started = new Map<string, Started>();
   #child: Child | undefined;
-  #calls: Calls | undefined;
+  #calls: CallChannel | undefined;
 
   /** `excluded`: real paths that no folder syncs. */
   constructor(indexFolder: string, excluded: readonly string[]) {
@@ -90,7 +99,7 @@ export class FolderRunner {
       this.#child = new Child({ spawn: (run) => this.#spawn(run) });
       this.#child.list("folders");
       this.#child.send("start");
-    } else this.#calls?.remote<WorkerCalls>("").start(options).catch(() => {});
+    } else this.#calls?.remote<WorkerCalls>().start(options).catch(() => {});
 
     const sync = (): Remote<FolderSync> => {
       if (this.#calls === undefined) throw new NineError("EIO", this.#workerTrouble());
@@ -118,7 +127,7 @@ export class FolderRunner {
     const stop = async () => {
       if (this.#started.get(name) !== started) return;
       unwatch();
-      const stopped = this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {});
+      const stopped = this.#calls?.remote<WorkerCalls>().stop(name).catch(() => {});
       room.interrupt();
       await within(STOP_MS, Promise.resolve(stopped));
       this.#started.delete(name);
@@ -184,21 +193,21 @@ export class FolderRunner {
         if (started && trouble !== undefined) this.troubled.emit(started.options, trouble);
       },
     };
-    const calls = new Calls(
+    const calls = folderChannel(
       (message, transfer) => thread.post(message, transfer),
       (name) => name === "" ? main : this.#started.get(name)?.tree,
     );
     const thread = new WorkerThread<CallMessage, CallMessage>(new URL("./worker.ts", import.meta.url), {
       name: "folders",
-      onMessage: (message) => void calls.take(message),
+      onMessage: (message) => calls.receive(message),
       onExit: (reason) => {
         if (this.#calls === calls) this.#calls = undefined;
-        calls.fail(new NineError("EIO", `The Worker for folders has ended: ${reason ?? "it was stopped"}`));
+        calls.close(new NineError("EIO", `The Worker for folders has ended: ${reason ?? "it was stopped"}`));
         run.exited(reason);
       },
     });
     this.#calls = calls;
-    const worker = calls.remote<WorkerCalls>("");
+    const worker = calls.remote<WorkerCalls>();
     worker.ready().then(run.ready, () => {});
     for (const started of this.#started.values()) {
       started.trouble = undefined;

@@ -1,7 +1,7 @@
 /** The Worker that syncs all folders of a node. It does their disk work, and reaches the tree through the main isolate. */
-import { supervised } from "../../../lib/supervisor/mod.ts";
+import { type CallChannel, type CallMessage, supervised } from "../../../lib/supervisor/mod.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
-import { type CallMessage, Calls } from "./calls.ts";
+import { folderChannel } from "./folder_channel.ts";
 import { Watches } from "./disk/watches.ts";
 import { FolderSync, type SyncOptions } from "./engine/folder_sync.ts";
 import type { MainCalls } from "./folder_runner.ts";
@@ -33,9 +33,9 @@ const worker = {
 
 export type WorkerCalls = typeof worker;
 
-const calls: Calls = new Calls(
+const calls: CallChannel = folderChannel(
   (message, transfer) => scope.postMessage(message, transfer),
   (name) => name === "" ? worker : syncs.get(name),
 );
-const main = calls.remote<MainCalls>("");
-scope.onmessage = ({ data }) => void calls.take(data);
+const main = calls.remote<MainCalls>();
+scope.onmessage = ({ data }) => calls.receive(data);

@@ -33,13 +33,3 @@ export interface Calls
   readPort(port: number): Promise<Frame | undefined>;
   closePort(port: number): Promise<void>;
 }
-
-export type Result = { readonly value: unknown } | { readonly errno: number; readonly reason: string };
-
-export type ToWorker =
-  | { readonly kind: keyof Jobs; readonly job: unknown }
-  | { readonly kind: "result"; readonly id: number; readonly result: Result };
-
-export type FromWorker =
-  | { readonly kind: "call"; readonly id: number; readonly name: keyof Calls; readonly args: unknown[] }
-  | { readonly kind: "end"; readonly result: Result };

@@ -1,9 +1,10 @@
+import { CallChannel, invoke, type MethodCall } from "../../../lib/supervisor/mod.ts";
 import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, startWorker } from "../../../os/mod.ts";
 import type { ExchangePort, Frame } from "../../../state/volume/mod.ts";
 import type { LockedStore } from "../exchange/mod.ts";
-import type { Calls, FromWorker, Jobs, Result, ToWorker } from "./messages.ts";
-import { bufferOf, resultOf, valueOf } from "./result.ts";
+import type { Calls, Jobs } from "./messages.ts";
+import { bufferOf } from "./buffer_of.ts";
 import { OBJECT, sweep } from "../store/mod.ts";
 import type { SpareWorker } from "./spare_worker.ts";
 
@@ -65,40 +66,41 @@ export async function runJob<Kind extends keyof Jobs>(
   };
   let isReused = false;
   const worker = host.spare?.take() ?? startWorker(new URL("./worker.ts", import.meta.url), "vault");
-  const say = (message: ToWorker, given: Transferable[] = []) => isOver || worker.postMessage(message, given);
-  const end = Promise.withResolvers<Result>();
+  const channel = new CallChannel({
+    post: (message, transfer) => worker.postMessage(message, transfer),
+    serve(call) {
+      signal.throwIfAborted();
+      return orAborted(Promise.resolve(invoke(calls, call)), signal);
+    },
+    resultTransfers,
+  });
+  worker.onmessage = ({ data }) => channel.receive(data);
   worker.onerror = (event) => {
     event.preventDefault();
-    end.reject(new NineError("EIO", `The vault's Worker ended: ${event.message}`));
-  };
-  worker.onmessage = async ({ data }: MessageEvent<FromWorker>) => {
-    if (data.kind === "end") return end.resolve(data.result);
-    const call = calls[data.name] as (...args: unknown[]) => Promise<unknown>;
-    const result = await resultOf(() => {
-      signal.throwIfAborted();
-      return orAborted(call(...data.args), signal);
-    });
-    const value = "value" in result ? result.value : undefined;
-    // A store may keep its head.
-    const isObject = data.name === "get" && OBJECT.test(data.args[0] as string);
-    say(
-      { kind: "result", id: data.id, result },
-      bufferOf(isObject ? value : data.name === "readPort" && (value as Frame | undefined)?.payload),
-    );
+    channel.close(new NineError("EIO", `The vault's Worker ended: ${event.message}`));
   };
   let timer: ReturnType<typeof setTimeout> | undefined;
-  using _listener = onAbort(signal, () => timer = setTimeout(() => end.reject(signal.reason), UNWIND_MS));
+  using _listener = onAbort(signal, () => timer = setTimeout(() => channel.close(signal.reason), UNWIND_MS));
   try {
-    say({ kind, job });
-    const result = await end.promise;
-    if (!("value" in result)) signal.throwIfAborted();
-    isReused = "value" in result && host.isFollowed?.() === true && !signal.aborted;
-    return valueOf(result) as Jobs[Kind][1];
+    const jobs = channel.remote<Record<keyof Jobs, (job: unknown) => unknown>>();
+    const result = await jobs[kind](job);
+    isReused = host.isFollowed?.() === true && !signal.aborted;
+    return result as Jobs[Kind][1];
+  } catch (thrown) {
+    signal.throwIfAborted();
+    throw thrown;
   } finally {
     isOver = true;
+    channel.close(new NineError("EBADF", "The job has ended"));
     clearTimeout(timer);
     for (const port of ports.values()) port.close();
     if (isReused && host.spare) host.spare.keep(worker);
     else worker.terminate();
   }
+}
+
+function resultTransfers(value: unknown, { method, args }: MethodCall): Transferable[] {
+  if (method === "readPort") return bufferOf((value as Frame | undefined)?.payload);
+  // Only objects are transferred, since a store may keep the bytes of its head.
+  return method === "get" && OBJECT.test(args[0] as string) ? bufferOf(value) : [];
 }

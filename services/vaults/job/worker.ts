@@ -1,4 +1,5 @@
 /** The Worker of one job. */
+import { CallChannel, type CallMessage, invoke } from "../../../lib/supervisor/mod.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import {
   describe,
@@ -12,26 +13,22 @@ import {
   update,
   type UpdateJob,
 } from "../exchange/mod.ts";
-import type { Calls, FromWorker, Result, ToWorker } from "./messages.ts";
-import { bufferOf, resultOf, valueOf } from "./result.ts";
+import type { Calls } from "./messages.ts";
+import { bufferOf } from "./buffer_of.ts";
 import { OBJECT } from "../store/mod.ts";
 import type { Frame } from "../../../state/volume/mod.ts";
 
 /** Deno's types here are those of a window. */
-const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
-const waiting = new Map<number, (result: Result) => void>();
-let last = 0;
-
-const main = new Proxy({} as Calls, {
-  get: (_, name: keyof Calls) => (...args: unknown[]) =>
-    new Promise<Result>((resolve) => {
-      waiting.set(++last, resolve);
-      const given = name === "writePort"
-        ? (args[1] as Frame).payload
-        : name === "put" && OBJECT.test(args[0] as string) && args[1];
-      scope.postMessage({ kind: "call", id: last, name, args }, bufferOf(given));
-    }).then(valueOf),
+const scope = self as unknown as WorkerScope<CallMessage, CallMessage>;
+const channel: CallChannel = new CallChannel({
+  post: (message, transfer) => scope.postMessage(message, transfer),
+  serve: (call) => invoke(JOBS, call),
+  argumentTransfers({ method, args }) {
+    if (method === "writePort") return bufferOf((args[1] as Frame).payload);
+    return method === "put" && OBJECT.test(args[0] as string) ? bufferOf(args[1]) : [];
+  },
 });
+const main = channel.remote<Calls>() as Calls;
 
 async function replica() {
   const port = await main.openPort();
@@ -59,13 +56,4 @@ const JOBS = {
   restore: (job: RestoreJob) => restore(job, main),
 };
 
-scope.onmessage = async ({ data }) => {
-  if (data.kind !== "result") {
-    return scope.postMessage({
-      kind: "end",
-      result: await resultOf(() => JOBS[data.kind](data.job as never)),
-    });
-  }
-  waiting.get(data.id)?.(data.result);
-  waiting.delete(data.id);
-};
+scope.onmessage = ({ data }) => channel.receive(data);

@@ -7,8 +7,7 @@ import {
 } from "@libp2p/gossipsub";
 import type { Connection, PeerId, Stream, StreamHandler, StreamHandlerOptions } from "@libp2p/interface";
 import { createHash } from "node:crypto";
-import { within } from "../../../../lib/async/pause.ts";
-import type { Post } from "../messages.ts";
+import type { MainCalls, Post } from "../messages.ts";
 import { GOSSIP_BYTES_MAX, type Verdict } from "../types.ts";
 import type { Components } from "./components.ts";
 import { Conduct } from "./conduct.ts";
@@ -71,10 +70,8 @@ export class Gossip {
   /** The keys of the router's peers, by peer id. */
   readonly #keys = new Map<string, string>();
   readonly #connecting = new Map<string, Promise<void>>();
-  readonly #verdicts = new Map<number, (verdict: Verdict) => void>();
-  #lastId = 0;
 
-  private constructor(readonly components: Components, readonly post: Post) {
+  private constructor(readonly components: Components, readonly post: Post, readonly main: MainCalls) {
     // `Links` says when a peer comes and goes. libp2p would wait for identify, and not move a stream to a better connection.
     const registrar = {
       register: () => Promise.resolve(""),
@@ -127,8 +124,8 @@ export class Gossip {
     };
   }
 
-  static async start(components: Components, post: Post): Promise<Gossip> {
-    const gossip = new Gossip(components, post);
+  static async start(components: Components, post: Post, main: MainCalls): Promise<Gossip> {
+    const gossip = new Gossip(components, post, main);
     await gossip.#router.start();
     return gossip;
   }
@@ -173,10 +170,6 @@ export class Gossip {
 
   publish(topic: string, data: Uint8Array): void {
     if (this.#closedTo.has(topic)) this.#router.publish(topic, data);
-  }
-
-  decide(id: number, verdict: Verdict): void {
-    this.#verdicts.get(id)?.(verdict);
   }
 
   #add({ remotePeer, direction, remoteAddr }: Connection): void {
@@ -239,17 +232,18 @@ export class Gossip {
       this.#report("flood", from, topic);
       return TopicValidatorResult.Ignore;
     }
-    const id = ++this.#lastId;
-    const answer = new Promise<Verdict>((resolve) => this.#verdicts.set(id, resolve));
+    const timeout = new AbortController();
+    using _timer = setTimeout(() => timeout.abort(), WAITING.ms);
     // `data` is a view of the socket's buffer.
     const copy = new Uint8Array(data);
-    this.post({ type: "validate", id, topic, from: keyOf(from)!, data: copy }, [copy.buffer]);
     waiting.messages++;
     waiting.bytes += data.length;
-    const verdict = await within(WAITING.ms, answer);
+    // The main isolate reports its own errors, so this fails only by the timeout.
+    const verdict = await this.main.validate(copy, topic, keyOf(from)!, timeout.signal).catch((): Verdict =>
+      "ignore"
+    );
     waiting.messages--;
     waiting.bytes -= data.length;
-    this.#verdicts.delete(id);
     if (verdict === "reject") this.#noteInvalid(from, topic);
     return verdict === "accept" ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore;
   }

@@ -1,17 +1,16 @@
 /** The libp2p Worker's entry: it obeys the main isolate with one `Peer`. */
+import { onAbort } from "../../../../lib/async/or_aborted.ts";
 import { stretched } from "../../../../lib/time/slowdown.ts";
 import { collectGarbage } from "../../../../lib/collect_garbage.ts";
 import {
   Errno,
-  type ErrnoName,
-  errnoName,
   NineError,
   reasonOf,
   surviveAbandonedPromises,
   type WorkerScope,
 } from "../../../../os/mod.ts";
-import { supervised } from "../../../../lib/supervisor/mod.ts";
-import type { FromWorker, Post, Request, ToWorker } from "../messages.ts";
+import { CallChannel, invoke, supervised } from "../../../../lib/supervisor/mod.ts";
+import type { FromWorker, MainCalls, Post, StreamEnd, ToWorker, WorkerCalls } from "../messages.ts";
 import { Peer } from "./peer.ts";
 
 /** Deno's types here are those of a window. */
@@ -39,7 +38,14 @@ setInterval(() => {
 }, COLLECT.ms);
 
 let started: Promise<Peer>;
-const requests = new Map<number, AbortController>();
+let calls: WorkerCalls;
+const channel = new CallChannel({
+  post: (call, transfer) => post({ type: "call", call }, transfer),
+  serve: (call) => invoke(calls, call),
+  argumentTransfers: ({ method, args }) =>
+    method === "validate" ? [(args[0] as Uint8Array<ArrayBuffer>).buffer] : [],
+  resultTransfers: (value, { method }) => method === "open" ? [(value as StreamEnd).port] : [],
+});
 
 // `reportError` ends the Worker, and the supervisor starts another one.
 scope.onmessage = ({ data }) => {
@@ -47,8 +53,11 @@ scope.onmessage = ({ data }) => {
     started.then((peer) => obey(peer, data)).catch(reportError);
     return;
   }
-  started = Peer.start(data.settings, post);
-  started.then(() => post({ type: "ready" }), reportError);
+  started = Peer.start(data.settings, post, channel.remote<MainCalls>());
+  started.then((peer) => {
+    calls = callsOf(peer);
+    post({ type: "ready" });
+  }, reportError);
 };
 
 function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
@@ -68,32 +77,35 @@ function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
       return peer.links.hangUp(message.key, message.reason, message.onlyIdle);
     case "publish":
       return peer.gossip.publish(message.topic, message.data);
-    case "verdict":
-      return peer.gossip.decide(message.id, message.verdict);
-    case "request":
-      answer(peer, message.id, message.request);
-      return;
-    case "cancel":
-      return requests.get(message.id)?.abort();
+    case "call":
+      return channel.receive(message.call);
   }
 }
 
-async function answer({ dialler, links }: Peer, id: number, request: Request): Promise<void> {
+function callsOf({ dialler, links }: Peer): WorkerCalls {
+  return {
+    accept: (fd, address) => withTimeout((signal) => dialler.accept(fd, address, signal)),
+    dial: (key, addresses, cancel) => withTimeout((signal) => dialler.dial(key, addresses, signal), cancel),
+    dialThrough: (key, relay, cancel) =>
+      withTimeout((signal) => dialler.dialThrough(key, relay, signal), cancel),
+    open: (key, cancel) => withTimeout((signal) => links.open(key, signal), cancel),
+  };
+}
+
+/** Runs a request until it times out or is cancelled. Errors of libp2p become EHOSTUNREACH. */
+async function withTimeout<T>(
+  request: (signal: AbortSignal) => Promise<T>,
+  cancel?: AbortSignal,
+): Promise<T> {
   const aborter = new AbortController();
   const { signal } = aborter;
-  requests.set(id, aborter);
   const maxMs = stretched(REQUEST_MS);
   using _timer = setTimeout(() => aborter.abort(new Error(`No answer within ${maxMs} ms`)), maxMs);
+  using _listener = onAbort(cancel, () => aborter.abort());
   try {
-    if (request.type === "accept") await dialler.accept(request.fd, request.address, signal);
-    else if (request.type === "dial") await dialler.dial(request.key, request.addresses, signal);
-    else if (request.type === "dial through") await dialler.dialThrough(request.key, request.relay, signal);
-    const stream = request.type === "open" ? await links.open(request.key, signal) : undefined;
-    post({ type: "done", id, stream }, stream && [stream.port]);
+    return await request(signal);
   } catch (thrown) {
-    const errno = errnoName(thrown instanceof NineError ? thrown.errno : Errno.EHOSTUNREACH) as ErrnoName;
-    post({ type: "failed", id, errno, reason: reasonOf(signal.aborted ? signal.reason : thrown) });
-  } finally {
-    requests.delete(id);
+    const errno = thrown instanceof NineError ? thrown.errno : Errno.EHOSTUNREACH;
+    throw new NineError(errno, reasonOf(signal.aborted ? signal.reason : thrown));
   }
 }

@@ -9,7 +9,7 @@ import { createLibp2p } from "libp2p";
 import { createPrivateKey } from "node:crypto";
 import { isIP } from "node:net";
 import { reasonOf } from "../../../../os/mod.ts";
-import { type Endpoint, type Post, type Settings, WINDOW_BYTES } from "../messages.ts";
+import { type Endpoint, type MainCalls, type Post, type Settings, WINDOW_BYTES } from "../messages.ts";
 import type { Components } from "./components.ts";
 import { Dialler } from "./dialler.ts";
 import { Gossip } from "./gossip.ts";
@@ -37,10 +37,10 @@ export class Peer {
   #peerStore!: PeerStore;
   #granted: GrantedReservations | undefined;
 
-  private constructor(readonly post: Post) {}
+  private constructor(readonly post: Post, readonly main: MainCalls) {}
 
-  static async start(settings: Settings, post: Post): Promise<Peer> {
-    const peer = new Peer(post);
+  static async start(settings: Settings, post: Post, main: MainCalls): Promise<Peer> {
+    const peer = new Peer(post, main);
     await peer.#start(settings);
     return peer;
   }
@@ -133,7 +133,7 @@ export class Peer {
     this.#peerStore = libp2p.peerStore;
     const relay = libp2p.services.relay as unknown as { reservationStore: RelayStore } | undefined;
     this.#granted = relay && new GrantedReservations(relay.reservationStore);
-    this.gossip = await Gossip.start(components, this.post);
+    this.gossip = await Gossip.start(components, this.post, this.main);
     this.links = await Links.start(libp2p, settings, this.gossip, this.post);
     this.dialler = new Dialler(components, this.links);
     this.reservations = new Reservations(store, this.links, this.post);
