@@ -3,6 +3,7 @@ import { served } from "../9p/client/testing/served.ts";
 import { formatAddress, Tree } from "../9p/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 import { COMMANDS } from "./commands.ts";
+import { text } from "../tests/support/read_tree.ts";
 
 const MAIN = new URL("./main.ts", import.meta.url).pathname;
 
@@ -58,8 +59,6 @@ async function node(): Promise<Node> {
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   };
 }
-
-const text = async (tree: Tree, path: string) => new TextDecoder().decode(await tree.readFile(path));
 
 Deno.test("lux9 help lists every command and the exit codes, and each command has examples", async () => {
   const { code, out } = await lux9(["help", "--all"]);

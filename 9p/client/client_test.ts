@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { Qt } from "../qid.ts";
-import { Errno, errnoOf, type NineError } from "../../os/mod.ts";
+import { Errno, type NineError } from "../../os/mod.ts";
 import { Scripted } from "./testing/scripted.ts";
 import { Client } from "./client.ts";
 import { RemoteFile } from "./remote_file.ts";
 import { readPage } from "./listing.ts";
+import { errno } from "../../tests/support/errno.ts";
 
 async function start(msize?: number): Promise<{ peer: Scripted; client: Client }> {
   const peer = new Scripted();
@@ -12,7 +13,6 @@ async function start(msize?: number): Promise<{ peer: Scripted; client: Client }
   return { peer, client };
 }
 
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
 const turn = () => new Promise((done) => setTimeout(done, 0));
 
 Deno.test("Client goes down the dialects until the server agrees, and takes its msize", async () => {

@@ -7,8 +7,7 @@ import { served } from "./testing/served.ts";
 import { pieces, readInto } from "./reading.ts";
 import { Tree } from "./tree.ts";
 import { writeAll, writeFrom } from "./writing.ts";
-
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
+import { errno } from "../../tests/support/errno.ts";
 
 /** A test in each dialect, on an empty tree; afterwards no request and no fid but the root's may be left. */
 function inEach(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { served } from "../client/testing/served.ts";
 import { Client } from "../client/client.ts";
 import { NONUNAME } from "../principal.ts";
@@ -9,6 +9,7 @@ import { NOFID } from "../wire/codec.ts";
 import type { Address } from "../address.ts";
 import type { ErrorReport } from "./engine.ts";
 import { type FileServer, plainAttr } from "./file_server.ts";
+import { errno } from "../../tests/support/errno.ts";
 
 const REFUSING: FileServer<object> = {
   attach: () => REFUSING,
@@ -27,16 +28,14 @@ async function attached(address: Address, uname = ""): Promise<Client> {
   return client;
 }
 
-const failsWith = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
-
 Deno.test("Session.fail: what is told of an error is bounded, however long its names are", async () => {
   const reports: ErrorReport[] = [];
   await using on = await served(REFUSING, { onError: (report) => reports.push(report) });
   await using client = await attached(on.address);
   const wname = Array.from({ length: 16 }, () => "x".repeat(62_000));
-  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname }), failsWith("ENAMETOOLONG"));
-  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["y"] }), failsWith("ENOENT"));
-  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["long"] }), failsWith("ENOENT"));
+  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname }), errno("ENAMETOOLONG"));
+  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["y"] }), errno("ENOENT"));
+  await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["long"] }), errno("ENOENT"));
   const [long, short, reason] = reports;
   assert.match(reason.reason, /^x{4096}…$/);
   assert.match(long.path!, /^\/x+…$/);
@@ -60,8 +59,8 @@ Deno.test("Session: more than 1024 requests at once are refused, but for those t
   const aborter = new AbortController();
   const read = () => client.rpc("Tread", { fid: 0, offset: 0, count: 100 }, aborter.signal);
   const reads = Array.from({ length: 1024 }, () => read().catch(() => "ended"));
-  await assert.rejects(read(), failsWith("ENOBUFS"));
-  await assert.rejects(client.rpc("Tgetattr", { fid: 0, requestMask: 0 }), failsWith("ENOBUFS"));
+  await assert.rejects(read(), errno("ENOBUFS"));
+  await assert.rejects(client.rpc("Tgetattr", { fid: 0, requestMask: 0 }), errno("ENOBUFS"));
   aborter.abort();
   await Promise.all(reads);
   await client.rpc("Tgetattr", { fid: 0, requestMask: 0 });
@@ -87,9 +86,9 @@ Deno.test("extended attributes: a name with a NUL is refused before any server s
   await using client = await attached(on.address);
   await client.rpc("Txattrwalk", { fid: 0, newfid: 1, name: "user.a" });
   for (const name of ["user.a\0b", "\0"]) {
-    await assert.rejects(client.rpc("Txattrwalk", { fid: 0, newfid: 2, name }), failsWith("EINVAL"));
+    await assert.rejects(client.rpc("Txattrwalk", { fid: 0, newfid: 2, name }), errno("EINVAL"));
     const create = { fid: 0, name, attrSize: 0, flags: 0 };
-    await assert.rejects(client.rpc("Txattrcreate", create), failsWith("EINVAL"));
+    await assert.rejects(client.rpc("Txattrcreate", create), errno("EINVAL"));
   }
   await client.rpc("Txattrcreate", { fid: 0, name: "user.b", attrSize: 0, flags: 0 });
   await client.rpc("Tclunk", { fid: 0 });
@@ -120,7 +119,7 @@ Deno.test("fids: a stranger's session has at most a quarter of what others leave
       try {
         await clone(client, fid);
       } catch (thrown) {
-        assert.ok(failsWith("EMFILE")(thrown), `${thrown}`);
+        assert.ok(errno("EMFILE")(thrown), `${thrown}`);
         return fid;
       }
     }

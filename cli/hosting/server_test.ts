@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
-import { LAUNCHER, lux9, ok } from "../../tests/support/lux9_command.ts";
+import { lux9, ok } from "../../tests/support/lux9_command.ts";
 import { until } from "../../tests/support/slowness.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const BOARD = new URL("../../docs/examples/board.ts", import.meta.url).pathname;
 

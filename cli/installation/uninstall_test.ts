@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { run } from "../../tests/interop/command.ts";
-import { LAUNCHER } from "../../tests/interop/server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("uninstall names the cache that the launcher uses, which ignores a relative XDG_CACHE_HOME", async () => {
   const user = await Deno.makeTempDir({ prefix: "lux9-uninstall-" });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { directSession, Engine, type FileServer, Principals } from "../../9p/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Errno, exists, NineError } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
@@ -10,15 +9,12 @@ import { runScript, sandboxTest, startScript } from "./testing/sandboxed.ts";
 import { withAdvice } from "./bubblewrap.ts";
 import { layoutArguments } from "./layout.ts";
 import { type Bind, openTerminal } from "./mod.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 function tree(): AsyncDisposable & { readonly server: FileServer<object> } {
   const engine = new Engine(mem(), { principals: new Principals([], []) });
   const owner = { name: "somebody", groups: new Set<string>(), standing: "owner" } as const;
   return directSession(engine, owner);
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await pause(5);
 }
 
 sandboxTest("a program sees its binds and the system's programs, and nothing else", async () => {
@@ -97,7 +93,7 @@ sandboxTest("a command that cannot run ends as in a shell, with the reason", asy
 
 sandboxTest("signals reach the command, and no process outlives it", async () => {
   const sandbox = await startScript("trap 'echo caught; exit 3' INT; setsid sleep 1000 & echo ready; wait");
-  await until(() => sandbox.output() !== "");
+  await eventually(() => sandbox.output() !== "");
   const childrenOf = (pid: number) =>
     Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`).trim().split(" ").map(Number);
   const [sleeper] = childrenOf(childrenOf(childrenOf(sandbox.pid)[0])[0]);

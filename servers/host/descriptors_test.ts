@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { asUser, UNPRIVILEGED } from "../../tests/support/privileges.ts";
 import { skipUnless } from "../../tests/support/skip.ts";
 import { until } from "../../tests/support/slowness.ts";
-import { descriptorCount, fails, Fixture, isRoot, owner, run, sleep } from "./testing/fixture.ts";
+import { descriptorCount, fails, Fixture, isRoot, owner, run } from "./testing/fixture.ts";
 import type { Place } from "./place.ts";
+import { sleep } from "../../tests/support/process.ts";
 
 /** The second one finds a way longer than the cache again while the clock stands still. LUX9_SEED tries another. */
 const SEEDS = Deno.env.has("LUX9_SEED") ? [Number(Deno.env.get("LUX9_SEED"))] : [1, 1_318_134_536];

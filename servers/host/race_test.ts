@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { fails, Fixture, owner, sleep } from "./testing/fixture.ts";
+import { fails, Fixture, owner } from "./testing/fixture.ts";
+import { sleep } from "../../tests/support/process.ts";
 
 Deno.test("a file that another program replaced is ESTALE, never the other file", () => {
   using f = new Fixture();

@@ -1,17 +1,10 @@
 import assert from "node:assert/strict";
 import { type Invalidation, O, Principals } from "../../9p/mod.ts";
-import { slowness } from "../../tests/support/slowness.ts";
-import { descriptorCount, Fixture, owner, sleep } from "./testing/fixture.ts";
+import { eventually } from "../../tests/support/slowness.ts";
+import { descriptorCount, Fixture, owner } from "./testing/fixture.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";
 import type { HostOptions } from "./tree.ts";
-
-const WAIT_MS_MAX = 10_000;
-
-async function until(isSo: () => boolean): Promise<void> {
-  const deadline = performance.now() + WAIT_MS_MAX * slowness();
-  for (; !isSo(); await sleep(5)) assert.ok(performance.now() < deadline, `Waited in vain: ${isSo}`);
-}
 
 /** A served folder with a watched directory `d`. */
 class Watching extends Fixture {
@@ -35,7 +28,7 @@ class Watching extends Fixture {
     const mark = `mark ${this.#marks++}`;
     Deno.mkdirSync(this.at(`d/${mark}`));
     const isEnd = (one: Invalidation) => one.name === mark || Object.keys(one).length === 0;
-    await until(() => this.#heard.some(isEnd));
+    await eventually(() => this.#heard.some(isEnd));
     return this.#heard.splice(0).filter(({ name }) => !name?.startsWith("mark"));
   }
 }
@@ -45,7 +38,7 @@ Deno.test("the end of the watcher gives back the descriptors, and another one ca
   using served = new Watching();
   const before = descriptorCount();
   served.ending.abort();
-  await until(() => descriptorCount() <= before - 2);
+  await eventually(() => descriptorCount() <= before - 2);
   assert.equal(served.watch(served.dir), undefined);
   assert.equal(
     served.server.watch(served.dir, { signal: new AbortController().signal, invalidate() {} }),
@@ -102,7 +95,7 @@ Deno.test("watches are bounded, and go with directories that are removed or forg
   assert.deepEqual([b, c].map((dir) => served.watch(dir)), [60, undefined]);
   served.server.remove(b, owner);
   served.drop(b);
-  await until(() => served.watch(c) === 60);
+  await eventually(() => served.watch(c) === 60);
 });
 
 Deno.test("the root has a short lease, and a file system that changes without events has none", () => {

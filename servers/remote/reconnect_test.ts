@@ -1,12 +1,12 @@
 /** What becomes of files and requests when the connection to the other side is lost. */
 import assert from "node:assert/strict";
-import { type Call, Errno, errnoOf, NineError, O, S, Tree } from "../../9p/mod.ts";
+import { type Call, NineError, O, S, Tree } from "../../9p/mod.ts";
 import { assertTook, until } from "../../tests/support/slowness.ts";
 import { chain } from "./testing/chain.ts";
 import { remote } from "./mod.ts";
+import { errno } from "../../tests/support/errno.ts";
+import { text } from "../../tests/support/read_tree.ts";
 
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
-const text = async (tree: Tree, path: string) => new TextDecoder().decode(await tree.readFile(path));
 const CALL: Call = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
   signal: new AbortController().signal,

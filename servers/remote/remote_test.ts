@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
-import { type Call, Errno, errnoOf, type FileServer, O, S, Tree } from "../../9p/mod.ts";
+import { type Call, type FileServer, O, S, Tree } from "../../9p/mod.ts";
 import { type Dialect, DIALECTS } from "../../9p/wire/field.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";
+import { errno } from "../../tests/support/errno.ts";
+import { names, text } from "../../tests/support/read_tree.ts";
 
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
 const CALL: Call = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
   signal: new AbortController().signal,
@@ -37,13 +38,6 @@ async function chain(
   const another = async () => stack.use(await Tree.dial(node.address));
   return { there, here, another, cut: () => behind.cut(), [Symbol.asyncDispose]: () => stack.disposeAsync() };
 }
-
-async function names(tree: Tree, path: string): Promise<string[]> {
-  const all: string[] = [];
-  for await (const { name } of tree.list(path)) all.push(name);
-  return all.sort();
-}
-const text = async (tree: Tree, path: string) => new TextDecoder().decode(await tree.readFile(path));
 
 for (const dialect of DIALECTS) {
   for (const front of DIALECTS) {

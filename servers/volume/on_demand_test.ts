@@ -9,10 +9,11 @@ import {
   type VolumeStoreOptions,
 } from "../../state/volume/mod.ts";
 import { carry } from "../../state/testing/carry_exchange.ts";
-import { noise, Volume } from "../../state/testing/volume_client.ts";
+import { Volume } from "../../state/testing/volume_client.ts";
 import { receiveClone, type Told, verify, type Wish } from "../../state/worker/mod.ts";
 import { call, now, walk } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
+import { noise } from "../../tests/support/noise.ts";
 
 const MIB = 1024 * 1024;
 const READ_BYTES = 256 * 1024;

@@ -22,9 +22,9 @@ import {
   withVolume,
 } from "./testing/fixture.ts";
 import { withPair } from "./testing/pair.ts";
+import { sleep } from "../../tests/support/process.ts";
 
 const childOf = (store: VolumeStore) => children.get(`state-${basename(store.folder)}`)!;
-const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 const runs = (child: Child) => until("the Worker runs", () => child.state.phase.name === "running", 60_000);
 
 /** Like a kill, but without the back-off. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Errno, IDENTITY_XATTR, S } from "../../9p/mod.ts";
-import { hostingNode, until } from "./testing/hosting.ts";
+import { hostingNode } from "./testing/hosting.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 /** A mock that misbehaves, also by writing to its 9P connection, when it is asked for certain names. */
 const MOCK = `
@@ -59,7 +60,7 @@ Deno.test("a bad server costs only itself", async (t) => {
 
   await t.step("its log is bounded, and is text", async () => {
     await client.stat("/bad/flood");
-    await until(async () => (await node.read("/proc/bad/log")).includes("| flooded"));
+    await eventually(async () => (await node.read("/proc/bad/log")).includes("| flooded"));
     const log = await node.read("/proc/bad/log");
     assert.ok(log.length <= 256 * 1024 && !log.includes("\x1b"));
     assert.ok(log.split("\n").every((line) => line.length < 4200));
@@ -78,7 +79,7 @@ Deno.test("a bad server costs only itself", async (t) => {
       const { restarts } = await node.order("restart", "bad");
       const asked = assert.rejects(client.stat(`/bad/${name}`, {}, asking.signal));
       assert.equal(await node.read("/a/name"), "a");
-      await until(async () => (await node.status("bad")).restarts > restarts);
+      await eventually(async () => (await node.status("bad")).restarts > restarts);
       asking.abort();
       await asked;
       assert.match((await node.status("bad")).lastReason, reason);

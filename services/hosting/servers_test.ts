@@ -5,7 +5,8 @@ import { Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { exported } from "../exported/service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
-import { type HostingNode, hostingNode, isAlive, until } from "./testing/hosting.ts";
+import { type HostingNode, hostingNode, isAlive } from "./testing/hosting.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const source = (version: string) => `
 import { files } from "lux9";
@@ -66,7 +67,7 @@ Deno.test("a module under supervision", async (t) => {
 
   await t.step("its secret is nowhere else", async () => {
     assert.equal(await node.read("/w/token"), "s3cr3t-value");
-    await until(async () => (await node.read("/proc/w/log")).includes("| starting with [secret]"));
+    await eventually(async () => (await node.read("/proc/w/log")).includes("| starting with [secret]"));
     const { pid } = await node.status("w");
     const paths = [
       "/configuration/running.yaml",
@@ -110,7 +111,7 @@ Deno.test("a module under supervision", async (t) => {
       await using open = await node.client.open("/w/version");
       await using follow = await node.client.open("/proc/w/log.follow");
       const written = assert.rejects(node.write("/w/once", "x"), { errno: Errno.EIO });
-      await until(async () => (await node.read("/proc/w/log")).includes("written once"));
+      await eventually(async () => (await node.read("/proc/w/log")).includes("written once"));
       Deno.kill((await node.status("w")).pid, "SIGKILL");
       await written;
       assert.equal(new TextDecoder().decode(await open.readBytes(0, 100)), "one");
@@ -178,7 +179,7 @@ mounts: [{at: /bound, bind: /base/folder}]
       "base.ts",
       'import { files } from "lux9"; export default files({ folder: { file: "here" } });',
     );
-    await until(async () => !/Trouble/.test(await node.read("/status")));
+    await eventually(async () => !/Trouble/.test(await node.read("/status")));
     assert.equal(await node.read("/srv/user/folder/file"), "here");
     assert.equal(await node.read("/bound/file"), "here");
   });
@@ -191,7 +192,7 @@ mounts: [{at: /bound, bind: /base/folder}]
     await new Promise((wake) => setTimeout(wake, 500));
     assert.equal((await node.status("late")).pid, pid);
     await open.close();
-    await until(async () => (await node.status("late")).state === "resting");
+    await eventually(async () => (await node.status("late")).state === "resting");
     assert.equal(isAlive(pid), false);
     assert.ok((await names(node, "/late")).includes("ctl"));
     assert.equal((await node.status("late")).restarts, 0);

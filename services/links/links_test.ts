@@ -1,11 +1,11 @@
 /** Links of a node in this process. A write to the volume stands for a change from another node. */
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { ask, order } from "../../faces/client/control/mod.ts";
 import { exists } from "../../os/mod.ts";
 import { skipUnless, WASMTIME } from "../../tests/support/skip.ts";
 import { liveNode } from "../testing/live_node.ts";
 import type { LinkStatus, Review } from "./mod.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 async function linkedNode() {
   await using stack = new AsyncDisposableStack();
@@ -30,14 +30,8 @@ async function linkedNode() {
   };
 }
 
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (
-    const end = Date.now() + 60_000;
-    !await Promise.resolve().then(condition).catch(() => false);
-    await sleep(20)
-  ) {
-    assert.ok(Date.now() < end, `never came true: ${condition}`);
-  }
+async function untilDespiteErrors(condition: () => boolean | Promise<boolean>): Promise<void> {
+  await eventually(() => Promise.resolve().then(condition).catch(() => false), String(condition));
 }
 
 Deno.test("links", async (t) => {
@@ -50,17 +44,17 @@ Deno.test("links", async (t) => {
     assert.equal((await add("rc")).state, "synced");
     assert.equal(await node.read("/vol/dotfiles/rc"), "one\n");
     save("rc", "two\n");
-    await until(async () => await node.read("/vol/dotfiles/rc") === "two\n");
+    await untilDespiteErrors(async () => await node.read("/vol/dotfiles/rc") === "two\n");
     save("rc.new", "a\nb\nc\nd\ne\n");
     Deno.renameSync(`${user}/rc.new`, `${user}/rc`);
-    await until(async () => await node.read("/vol/dotfiles/rc") === "a\nb\nc\nd\ne\n");
+    await untilDespiteErrors(async () => await node.read("/vol/dotfiles/rc") === "a\nb\nc\nd\ne\n");
     assert.deepEqual(await Array.fromAsync(node.client.list("/vol/dotfiles"), ({ name }) => name), ["rc"]);
     assert.match(await node.read("/configuration/running.yaml"), /subscriptions:\n {2}- {volume: dotfiles}/);
   });
 
   await t.step("a change waits, and an approval holds only for the state that was shown", async () => {
     await node.write("/vol/dotfiles/rc", "a\nb\nc\nd\nshown\n");
-    await until(async () =>
+    await untilDespiteErrors(async () =>
       /a change waits for lux9 link approve/.test((await node.json("/status.json")).linkTrouble)
     );
     const shown = await review("rc");
@@ -76,9 +70,9 @@ Deno.test("links", async (t) => {
 
   await t.step("a change that is taken back waits no longer", async () => {
     await node.write("/vol/dotfiles/rc", "refused\n");
-    await until(async () => "linkTrouble" in await node.json("/status.json"));
+    await untilDespiteErrors(async () => "linkTrouble" in await node.json("/status.json"));
     await node.write("/vol/dotfiles/rc", text("rc"));
-    await until(async () => !("linkTrouble" in await node.json("/status.json")));
+    await untilDespiteErrors(async () => !("linkTrouble" in await node.json("/status.json")));
   });
 
   await t.step("an edit while a change waits is kept, and does not let the change in", async () => {
@@ -163,7 +157,7 @@ Deno.test("links", async (t) => {
     await add("conf", "trusted=on");
     assert.equal(text("conf/same"), "waited");
     await node.write("/vol/dotfiles/conf/same", "at once");
-    await until(() => text("conf/same") === "at once");
+    await untilDespiteErrors(() => text("conf/same") === "at once");
   });
 
   await t.step("a link that is added again begins anew, so a missing file is no deletion", async () => {
@@ -177,7 +171,7 @@ Deno.test("links", async (t) => {
     const link = await ctl("add", `${user}/deep/er/file`, "from=/vol/later/file");
     assert.match(link.reason!, /the volume later is not here yet/);
     await order(node.client, ["volume", "create", "later"], "/ctl");
-    await until(() => exists(`${user}/deep/er`));
+    await untilDespiteErrors(() => exists(`${user}/deep/er`));
   });
 
   await t.step("mistakes are refused", async () => {
@@ -197,10 +191,14 @@ Deno.test("links", async (t) => {
     await ctl("add", `${user}/made`, "recipe=/vol/dotfiles/made.fn");
     assert.deepEqual([text("made"), Deno.statSync(`${user}/made`).mode! & 0o777], ["one\n", 0o600]);
     await node.write("/data/host", "two\n");
-    await until(async () => /made: a change waits/.test((await node.json("/status.json")).linkTrouble));
+    await untilDespiteErrors(async () =>
+      /made: a change waits/.test((await node.json("/status.json")).linkTrouble)
+    );
     await approve(await review("made"));
     await node.write("/vol/dotfiles/made.fn", "from: /data/none\npipe: head:9\n");
-    await until(async () => /gives no output/.test((await node.json("/status.json")).linkTrouble));
+    await untilDespiteErrors(async () =>
+      /gives no output/.test((await node.json("/status.json")).linkTrouble)
+    );
     assert.equal(text("made"), "two\n");
   });
 });

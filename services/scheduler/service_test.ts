@@ -4,6 +4,7 @@ import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
 import { type LiveNode, liveNode } from "../testing/live_node.ts";
 import { listeners } from "../listeners/service.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const CONFIG = `
 mounts: [{ at: /m, mem: {} }]
@@ -15,10 +16,11 @@ function dialAs(node: LiveNode, user?: string): Promise<Tree> {
   return Tree.dial({ net: "unix", path: socketOf(node.home) }, { uname: delegatedUname({ user }) });
 }
 
-async function until(node: LiveNode, isMet: (status: Record<string, number>) => boolean): Promise<void> {
-  while (!isMet(await node.json("/proc/scheduler/status.json"))) {
-    await new Promise((wake) => setTimeout(wake, 2));
-  }
+async function untilStatus(
+  node: LiveNode,
+  isMet: (status: Record<string, number>) => boolean,
+): Promise<void> {
+  await eventually(async () => isMet(await node.json("/proc/scheduler/status.json")), String(isMet));
 }
 
 Deno.test("scheduler: limits, accounts and schedulers on a running node", async (t) => {
@@ -60,7 +62,7 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
     // More than a session holds, so the connection is paused too.
     const lines = Array.from({ length: 1500 }, (_, i) => `${i} ${"x".repeat(100)}\n`);
     const writes = Promise.all(lines.map((line) => file.write(0, new TextEncoder().encode(line))));
-    await until(node, ({ throttled }) => throttled >= 1000);
+    await untilStatus(node, ({ throttled }) => throttled >= 1000);
     await node.write("/proc/scheduler/ctl", "round-robin");
     await limit("test-ann/priority", "low");
     assert.partialDeepStrictEqual(await node.json("/proc/scheduler/status.json"), {
@@ -79,16 +81,16 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
     const other = await bob.open("/m/f", O.RDONLY);
     const aborter = new AbortController();
     const flushed = assert.rejects(file.write(0, contents, aborter.signal));
-    await until(node, ({ throttled }) => throttled === 1);
+    await untilStatus(node, ({ throttled }) => throttled === 1);
     await other[Symbol.asyncDispose]();
     aborter.abort();
     await flushed;
-    await until(node, ({ waiting }) => waiting === 0);
+    await untilStatus(node, ({ waiting }) => waiting === 0);
     const lost = assert.rejects(file.write(0, contents));
-    await until(node, ({ throttled }) => throttled === 1);
+    await untilStatus(node, ({ throttled }) => throttled === 1);
     await bob.client[Symbol.asyncDispose]();
     await lost;
-    await until(node, ({ waiting, waitingBytes }) => waiting + waitingBytes === 0);
+    await untilStatus(node, ({ waiting, waitingBytes }) => waiting + waitingBytes === 0);
     assert.equal(await node.read("/m/out"), "");
     assert.ok((await node.json("/quota/users/test-bob/used.json")).throttledMs > 0);
   });
@@ -104,14 +106,14 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
       await say("shared /m/open/f\n");
       await limit(`${user}/bandwidth`, "1");
       const held = file.write(0, contents);
-      await until(node, ({ throttled }) => throttled === 1);
+      await untilStatus(node, ({ throttled }) => throttled === 1);
       await say("renew\n");
       assert.match(new TextDecoder().decode(await borrow.readBytes(0, 1000)), /^held /m);
       await say("release\n");
       // Only the owner may also ask for a borrow, and read the log, past the limit.
       const again = say("shared /m/open/f\n");
       const refused = assert.rejects(again, { errno: Errno.EINVAL });
-      if (user === "test-ann") await until(node, ({ throttled }) => throttled === 2);
+      if (user === "test-ann") await untilStatus(node, ({ throttled }) => throttled === 2);
       else await Promise.all([refused, tree.readFile("/log/errors")]);
       await limit(`${user}/bandwidth`, "none");
       await Promise.all([held, refused]);
@@ -134,7 +136,7 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
       const read = server.read!(out, handle, 7, data, call);
       const aborter = new AbortController();
       const interrupted = server.write!(out, handle, 0, data, { ...call, signal: aborter.signal });
-      await until(node, ({ throttled }) => throttled === 4);
+      await untilStatus(node, ({ throttled }) => throttled === 4);
       aborter.abort();
       await assert.rejects(interrupted as Promise<number>, { errno: Errno.EINTR });
       await limit(`${OWNER.name}/bandwidth`, "none");

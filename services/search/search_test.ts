@@ -3,32 +3,33 @@ import { existsSync } from "node:fs";
 import { type Call, Tree } from "../../9p/mod.ts";
 import { parseScope } from "../../faces/access/mod.ts";
 import { type Hits, search } from "../../faces/client/search/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { liveNode } from "../testing/live_node.ts";
 import { search as service } from "./service.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { Search } from "./search.ts";
+import { until } from "../../tests/support/slowness.ts";
 
 const YAML = `
 users: {alice: {uid: 2001}}
 mounts: [{at: /m, mem: {}}, {at: /host, host: a}]`;
 
-async function until<T>(
+async function untilAnswer<T>(
   ask: () => T | Promise<T>,
   isDone: (value: T) => boolean,
   msMax = 60_000,
 ): Promise<T> {
-  for (const endMs = performance.now() + msMax;; await pause(20)) {
-    const value = await ask();
-    if (isDone(value)) return value;
-    assert.ok(performance.now() < endMs, `Still ${JSON.stringify(value)}`);
-  }
+  let answer!: T;
+  await until(() => `an answer other than ${JSON.stringify(answer)}`, async () => {
+    answer = await ask();
+    return isDone(answer);
+  }, msMax);
+  return answer;
 }
 
 const pathsOf = ({ hits }: Hits) => hits.map(({ path }) => path).sort();
-const settled = (ask: () => Promise<Hits>) => until(ask, ({ complete }) => complete);
+const settled = (ask: () => Promise<Hits>) => untilAnswer(ask, ({ complete }) => complete);
 
 Deno.test("search", async (t) => {
   await using node = await liveNode(YAML);
@@ -99,14 +100,14 @@ Deno.test("search", async (t) => {
   await t.step("changes by other programs in a served folder are followed", async () => {
     Deno.mkdirSync(`${home}/a/sub/deep`);
     Deno.writeTextFileSync(`${home}/a/sub/deep/one.txt`, "walrus");
-    await until(() => found("walrus"), (paths) => paths.join() === "/host/sub/deep/one.txt");
+    await untilAnswer(() => found("walrus"), (paths) => paths.join() === "/host/sub/deep/one.txt");
     Deno.writeTextFileSync(`${home}/a/sub/deep/one.txt`, "narwhal");
-    await until(() => found("narwhal"), (paths) => paths.length === 1);
+    await untilAnswer(() => found("narwhal"), (paths) => paths.length === 1);
     // The new name sorts first, so it is entered while the old one is still watched.
     Deno.renameSync(`${home}/a/sub/deep`, `${home}/a/sub/below`);
-    await until(() => found("narwhal"), (paths) => paths.join() === "/host/sub/below/one.txt");
+    await untilAnswer(() => found("narwhal"), (paths) => paths.join() === "/host/sub/below/one.txt");
     Deno.writeTextFileSync(`${home}/a/sub/below/two.txt`, "narwhal");
-    await until(() => found("narwhal"), (paths) => paths.length === 2, 30_000);
+    await untilAnswer(() => found("narwhal"), (paths) => paths.length === 2, 30_000);
   });
 
   await t.step("a large text that keeps changing is not read for each search", async () => {
@@ -126,7 +127,10 @@ Deno.test("search", async (t) => {
     await using alice = await dial("alice");
     assert.deepEqual(await found("secret", alice), ["/data/denied/a", "/data/open/a"]);
     await client.writeFile("/policies/test.yaml", "rules: [{deny: read, path: /data/denied, who: alice}]");
-    await until(() => alice.readFile("/data/denied/a").then(() => true, () => false), (reads) => !reads);
+    await untilAnswer(
+      () => alice.readFile("/data/denied/a").then(() => true, () => false),
+      (reads) => !reads,
+    );
     assert.deepEqual(await found("secret", alice), ["/data/open/a"]);
     assert.equal((await search(alice, { words: "secret", limit: 1 })).more, false);
     assert.deepEqual([await found("mine", alice), await found("closed", alice)], [[], []]);
@@ -145,7 +149,7 @@ Deno.test("search", async (t) => {
     // No event tells of a write through a name outside the served folder.
     Deno.writeTextFileSync(`${home}/a/draft`, "password hunter2", { mode: 0o600 });
     Deno.linkSync(`${home}/a/draft`, `${home}/b/draft`);
-    await until(() => found("hunter2"), (paths) => paths.length === 1);
+    await untilAnswer(() => found("hunter2"), (paths) => paths.length === 1);
     Deno.writeTextFileSync(`${home}/b/draft`, "password removed now", { mode: 0o644 });
     await using alice = await dial("alice");
     assert.deepEqual((await search(alice, { words: "hunter2" })).hits, []);
@@ -180,7 +184,7 @@ Deno.test("search", async (t) => {
       pathsOf(await settled(() => resting.search({ words: "okapi", path: "/", limit: 9 }, call)));
     try {
       assert.deepEqual(await ask(), []);
-      await until(() => children.get("search")!.state.phase.name, (name) => name === "resting");
+      await untilAnswer(() => children.get("search")!.state.phase.name, (name) => name === "resting");
       await put("/data/papers/zoo.txt", "okapi");
       Deno.writeTextFileSync(`${home}/a/zoo.txt`, "okapi");
       assert.deepEqual(await ask(), ["/data/papers/zoo.txt", "/host/zoo.txt"]);

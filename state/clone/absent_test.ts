@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { Errno, errnoOf } from "../../9p/mod.ts";
 import { carry } from "../testing/carry_exchange.ts";
-import { noise, Volume } from "../testing/volume_client.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
+import { noise } from "../../tests/support/noise.ts";
 
 /** Corrupts bytes at intervals throughout each pack, and near its end. A second call undoes it. */
 function flip(folder: string): void {

@@ -5,9 +5,10 @@ import { DatabaseSync } from "node:sqlite";
 import { chunkSum } from "../chunks/chunk_id.ts";
 import { FRAME } from "../volume/mod.ts";
 import { carry } from "../testing/carry_exchange.ts";
-import { noise, Volume } from "../testing/volume_client.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, type Source, verify } from "../worker/mod.ts";
 import { newPackMessage, STATE, stateMessage } from "../copies/state_messages.ts";
+import { noise } from "../../tests/support/noise.ts";
 
 async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-clone-" });

@@ -6,6 +6,7 @@ import { carry } from "../testing/carry_exchange.ts";
 import { flipStored } from "../testing/damaged_pack.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { verify } from "../worker/mod.ts";
+import { noise } from "../../tests/support/noise.ts";
 
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
@@ -44,8 +45,6 @@ function get(store: VolumeStore, name: string): Uint8Array | undefined {
   return bytes;
 }
 
-const noise = (length: number, seed: number) =>
-  Uint8Array.from({ length }, (_, i) => Math.imul(i + seed * 7919, 0x9e3779b1) >>> 24);
 const names = (store: VolumeStore) => store.index.list(ROOT_INO, 0, 1000).map(({ name }) => name).sort();
 
 /** Two replicas, the second a copy of the first. */

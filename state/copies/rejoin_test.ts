@@ -4,9 +4,10 @@ import { DatabaseSync } from "node:sqlite";
 import { DATABASE } from "../volume/mod.ts";
 import { carry } from "../testing/carry_exchange.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
-import { noise, Volume } from "../testing/volume_client.ts";
+import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../testing/meetings.ts";
+import { noise } from "../../tests/support/noise.ts";
 
 /** Makes one side's independent changes. */
 async function change(volume: Volume, who: string): Promise<void> {

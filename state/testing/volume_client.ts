@@ -155,17 +155,6 @@ export function sourceOf(exchange: ExchangePort): Source {
   };
 }
 
-/** Seeded random bytes, in which no two chunks are equal (Marsaglia's xorshift). */
-export function noise(length: number, seed: number): Uint8Array {
-  let state = Math.imul(seed + 1, 0x9e3779b1) | 1;
-  return Uint8Array.from({ length }, () => {
-    state ^= state << 13;
-    state ^= state >>> 17;
-    state ^= state << 5;
-    return state >>> 24;
-  });
-}
-
 function now() {
   return { sec: Math.floor(Date.now() / 1000), nsec: 0 };
 }

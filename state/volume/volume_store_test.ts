@@ -4,6 +4,7 @@ import { Errno, S } from "../../9p/mod.ts";
 import { flipStored } from "../testing/damaged_pack.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
+import { flip } from "../../tests/support/flip.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
@@ -53,16 +54,6 @@ async function withVolume(act: (folder: string, ino: number) => Promise<void>): 
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
-}
-
-function flip(path: string, at: number): void {
-  using file = Deno.openSync(path, { read: true, write: true });
-  const byte = new Uint8Array(1);
-  file.seekSync(at, Deno.SeekMode.Start);
-  file.readSync(byte);
-  byte[0] ^= 4;
-  file.seekSync(at, Deno.SeekMode.Start);
-  file.writeSync(byte);
 }
 
 /** Edits the database, bypassing the page guard. */

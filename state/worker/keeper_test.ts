@@ -8,6 +8,7 @@ import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { Keeper } from "./keeper.ts";
 import { verify } from "./mod.ts";
 import { assertTook } from "../../tests/support/slowness.ts";
+import { flip } from "../../tests/support/flip.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
@@ -55,16 +56,6 @@ function truncate(store: VolumeStore, ino: number, size: number): void {
 
 function settle(store: VolumeStore, ino: number): void {
   store.append({ kind: "settle", by: "me", time, ino });
-}
-
-function flip(path: string, at: number): void {
-  using file = Deno.openSync(path, { read: true, write: true });
-  const byte = new Uint8Array(1);
-  file.seekSync(at, Deno.SeekMode.Start);
-  file.readSync(byte);
-  byte[0] ^= 4;
-  file.seekSync(at, Deno.SeekMode.Start);
-  file.writeSync(byte);
 }
 
 /** Edits the database, bypassing the page guard. */

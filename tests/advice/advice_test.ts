@@ -13,10 +13,11 @@ import { socketOf } from "../../node/home/mod.ts";
 import { type LiveNode, liveNode } from "../../services/testing/live_node.ts";
 import { advice } from "../../services/advice/service.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
-import { inFolder, LAUNCHER, lux9, ok, run } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { follow, found, gone, idsOf } from "./remedies.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const HOUR_MS = 3_600_000;
 const isRefusal = (thrown: unknown) => errnoOf(thrown) === Errno.EACCES;

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { ask } from "../../cli/agreed/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
-import { inFolder, LAUNCHER, lux9 } from "../support/lux9_command.ts";
+import { inFolder, lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { LocalNode } from "./local_node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 30_000;
 /** Starts a process in a session of its own, whose parent ends at once. It writes its pid to the file `$1`, and ignores SIGTERM. */

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { findTool } from "../../cli/system_tools.ts";
-import { inFolder, LAUNCHER, lux9, ok, run } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** The models and their runtime take 560 MB, so the test keeps them in this home. */
 const HOME = Deno.env.get("LUX9_ASK_MODELS");

@@ -3,9 +3,10 @@ import type { Answer } from "../../faces/ask/mod.ts";
 import { ALICE, expect } from "../http/requests.ts";
 import { HttpRig } from "../http/rig.ts";
 import { Tree } from "../../9p/mod.ts";
-import { inFolder, LAUNCHER, lux9, ok, run as runProgram } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok, run as runProgram } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { Terminal, TMUX } from "../terminal/tmux.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
   await using rig = await HttpRig.start({ yaml: ALICE });

@@ -12,7 +12,7 @@ import { delegatedUname } from "../../node/users/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { cpuName, median, publish, table } from "./report.ts";
-import { LAUNCHER } from "./subjects.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const VOCABULARY = 50_000;
 const WORDS_PER_FILE = 300;

@@ -4,7 +4,7 @@ import { which } from "../interop/command.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { cpuName, median, publish, table } from "./report.ts";
-import { LAUNCHER } from "./subjects.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** They fill Deno's caches, and are not counted. */
 const WARM_ROUNDS = 2;

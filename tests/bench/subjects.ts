@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { Place } from "./load9p.ts";
 import { RawClient } from "./raw.ts";
 import { freePort } from "../../tools/test/free_port.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 export type Part = "host" | "mem" | "volume";
 
@@ -106,8 +107,6 @@ async function start(
   };
 }
 
-/** The program itself, for what a benchmark does by command. */
-export const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 const START_MS_MAX = 60_000;
 /** A volume puts its index in order when it is closed. */
 const STOP_MS_MAX = 30_000;

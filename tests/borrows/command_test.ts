@@ -1,9 +1,10 @@
 /** `lux9 borrow` with real programs: by commands, through mounts, and when it is lost. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../interop/server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { eventually } from "../support/slowness.ts";
 
 /**
  * `hold ARGS…` borrows for a command that runs the script in the file `go` once that exists. `finish SCRIPT` makes that file,
@@ -96,8 +97,8 @@ interopTest("lux9 borrow", rigMissing("tar", "timeout"), async (t) => {
     const late = await script(`lux9 borrow --for 1s /mem -- sleep 600 2>&1 || echo $?`);
     assert.match(late, /was lost .*: Its time of 1 s is over\n75$/);
     const running = script(`hold /volume 2>said; wait $holder || echo $?; cat said`);
-    await until(async () => (await rig.lux9("borrow", "--list")).includes("held"), "it is held");
-    await until(() => Deno.stat(`${rig.folder}/held`).then(() => true, () => false), "the command runs");
+    await eventually(async () => (await rig.lux9("borrow", "--list")).includes("held"), "it is held");
+    await eventually(() => Deno.stat(`${rig.folder}/held`).then(() => true, () => false), "the command runs");
     await rig.crash();
     assert.match(await running, /^75\n.*was lost .*: The node has stopped/);
     assert.equal(await rig.lux9("borrow", "--list"), "");

@@ -5,14 +5,14 @@
  *     deno task crash --seed 42 --count 20
  */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { verify } from "../../state/worker/mod.ts";
 import { anySeed, Random } from "../fuzz/random.ts";
 import { CrashWorker, doneBy } from "./worker.ts";
 import { slowness } from "../support/slowness.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { sleep } from "../support/process.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 const START_MS_MAX = 20_000;
 const CLIENTS = 3;
 /** Verifying takes longer the more a volume's history holds. */
@@ -134,8 +134,6 @@ async function listens(path: string): Promise<void> {
     }
   }
 }
-
-const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 
 if (import.meta.main) {
   const { values } = parseArgs({

@@ -8,6 +8,8 @@ import { verify } from "../../state/worker/mod.ts";
 import { MOUNTS } from "../support/privileges.ts";
 import { skipUnless } from "../support/skip.ts";
 import { bytesOf } from "./made.ts";
+import { sleep } from "../support/process.ts";
+import { run } from "../support/lux9_command.ts";
 
 const DISK_BYTES = 32 * 1024 * 1024;
 const PAGE = 4096;
@@ -165,10 +167,3 @@ function fill(folder: string, free: number): void {
     ballast.truncateSync(Math.max(0, pages * PAGE - free));
   }
 }
-
-async function run(command: string, ...args: string[]): Promise<void> {
-  const { success, stderr } = await new Deno.Command(command, { args }).output();
-  if (!success) throw new Error(`${command} ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
-}
-
-const sleep = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O, Tree } from "../../9p/mod.ts";
 import { Pty } from "../../servers/dev/testing/pty.ts";
-import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../interop/server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { eventually } from "../support/slowness.ts";
 
 interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs"), async (t) => {
   await using rig = await Rig.start();
@@ -47,7 +48,7 @@ interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs")
   await t.step("the borrow of a line ends with its holder", async () => {
     const pid = await run("sleep 600 3>modem/data >/dev/null 2>&1 & echo $!");
     try {
-      await until(
+      await eventually(
         async () => (await json("/dev/modem/status.json")).writer !== undefined,
         "it holds the line",
       );
@@ -55,7 +56,10 @@ interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs")
     } finally {
       Deno.kill(Number(pid), "SIGKILL");
     }
-    await until(async () => (await json("/dev/modem/status.json")).writer === undefined, "the line is free");
+    await eventually(
+      async () => (await json("/dev/modem/status.json")).writer === undefined,
+      "the line is free",
+    );
   });
 
   await t.step("lux9 borrow keeps the line between opens, and lets others read", async () => {
@@ -63,7 +67,7 @@ interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs")
     const script = 'echo 1 >modem/data; : >"$0"; while test -e "$0"; do sleep 0.1; done; echo 2 >modem/data';
     const borrow = '"$1" --home "$2" borrow --others-wait 0 /dev/modem -- sh -ec "$3" "$4"';
     const holder = run(borrow, LAUNCHER, rig.home, script, flag);
-    await until(() => existsSync(flag), "it is borrowed");
+    await eventually(() => existsSync(flag), "it is borrowed");
     try {
       await (await tree.open("/dev/modem/data")).close();
       await assert.rejects(tree.open("/dev/modem/data", O.WRONLY), { code: "EBUSY" });
@@ -72,7 +76,7 @@ interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs")
       await Deno.remove(flag);
       await holder;
     }
-    await until(() => pty.received.toString().endsWith("1\n2\n"), "the holder's bytes are sent");
+    await eventually(() => pty.received.toString().endsWith("1\n2\n"), "the holder's bytes are sent");
   });
 
   await t.step("mkfs and debugfs work on an image, and only a writable one changes", async () => {

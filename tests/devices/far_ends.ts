@@ -1,7 +1,7 @@
 /** The other ends of the drivers' lines. Nothing of them outlives a test. */
 import { existsSync } from "node:fs";
 import { guard } from "../interop/guard.ts";
-import { until } from "../interop/fuse/rig.ts";
+import { eventually } from "../support/slowness.ts";
 
 const PYTHON_PACKAGES = `${import.meta.dirname}/../../.lux9/modbus`;
 
@@ -12,13 +12,13 @@ export function pymodbusMissing(): string | undefined {
 /** Two serial lines with a cable between them. Disposing of it unplugs both. */
 export async function cable(...ends: [string, string]): Promise<AsyncDisposable> {
   const running = start("socat", ends.map((end) => `pty,raw,echo=0,link=${end}`));
-  await until(() => ends.every((end) => existsSync(end)), "socat has made its ptys");
+  await eventually(() => ends.every((end) => existsSync(end)), "socat has made its ptys");
   return running;
 }
 
 export async function pymodbus(kind: "rtu" | "tcp", place: string): Promise<AsyncDisposable> {
   const running = start("python3", [`${import.meta.dirname}/meter.py`, kind, place]);
-  await until(() => running.said().includes("serving"), "pymodbus serves");
+  await eventually(() => running.said().includes("serving"), "pymodbus serves");
   return running;
 }
 

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { O, type RemoteFile, Tree } from "../../9p/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { mustRun } from "../interop/command.ts";
-import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { cable, pymodbus, pymodbusMissing } from "./far_ends.ts";
+import { eventually } from "../support/slowness.ts";
 
 const MAP = ["--map", `${import.meta.dirname}/meter.yaml`, "--timeout", "30s"];
 const READINGS = "1234.5 W\n-12.3 °C\n1152921504606846977 Wh\n1\n-0.1 W";
@@ -32,7 +33,8 @@ interopTest("devices: pymodbus and mbpoll", rigMissing("socat", "mbpoll") ?? pym
     stack.use(await pymodbus("rtu", far));
     return stack;
   }
-  const reads = () => until(() => tree.readText("/dev/rtu/power").then(() => true, () => false), "it reads");
+  const reads = () =>
+    eventually(() => tree.readText("/dev/rtu/power").then(() => true, () => false), "it reads");
 
   await t.step("TCP: mbpoll finds what was written to the files, and the reverse", async () => {
     const port = `${freePort()}`;

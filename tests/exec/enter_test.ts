@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const SCRIPT = `
 exec 2>&1

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { findTool } from "../../cli/system_tools.ts";
 import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER, ok } from "../support/lux9_command.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const absent = ["umoci", "skopeo", "docker-registry", "busybox", "ip"].filter((name) => !findTool(name));
 const missing = sandboxMissing ?? (absent.length > 0 ? `needs ${absent.join(", ")}` : undefined);

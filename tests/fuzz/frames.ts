@@ -133,7 +133,7 @@ class Round {
       await line.send(joined([...batch.map(({ bytes }) => bytes), BARRIER]));
       const isAnswered = () => replies.barriers > barriers || line.isClosed() || replies.broken !== undefined;
       // After a lie the barrier may be swallowed as a part of something else.
-      if (!isLying) await until(isAnswered, "a Tflush was not answered");
+      if (!isLying) await spinUntil(isAnswered, "a Tflush was not answered");
       frames.dialect = replies.dialect;
     };
     await send([{ bytes: frames.version(), isLie: false }, { bytes: frames.attach(), isLie: false }]);
@@ -155,7 +155,7 @@ class Round {
   async leavesNothing(): Promise<void> {
     this.#clean?.close();
     const { served } = this;
-    await until(() => served.residue().length === 0, () => `still held: ${served.residue().join(", ")}`);
+    await spinUntil(() => served.residue().length === 0, () => `still held: ${served.residue().join(", ")}`);
   }
 
   async close(): Promise<void> {
@@ -298,7 +298,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-async function until(holds: () => boolean, what: string | (() => string)): Promise<void> {
+async function spinUntil(holds: () => boolean, what: string | (() => string)): Promise<void> {
   const end = performance.now() + ANSWER_MS * slowness();
   // Most often it comes within some microtasks.
   for (let i = 0; i < 20 && !holds(); i++) await undefined;

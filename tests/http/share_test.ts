@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { ShareLinks, tokenOfLink } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { LAUNCHER, ok } from "../support/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
 import { ALICE, expect, FILES, put } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const UNPACK = `import sys, json, zipfile, hashlib
 z = zipfile.ZipFile(sys.argv[1])

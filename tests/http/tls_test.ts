@@ -4,11 +4,12 @@ import { existsSync } from "node:fs";
 import { issue, newAuthority } from "../../faces/certificates/mod.ts";
 import { parseHttpListen } from "../../node/config/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
-import { inFolder, LAUNCHER, ok } from "../support/lux9_command.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { answerOf, FILES, raw } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const QUICK = { LUX9_HTTP_PATIENCE_MS: "1500" };
 const program = (name: string) => ({

@@ -4,7 +4,8 @@ import { SHELLS } from "../../cli/completion/script.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { inFolder, LAUNCHER, ok } from "../support/lux9_command.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const TYPIST = new URL("press_tab.py", import.meta.url).pathname;
 const ODD = `/data/odd $(echo x) 'ü" *!`;

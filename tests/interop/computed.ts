@@ -3,11 +3,13 @@ import { mountedAt } from "../../cli/mount/mounts.ts";
 import { mustRun } from "./command.ts";
 import { type DataSize, writeData } from "./flows/computed_data.ts";
 import { flowsHere, flowsInGuest, type FlowsResult, SHORT } from "./flows/flows.ts";
-import { mountOwn, until } from "./fuse/rig.ts";
+import { mountOwn } from "./fuse/rig.ts";
 import type { Version } from "./guest/mod.ts";
 import { oneMount } from "./mounts.ts";
 import { mountFuse } from "./ninepfuse.ts";
-import { LAUNCHER, startNode, type TestServer } from "./server.ts";
+import { startNode, type TestServer } from "./server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { eventually } from "../support/slowness.ts";
 
 export interface ComputedRun {
   size: DataSize;
@@ -34,7 +36,7 @@ export async function computedHere(
   const flags = own ? ["--mount", own, "--in-process"] : [];
   const server = stack.use(await startNode({ users: "trust", computes: true, volumeAt, flags }));
   await putData(server, size);
-  if (own) await until(() => mountedAt(own) !== undefined, "it is mounted");
+  if (own) await eventually(() => mountedAt(own) !== undefined, "it is mounted");
   const root = own ??
     stack.use(await (way === "fuse" ? mountOwn(`unix!${server.socket}`, []) : mountFuse(server.address)))
       .directory;

@@ -1,7 +1,7 @@
 /** Mounting through 9pfuse, where this machine has it, and leaving nothing behind. */
 import { mustRun, run, which } from "./command.ts";
 import { guard } from "./guard.ts";
-import { slowness } from "../support/slowness.ts";
+import { until } from "../support/slowness.ts";
 
 export interface FuseMount extends AsyncDisposable {
   directory: string;
@@ -45,7 +45,7 @@ export async function mountFuse(address: string, aname = "", dir = ""): Promise<
     ], {
       timeoutMs: MOUNT_MS_MAX,
     });
-    await until(() => isMounted(directory), MOUNT_MS_MAX, `9pfuse did not mount ${address}`);
+    await until(`9pfuse mounts ${address}`, () => isMounted(directory), MOUNT_MS_MAX);
     return { directory, [Symbol.asyncDispose]: dispose };
   } catch (error) {
     await dispose();
@@ -65,7 +65,7 @@ async function unmount(directory: string): Promise<void> {
     if (code !== 0) await run(program, ["-u", "-z", directory], { timeoutMs: UNMOUNT_MS_MAX });
   }
   if (isMounted(directory)) throw new Error(`${directory} is still mounted`);
-  await until(() => processes(directory).length === 0, UNMOUNT_MS_MAX, `9pfuse of ${directory} goes on`)
+  await until(`9pfuse of ${directory} ends`, () => processes(directory).length === 0, UNMOUNT_MS_MAX)
     .finally(() => processes(directory).forEach((pid) => Deno.kill(pid, "SIGKILL")));
   await Deno.remove(directory);
   await Deno.remove(logPath(directory)).catch(() => undefined);
@@ -93,12 +93,4 @@ function processes(directory: string): number[] {
     }
   }
   return found;
-}
-
-async function until(holds: () => boolean, msMax: number, otherwise: string): Promise<void> {
-  const started = performance.now();
-  while (!holds()) {
-    if (performance.now() - started > msMax * slowness()) throw new Error(otherwise);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }

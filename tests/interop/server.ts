@@ -14,6 +14,7 @@ import { PROJECT_ROOT } from "./guest/cache.ts";
 import type { Version } from "./guest/mod.ts";
 import { slowness } from "../support/slowness.ts";
 import { freePort } from "../../tools/test/free_port.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 export interface TestServer extends AsyncDisposable {
   host: string;
@@ -44,7 +45,6 @@ export interface NodeOptions {
 
 const START_MS_MAX = 30_000;
 const STOP_MS_MAX = 10_000;
-export const LAUNCHER = `${PROJECT_ROOT}/lux9`;
 
 const DIALECTS_ALL: readonly Version[] = ["9p2000", "9p2000.u", "9p2000.L"];
 

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import type { Check } from "../../cli/node/checks.ts";
 import { REQUIREMENTS } from "../../cli/node/requirements.ts";
-import { PROGRAM_ROOT } from "../../os/mod.ts";
+import { LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";
 import { rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../interop/server.ts";
 import { restricted } from "./restricted.ts";
 
 /** These lines describe the installation and the node, not the machine. */

@@ -6,10 +6,11 @@ import { isOutputOf } from "../../faces/fuse/kernel/caller.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 import { Disk } from "../../services/folders/sync/disk/disk.ts";
 import { hasLocalWriter } from "../../services/folders/sync/disk/local_writers.ts";
-import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { computingMissing } from "../interop/server.ts";
 import { cleanUp } from "./restricted.ts";
+import { eventually } from "../support/slowness.ts";
 
 const noRoot = Deno.uid() === 0 ? undefined : "needs root";
 
@@ -59,7 +60,7 @@ interopTest(
       args: [...deno, "mount", "-f", "--allow-other", "--addr", rig.address, tree],
       stdout: "null",
     }).spawn();
-    await until(() => mountedAt(tree) !== undefined, "the tree is mounted");
+    await eventually(() => mountedAt(tree) !== undefined, "the tree is mounted");
 
     await t.step("computed files can be read and mapped", async () => {
       await sh('python3 "$1" "$2"', `${PROGRAM_ROOT}/tests/interop/fuse/made_up.py`, tree);

@@ -1,7 +1,7 @@
 import { type Condition, restrict } from "../conditions/restrict.ts";
 import { run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
-import { LAUNCHER } from "../interop/server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 export interface Restricted extends AsyncDisposable {
   readonly folder: string;

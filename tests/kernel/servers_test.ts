@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { until } from "../interop/fuse/rig.ts";
 import { restricted } from "./restricted.ts";
+import { eventually } from "../support/slowness.ts";
 
 for (const condition of ["linux-4.18", "old-container"] as const) {
   Deno.test(`${condition}: servers run once the owner has followed the advice, and only those named`, async () => {
@@ -27,7 +27,7 @@ for (const condition of ["linux-4.18", "old-container"] as const) {
     const pid = async () => JSON.parse(await sh("lux9 cat /proc/kv/status.json")).pid;
     const killed = await pid();
     Deno.kill(killed, "SIGKILL");
-    await until(async () => (await pid() ?? killed) !== killed, "the server is restarted");
+    await eventually(async () => (await pid() ?? killed) !== killed, "the server is restarted");
     assert.equal(await sh("lux9 cat /srv/kv/keys/key"), "a");
   });
 }

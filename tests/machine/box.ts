@@ -3,13 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Architecture, ARCHITECTURES } from "../../cli/machine/architectures.ts";
 import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
-import { exists } from "../../os/mod.ts";
+import { exists, LAUNCHER } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { cacheFolder } from "../interop/guest/cache.ts";
 import { kernelMissing } from "../interop/guest/kernel.ts";
 import type { LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER, type Said } from "../support/lux9_command.ts";
+import type { Said } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { Console, STEP_MS } from "./console.ts";
 

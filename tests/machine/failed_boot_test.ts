@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { mustRun } from "../interop/command.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { STEP_MS } from "./console.ts";
 import { Box, boxMissing } from "./box.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const missing = await boxMissing(`qemu-system-${Deno.build.arch}`, "debugfs");
 

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { VERSION } from "../../cli/version.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { Box, boxMissing } from "./box.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** The emulated machine receives, verifies, unpacks and compiles a whole release. */
 const UPDATE_MS = 30 * 60_000;

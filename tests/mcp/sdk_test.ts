@@ -5,7 +5,8 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { HttpRig } from "../http/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER, ok } from "../support/lux9_command.ts";
+import { ok } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** Where .ci/run installs it. It is not in deno.lock, since users would download it. */
 const MODULES = fileURLToPath(new URL("../../.lux9/mcp-client/node_modules/", import.meta.url));

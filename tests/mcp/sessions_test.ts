@@ -5,8 +5,9 @@ import { Tree } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { HttpRig } from "../http/rig.ts";
 import { mustRun } from "../interop/command.ts";
-import { LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
 import { WASMTIME } from "../support/skip.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const request = (method: string, params: object, id = 1) => ({ jsonrpc: "2.0", id, method, params });
 

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { type CommandResult, run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const TERMINAL = new URL("./cpu_terminal.py", import.meta.url).pathname;
 const WAIT_MS = 30_000;

@@ -5,6 +5,7 @@ import { until } from "../support/slowness.ts";
 import { allEqual, eachOf, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import type { MeshCase } from "./mesh_case.ts";
+import { randomBytes } from "node:crypto";
 
 const NAMES = ["alpha", "beta", "gamma"];
 /** After a partition, all have the same again within this time. */
@@ -67,7 +68,7 @@ const killed: MeshCase = {
     await lab.network.slow("beta", kib);
     for (const [name, victim] of [["first", alpha], ["second", beta]] as const) {
       using writer = await Files.of(beta);
-      for (let i = 0; i < mib; i++) await writer.write(`${name}-${i}`, noise(1 << 20));
+      for (let i = 0; i < mib; i++) await writer.write(`${name}-${i}`, randomBytes(1 << 20));
       // It takes as many seconds as `mib` is of `kib`; this is about the middle.
       await new Promise((done) => setTimeout(done, mib * 1024 / kib / 2 * 1000));
       const { copies } = (await beta.status()).volumes[0].here!;
@@ -139,12 +140,5 @@ const elsewhere: MeshCase = {
     );
   },
 };
-
-/** What cannot be made smaller on the way. */
-function noise(bytes: number): Uint8Array {
-  const all = new Uint8Array(bytes);
-  for (let at = 0; at < bytes; at += 65536) crypto.getRandomValues(all.subarray(at, at + 65536));
-  return all;
-}
 
 export const FAULTS = [partition, killed, away, elsewhere];

@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { run } from "../interop/command.ts";
-import { LAUNCHER, type Said } from "../support/lux9_command.ts";
+import type { Said } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { until } from "../support/slowness.ts";
 import { Network } from "./network.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** A command may wait for several stages that have stalled. */
 const COMMAND_MS = 240_000;

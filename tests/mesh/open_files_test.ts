@@ -16,10 +16,10 @@ import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { mustRun } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 type Listed = Record<"path" | "node" | "ofNode", string>;
 

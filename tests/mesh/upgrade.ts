@@ -5,11 +5,11 @@ import { ask } from "../../cli/agreed/ask.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { treeOf } from "../agreed/local_node.ts";
 import { MESH_RELEASE, unpackRelease } from "../released/program.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { allEqual, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import type { MeshCase } from "./mesh_case.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 60_000;
 /** `edge` reaches the others only through `middle`. alpha, beta and edge vote, so votes are relayed too. */

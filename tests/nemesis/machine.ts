@@ -11,10 +11,10 @@ import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
 import { eachOf } from "../mesh/files.ts";
 import type { Lab, LabNode } from "../mesh/lab.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until, within } from "../support/slowness.ts";
 import type { Tree } from "./ledger.ts";
 import type { Answer, Call } from "./user_process.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const USER_PROCESS = fileURLToPath(new URL("./user_process.ts", import.meta.url));
 /** Longer than a mount waits for its node, and than a read waits for contents on demand. */

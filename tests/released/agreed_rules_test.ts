@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { MESH_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const missing = await releaseMissing(MESH_RELEASE) ?? await networkMissing();
 

@@ -5,9 +5,9 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { BUCKET_RELEASE, MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 30_000;
 

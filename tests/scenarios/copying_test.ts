@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { rootCommand } from "../../cli/dispatch.ts";
 import { serveHere } from "../support/in_process.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 async function command(...args: string[]): Promise<void> {
   const program = await rootCommand(({ name }) => name === args[0]);

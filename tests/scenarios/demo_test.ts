@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { until } from "../support/slowness.ts";
-import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("up --demo has its files before its first answer, and only their owner may change them", () =>
   inFolder(async (home) => {

@@ -11,8 +11,8 @@ import { lockHome } from "../../node/home/lock.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { freePort } from "../../tools/test/free_port.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** A command, and its output. `~` is the home. With `nope` in place of the word in brackets, the command must fail. */
 const DRY_RUNS: readonly [string, RegExp][] = [

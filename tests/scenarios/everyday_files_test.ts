@@ -1,9 +1,10 @@
 /** Files as people save them, through the commands: several at once, in recipes, and in archives. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { computingNode, text, whyNot } from "../translators/computing_node.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
+import { computingNode, whyNot } from "../translators/computing_node.ts";
 import { TestNode } from "../support/node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { text } from "../support/read_tree.ts";
 
 /** Runs a script in a new folder, with `lux9` for that node. It must succeed; both its outputs are returned. */
 async function shell({ home }: TestNode, script: string): Promise<string> {

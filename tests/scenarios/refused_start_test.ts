@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Client } from "../conformance/client.ts";
 import { Wire } from "../conformance/wire.ts";
-import { type Ended, makeHome, type NodeOptions, TestNode } from "../support/node.ts";
+import { type Ended, type NodeOptions, TestNode } from "../support/node.ts";
 import { asUser, UNPRIVILEGED } from "../support/privileges.ts";
 import { skipUnless } from "../support/skip.ts";
 import { freePort } from "../../tools/test/free_port.ts";
+import { inFolder } from "../support/lux9_command.ts";
 
 /** The node gives up at once, and its message has all of that. */
 async function refuses(options: NodeOptions, ...says: RegExp[]): Promise<void> {
@@ -18,15 +19,6 @@ function checkRefusal({ code, stdout, stderr }: Ended, ...says: RegExp[]): void 
   assert.equal(stdout, "");
   assert.doesNotMatch(stderr, /^\s+at /m, "a stack trace is no message");
   for (const said of says) assert.match(stderr, said);
-}
-
-async function inFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await makeHome();
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
 }
 
 Deno.test("up: a port that is in use", async () => {

@@ -1,17 +1,16 @@
 /** How a node ends, and how the next one begins on the same home. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Client } from "../conformance/client.ts";
 import { connect } from "../support/connect.ts";
 import { makeHome, TestNode } from "../support/node.ts";
 import { sleep } from "../support/process.ts";
 import { RawClient } from "../support/raw_client.ts";
 import { assertTook, until } from "../support/slowness.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** A node that stops finishes the requests under way, and does not wait for blocked reads, which have no end. */
 const STOP_MS = 3000;
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 async function isThere(path: string): Promise<boolean> {

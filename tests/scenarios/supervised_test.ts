@@ -6,9 +6,10 @@ import { holderOf } from "../../node/home/mod.ts";
 import { amount } from "../support/amount.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
 import { until } from "../support/slowness.ts";
-import { inFolder, LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { openDescriptors } from "../support/process.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 60_000;
 

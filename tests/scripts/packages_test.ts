@@ -5,8 +5,9 @@ import { buildScriptFile } from "../../translators/sdk/mod.ts";
 import { run, which } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { WASMTIME } from "../support/skip.ts";
-import { computingNode, text } from "../translators/computing_node.ts";
+import { computingNode } from "../translators/computing_node.ts";
 import { PACKAGES } from "./packages.ts";
+import { text } from "../support/read_tree.ts";
 
 const FOLDER = `${PROGRAM_ROOT}/.lux9/script-packages`;
 const MANUAL = Deno.readTextFileSync(`${PROGRAM_ROOT}/docs/how-to/typescript.md`);

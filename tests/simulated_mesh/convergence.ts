@@ -62,7 +62,7 @@ export async function forgive(world: World, random: Random): Promise<void> {
 }
 
 /** Goes on until it is so, in quiet. */
-async function until(world: World, what: string, isSo: () => boolean): Promise<void> {
+async function simulateUntil(world: World, what: string, isSo: () => boolean): Promise<void> {
   for (let ms = 2000; !isSo(); ms *= 2) {
     assert.ok(ms < QUIET_MS, what);
     await world.run(ms);
@@ -71,7 +71,7 @@ async function until(world: World, what: string, isSo: () => boolean): Promise<v
 
 /** All that may change the volume have the same, and readers lack nothing of it. */
 export async function changersBecomeOne(world: World): Promise<void> {
-  await until(world, "Those that may write stay different, or a reader lacks something", () => {
+  await simulateUntil(world, "Those that may write stay different, or a reader lacks something", () => {
     const members = membersOf(world);
     const first = members.find(({ rights, key }) => rights?.changers.has(key));
     if (first === undefined) return true;
@@ -88,7 +88,7 @@ export async function changersBecomeOne(world: World): Promise<void> {
 export async function allBecomeOne(world: World): Promise<void> {
   const stateOf = ({ has, member }: SimulatedNode) => `${has} ${[...member.operations.heads].sort()}`;
   const isOne = () => new Set(membersOf(world).map(stateOf)).size <= 1;
-  await until(world, "Members stay different", isOne);
+  await simulateUntil(world, "Members stay different", isOne);
   if (membersOf(world).length === 0) return;
   const truth = unionOf(membersOf(world));
   const remaining = world.honest.filter(({ key, hasLeft }) => !hasLeft && isMember(truth.membership, key));

@@ -1,8 +1,6 @@
 /** Commands as a person gives them, in folders that are gone afterwards. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
-
-export const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
+import { LAUNCHER } from "../../os/mod.ts";
 
 export interface Said {
   readonly code: number;
@@ -29,7 +27,7 @@ export async function run(program: string, ...args: string[]): Promise<void> {
 }
 
 export async function inFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-sync-" });
+  const folder = await Deno.makeTempDir({ prefix: "lux9-" });
   try {
     await act(folder);
   } finally {

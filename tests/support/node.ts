@@ -1,14 +1,12 @@
 /** Nodes for the scenarios: `./lux9 up` as anybody starts it, on a home that is gone afterwards. */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { ABANDONED } from "../../os/mod.ts";
+import { ABANDONED, LAUNCHER } from "../../os/mod.ts";
 import { within } from "./slowness.ts";
 import { openDescriptors, rssBytes } from "./process.ts";
 import { connect, type ConnectOptions } from "./connect.ts";
 import type { Client } from "../conformance/client.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 /** A node that has said nothing by then will not. A busy machine starts it in a second. */
 const START_MS = 15_000;
 const STOP_MS = 30_000;

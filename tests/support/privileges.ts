@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
-import { LAUNCHER } from "./lux9_command.ts";
 import type { Ability } from "./skip.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 /** Nobody in particular: files of root are others' to it. */
 export const NOBODY = 65534;

@@ -1,6 +1,4 @@
-import { fileURLToPath } from "node:url";
-
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
+import { LAUNCHER } from "../../os/mod.ts";
 
 export interface Ran {
   readonly code: number;

@@ -52,15 +52,25 @@ export async function within<T>(ms: number, promise: Promise<T>): Promise<T | un
 
 /** Waits until something holds, and says how long that took, ms. Throws where it takes longer than `ms` on a quiet machine. */
 export async function until(
-  what: string,
+  what: string | (() => string),
   holds: () => boolean | Promise<boolean>,
   ms = 5000,
 ): Promise<number> {
   const started = performance.now();
   while (!await holds()) {
     const took = performance.now() - started;
-    if (took > ms && took > ms * slowness()) throw new Error(`Not within ${took.toFixed(0)} ms: ${what}`);
+    if (took > ms && took > ms * slowness()) {
+      throw new Error(`Not within ${took.toFixed(0)} ms: ${typeof what === "string" ? what : what()}`);
+    }
     await new Promise((done) => setTimeout(done, 10));
   }
   return performance.now() - started;
+}
+
+/** `until` with a limit that only a hang reaches. By default, the error quotes the source of the condition. */
+export async function eventually(
+  holds: () => boolean | Promise<boolean>,
+  what = String(holds),
+): Promise<void> {
+  await until(what, holds, 60_000);
 }

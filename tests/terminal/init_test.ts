@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { renderUnicodeCompact } from "uqr";
-import { inFolder, LAUNCHER, lux9, ok } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { Terminal, TMUX } from "./tmux.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const NAMESPACES = {
   reason: "it needs tmux, and root for a network namespace",

@@ -1,11 +1,12 @@
 /** `lux9 top` in a terminal of 80 columns without colour, on a node of a mesh. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { inFolder, LAUNCHER, ok } from "../support/lux9_command.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { Terminal, TMUX } from "./tmux.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const MESH = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false, bytesPerSecond: 100000}\n';
 

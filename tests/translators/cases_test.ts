@@ -2,7 +2,8 @@
 import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { O, Tree } from "../../9p/mod.ts";
 import { TestNode } from "../support/node.ts";
-import { computingNode, names, text, whyNot } from "./computing_node.ts";
+import { computingNode, names, whyNot } from "./computing_node.ts";
+import { text } from "../support/read_tree.ts";
 
 const CSV = "a,b\n1,2\n3,4\n";
 const JSON_TEXT = '[\n{"a":"1","b":"2"},\n{"a":"3","b":"4"}\n]\n';

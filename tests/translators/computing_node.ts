@@ -49,12 +49,15 @@ export async function computingNode(
   };
 }
 
-export async function text(tree: Tree, path: string): Promise<string> {
-  return new TextDecoder().decode(await tree.readFile(path));
-}
-
 export async function names(tree: Tree, path: string): Promise<string[]> {
   const found: string[] = [];
   for await (const { name } of tree.list(path)) found.push(name);
   return found;
+}
+
+/** A test that is skipped where translators cannot run. */
+export function test(name: string, body: () => Promise<void>): void {
+  const reason = whyNot();
+  if (reason) console.log(`SKIP ${name}: ${reason}`);
+  Deno.test({ name, ignore: reason !== undefined, fn: body });
 }

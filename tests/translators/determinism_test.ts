@@ -7,8 +7,9 @@ import type { RunRequest } from "../../translators/engine/mod.ts";
 import { argumentsOf, GALLERY, galleryFolder, loadCases } from "../../translators/gallery/mod.ts";
 import { parseManifest, runLimits } from "../../translators/manifest/mod.ts";
 import { TestNode } from "../support/node.ts";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 import { CHANCE, put, wasmOfText } from "./modules.ts";
+import { text } from "../support/read_tree.ts";
 
 const INPUTS: Record<string, string> = {
   csv2json: 'a,b\n1,"2\n3"\n',
@@ -23,12 +24,6 @@ const INPUTS: Record<string, string> = {
   wc: "one two\nthree\n",
 };
 const ARGS: Record<string, string> = { grep: ":x", jq: ":." };
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
 
 /** The golden cases cover the rest of the gallery. */
 const MODULES = [...Object.keys(INPUTS), "chance"];

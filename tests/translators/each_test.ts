@@ -3,9 +3,10 @@ import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
-import { computingNode, names, text, whyNot } from "./computing_node.ts";
+import { computingNode, names, whyNot } from "./computing_node.ts";
 import { Qt } from "../../9p/mod.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { text } from "../support/read_tree.ts";
 
 interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
   await using computing = await computingNode([], { data: "volume" });

@@ -1,17 +1,12 @@
 /** What a module may see beyond its input: nothing, unless the owner of this node has granted it to this content. */
 import { deepStrictEqual, match, rejects, strictEqual } from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 import { put, READS_SECRET, wasmOfText } from "./modules.ts";
+import { text } from "../support/read_tree.ts";
 
 const REQUEST = "capabilities: [{read: /data/d}]";
 const ALICE = 4001;
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
 
 const asked = () =>
   computingNode([], {

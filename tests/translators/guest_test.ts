@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, whyNot } from "./computing_node.ts";
+import { text } from "../support/read_tree.ts";
 
 interopTest("a guest who may read only some inputs", whyNot(), async (t) => {
   await using computing = await computingNode([], {

@@ -6,9 +6,10 @@ import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/st
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { errnoOf, O, reasonOf, Tree } from "../../9p/mod.ts";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 import { put, wasmOfText } from "./modules.ts";
 import { slowness, within } from "../support/slowness.ts";
+import { text } from "../support/read_tree.ts";
 
 const HOSTILE = fileURLToPath(new URL("../../translators/engine/testdata/hostile", import.meta.url));
 const LIMITS = "limits: {time: 300ms, memory: 8MiB, output: 1MiB}";
@@ -20,12 +21,6 @@ const BURN = `(module (memory (export "memory") 1)
   (func (export "_start") (local $n i64)
     (local.set $n (i64.const 300000000))
     (loop $l (local.set $n (i64.sub (local.get $n) (i64.const 1))) (br_if $l (i64.ne (local.get $n) (i64.const 0))))))`;
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
 
 test("each hostile module is an error on that read within its limit, and the node goes on", async () => {
   const names: string[] = [];

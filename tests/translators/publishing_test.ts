@@ -6,13 +6,11 @@ import { unless } from "../../os/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
-import { until } from "../support/slowness.ts";
+import { eventually } from "../support/slowness.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 
 /** Takes longer than a listing waits. */
 const SLOW = "js:for (let i = 0; i < 2e7; i++); input";
-
-const eventually = (what: string, holds: () => boolean | Promise<boolean>) => until(what, holds, 60_000);
 
 interopTest("outputs, as other programs get them", whyNot(), async (t) => {
   await using computing = await computingNode([], { data: "folder" });
@@ -41,12 +39,12 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
       for (;;) heard += new TextDecoder().decode(await lines.readBytes(heard.length, 8192));
     };
     Promise.allSettled([listen()]);
-    await eventually("the change is reported", async () => {
+    await eventually(async () => {
       await Deno.writeTextFile(node.data("in", "a"), "changed\n");
       return heard.includes('"a.txt"');
-    });
+    }, "the change is reported");
     await Deno.writeTextFile(node.data("in", "b"), "b\n");
-    await eventually("the new output is reported", () => heard.includes('"b.txt","isNew":true'));
+    await eventually(() => heard.includes('"b.txt","isNew":true'), "the new output is reported");
   });
 
   await t.step("compute prints notes, also cached ones, and --strict withholds their outputs", async () => {
@@ -96,9 +94,9 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
       "written",
     );
     await tree.writeFile("/data/in/a", "again\n");
-    await eventually("the copy changes", () => Deno.readTextFileSync(`${copies}/out/a.txt`) === "again\n");
+    await eventually(() => Deno.readTextFileSync(`${copies}/out/a.txt`) === "again\n", "the copy changes");
     await Deno.remove(node.data("in", "b"));
-    await eventually("the copy goes", () => !existsSync(`${copies}/out/b.txt`));
+    await eventually(() => !existsSync(`${copies}/out/b.txt`), "the copy goes");
   });
 
   await t.step(
@@ -113,8 +111,8 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
       }
       await ok(...home, ...remedy);
       await eventually(
-        "the output returns",
         async () => await unless(["ENOENT"], tree.readText("/data/site/sum")) === "again\n",
+        "the output returns",
       );
     },
   );

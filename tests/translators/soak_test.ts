@@ -2,14 +2,8 @@
 import { ok } from "node:assert/strict";
 import { manyRuns, modules } from "../bench/translators/many_runs.ts";
 import { replacedWorkers } from "../bench/translators/replaced_workers.ts";
-import { computingNode, whyNot } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 import { put } from "./modules.ts";
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
 
 test("many runs leave no descriptors, and each is answered as it should be", async () => {
   await using node = await computingNode([], {

@@ -2,14 +2,9 @@
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { O, Tree } from "../../9p/mod.ts";
-import { computingNode, names, text, whyNot } from "./computing_node.ts";
+import { computingNode, names, test } from "./computing_node.ts";
 import { within } from "../support/slowness.ts";
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
+import { text } from "../support/read_tree.ts";
 
 test("a change that makes an output stale is told, also where a new file fits a glob, or an input comes to be", async () => {
   await using node = await computingNode(["sort"]);

@@ -2,16 +2,11 @@
 import { ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { O } from "../../9p/mod.ts";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, test } from "./computing_node.ts";
 import { assertTook } from "../support/slowness.ts";
+import { text } from "../support/read_tree.ts";
 
 const MIB = 1024 * 1024;
-
-function test(name: string, body: () => Promise<void>): void {
-  const reason = whyNot();
-  if (reason) console.log(`SKIP ${name}: ${reason}`);
-  Deno.test({ name, ignore: reason !== undefined, fn: body });
-}
 
 test("a module that reads 1 GiB needs no 1 GiB of memory", async () => {
   await using node = await computingNode(["sha256", "wc"]);

@@ -1,8 +1,9 @@
 /** Trees through the mount, with the programs that users have. */
 import { strictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { Rig, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { whyNot } from "./computing_node.ts";
+import { eventually } from "../support/slowness.ts";
 
 const name = "a mount shows a tree like the folder that was packed, for as long as its recipe is there";
 const reason = whyNot() ?? rigMissing("tar");
@@ -17,10 +18,10 @@ Deno.test({ name, ignore: reason !== undefined }, async () => {
   const recipe = "printf 'from: /host/s.tgz\\npipe: tar\\n' >volume/d/t.fn";
   const tree = `${mount.directory}/volume/d/t`;
   await run(`mkdir volume/d; ${recipe}`);
-  await until(() => existsSync(tree), "the tree shows");
+  await eventually(() => existsSync(tree), "the tree shows");
   await run('diff -r --no-dereference "$2/s" volume/d/t; rm volume/d/t.fn');
-  await until(() => !existsSync(tree), "the tree goes with its recipe");
+  await eventually(() => !existsSync(tree), "the tree goes with its recipe");
   await run(recipe);
-  await until(() => existsSync(tree), "the tree shows again");
+  await eventually(() => existsSync(tree), "the tree shows again");
   strictEqual(await run("rm -rf volume/d; ls volume"), "");
 });

@@ -10,7 +10,8 @@ import { wasmOf } from "../../translators/wasmtime/wat.ts";
 import { theLibrary } from "../../translators/engine/testing/fixture.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
 import { MTIME_SEC, tar, zip, zipParts } from "./archives.ts";
-import { names, text, whyNot } from "./computing_node.ts";
+import { names, whyNot } from "./computing_node.ts";
+import { text } from "../support/read_tree.ts";
 
 const reason = whyNot();
 if (reason) console.log(`SKIP tree translators: ${reason}`);

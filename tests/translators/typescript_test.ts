@@ -1,16 +1,15 @@
 /** Translators in TypeScript, from the source to a read through a node. The first build needs the npm registry. */
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { runOnV8 } from "../../translators/gallery/testing/v8_wasi_fixture.ts";
 import { keyOf } from "../../translators/compute/key.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
 import { buildTranslator, newTranslator } from "../../translators/sdk/mod.ts";
 import { run } from "../interop/command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
-import { computingNode, text } from "./computing_node.ts";
-
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
+import { computingNode } from "./computing_node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { text } from "../support/read_tree.ts";
 
 const MANIFEST = `name: mine
 parameters:

@@ -4,8 +4,9 @@ import { randomBytes } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { O, Qt, Tree } from "../../9p/mod.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
-import { names, text, whyNot } from "./computing_node.ts";
+import { names, whyNot } from "./computing_node.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { text } from "../support/read_tree.ts";
 
 const reason = whyNot();
 if (reason) console.log(`SKIP views: ${reason}`);

@@ -1,6 +1,7 @@
 /** Files computed from those in a volume: from what they are at that moment, in a snapshot, and after going back. */
 import assert from "node:assert/strict";
-import { computingNode, text, whyNot } from "./computing_node.ts";
+import { computingNode, whyNot } from "./computing_node.ts";
+import { text } from "../support/read_tree.ts";
 
 const missing = whyNot();
 if (missing !== undefined) console.log(`SKIP computed files in volumes: ${missing}`);

@@ -5,10 +5,11 @@ import { VERSION } from "../../cli/version.ts";
 import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
-import { inFolder, LAUNCHER } from "../support/lux9_command.ts";
+import { inFolder } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { underLoad } from "./under_load.ts";
 import { statusWhen } from "./updates.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const STEP_MS = 300_000;
 const yaml = "update: {channel: manual, soakSeconds: 2, timeoutSeconds: 600}\n";

@@ -5,11 +5,11 @@ import { BucketStore, hasConditionalWrites, S3 } from "../../services/vaults/buc
 import { type Copy, World } from "../../services/vaults/exchange/testing/vaults.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
 import { run } from "../interop/command.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const NEVER = new AbortController().signal;
 const FOLDER = folderName("0".repeat(32));

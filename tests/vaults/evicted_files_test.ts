@@ -7,10 +7,11 @@ import { isEvicted } from "../../faces/files/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { mustRun } from "../interop/command.ts";
-import { LAUNCHER, lux9 } from "../support/lux9_command.ts";
+import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { countFetches, MB } from "./cache_gauges.ts";
 import { startNode } from "./vault_node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("evicted files", async (t) => {
   await using node = await startNode();

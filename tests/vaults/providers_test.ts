@@ -4,10 +4,10 @@ import { randomBytes } from "node:crypto";
 import { BucketStore, S3 } from "../../services/vaults/bucket/mod.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
 import { run } from "../interop/command.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { installed, KEYS, startGarage, startMinio } from "./providers.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 const NEVER = new AbortController().signal;
 const PHOTO = randomBytes(1e6);

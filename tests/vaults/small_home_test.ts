@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { mustRun, run } from "../interop/command.ts";
-import { LAUNCHER } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { MOUNTS } from "../support/privileges.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 Deno.test("a volume of four times the disk", async (t) => {
   if (!skipUnless(t.name, MOUNTS) || !skipUnless(t.name, S3_SERVER)) return;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { O, type Tree } from "../../9p/mod.ts";
-import { until } from "../interop/fuse/rig.ts";
 import type { Client, Way } from "./ways.ts";
+import { eventually } from "../support/slowness.ts";
 
 export interface ServerPromise {
   readonly name: string;
@@ -171,7 +171,7 @@ export const PROMISES: readonly ServerPromise[] = [
     async (tree, id) => {
       await made(tree, `/mem/${id}.in`, id);
       await made(tree, `/mem/${id}.fn`, `from: ${id}.in\npipe: [sha256]\n`);
-      await until(
+      await eventually(
         () => tree.walk(`/mem/${id}`).then((file) => (file.letGo(), true), () => false),
         "the output is there",
       );
@@ -276,5 +276,5 @@ async function made(tree: Tree, path: string, contents: string | Uint8Array = OL
 export async function holds(tree: Tree, path: string, expected: string): Promise<void> {
   let found = "";
   const isThere = async () => (found = (await tree.readText(path).catch(String)).trim()) === expected.trim();
-  await until(isThere, "it is stored").catch(() => assert.equal(found, expected.trim()));
+  await eventually(isThere, "it is stored").catch(() => assert.equal(found, expected.trim()));
 }

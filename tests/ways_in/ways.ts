@@ -1,7 +1,7 @@
 /** The ways into a node's tree, behind one interface. */
 import type { HttpRig } from "../http/rig.ts";
 import { sh } from "../interop/fuse/rig.ts";
-import { LAUNCHER } from "../interop/server.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 export type Client = "mount" | "9pfuse" | "v9fs" | "commands" | "HTTP";
 

@@ -14,10 +14,10 @@ import { wasmOf } from "../wasmtime/wat.ts";
 import { Grants, Library } from "../library/mod.ts";
 import { Compute, type Opened, type Output, Outputs } from "./mod.ts";
 import { assertTook } from "../../tests/support/slowness.ts";
+import { sleep } from "../../tests/support/process.ts";
 
 const GALLERY = fileURLToPath(new URL("../gallery", import.meta.url));
 const never = new AbortController().signal;
-const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 const LINES = "a line of text\n".repeat(20_000);
 
 interface Options extends CacheOptions {

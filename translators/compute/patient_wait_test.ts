@@ -1,7 +1,6 @@
 import { ok, strictEqual } from "node:assert/strict";
 import { PatientWait } from "./patient_wait.ts";
-
-const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
+import { sleep } from "../../tests/support/process.ts";
 
 Deno.test("PatientWait waits until the promise is settled, or the time is over", async () => {
   const patient = new PatientWait(60);

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { WASMTIME_SHA256, WASMTIME_VERSION } from "../wasmtime/library.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 /** What the launcher calls, but for what may bring pip. */
 const TOOLS = "sh sha256sum readlink mktemp find rm mv ln mkdir cp tail sed grep stat uname chmod cat";
 

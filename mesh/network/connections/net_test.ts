@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { Errno, errnoOf } from "../../../9p/mod.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { echo, introduce, testNet } from "./testing/nets.ts";
 import type { PeerStream } from "./mod.ts";
+import { errno } from "../../../tests/support/errno.ts";
 
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
 async function read({ duplex }: Pick<PeerStream, "duplex">): Promise<string | null> {

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { served } from "../../../9p/client/testing/served.ts";
-import { Errno, errnoOf, type ErrorReport, O, S, Tree } from "../../../9p/mod.ts";
+import { type ErrorReport, O, S, Tree } from "../../../9p/mod.ts";
 import { skipUnless, WASMTIME } from "../../../tests/support/skip.ts";
 import { type ExportConfig, parseConfig } from "../../../node/config/mod.ts";
 import { buildTree } from "../../../services/tree.ts";
 import { loadUsers } from "../../../node/users/mod.ts";
 import { Exports } from "./exports.ts";
+import { errno } from "../../../tests/support/errno.ts";
+import { names, text } from "../../../tests/support/read_tree.ts";
 
 const CONFIG = `
 mounts:
@@ -59,14 +61,6 @@ async function node(...exports: Partial<ExportConfig>[]): Promise<Node> {
     allow: (...exports) => exported.set(all(exports)),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   };
-}
-
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
-const text = async (tree: Tree, path: string) => new TextDecoder().decode(await tree.readFile(path));
-async function names(tree: Tree, path: string): Promise<string[]> {
-  const all: string[] = [];
-  for await (const { name } of tree.list(path)) all.push(name);
-  return all.sort();
 }
 
 Deno.test("another node sees its exports and the directories above them, whatever the permission bits say", async () => {

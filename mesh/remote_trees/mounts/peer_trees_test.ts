@@ -1,17 +1,12 @@
 import assert from "node:assert/strict";
-import { dial, Errno, errnoOf, type FileServer, NineError, O, S, Tree } from "../../../9p/mod.ts";
+import { dial, type FileServer, NineError, O, S, Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { assertTook, until } from "../../../tests/support/slowness.ts";
 import { alpha, beta, call, owned, presence } from "./testing/nodes.ts";
 import { FollowedChanges } from "./followed_changes.ts";
-
-const errno = (name: keyof typeof Errno) => (thrown: unknown) => errnoOf(thrown) === Errno[name];
-async function names(tree: Tree, path: string): Promise<string[]> {
-  const all: string[] = [];
-  for await (const { name } of tree.list(path)) all.push(name);
-  return all.sort();
-}
+import { errno } from "../../../tests/support/errno.ts";
+import { names } from "../../../tests/support/read_tree.ts";
 
 Deno.test("a node's exports are at /n/NAME, belong to the owner, and are closed to other users", async () => {
   await using there = await alpha();

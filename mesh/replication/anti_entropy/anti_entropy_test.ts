@@ -4,8 +4,9 @@ import { flipStored } from "../../../state/testing/damaged_pack.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./testing/volumes.ts";
+import { connect, get, keyOf, names, openNode, put, withNodes } from "./testing/volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
+import { noise } from "../../../tests/support/noise.ts";
 
 Deno.test("two replicas converge after concurrent edits, and again after each further change", async () => {
   await withNodes(2, async (nodes) => {

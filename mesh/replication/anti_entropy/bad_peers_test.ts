@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { jsonBytes } from "../../../lib/json.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, noise, put, withNodes } from "./testing/volumes.ts";
+import { connect, get, keyOf, put, withNodes } from "./testing/volumes.ts";
 import { packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
+import { noise } from "../../../tests/support/noise.ts";
 
 const bytesOf = (...frames: PeerFrame[]) => frames.map(packPeerFrame);
 const json = (kind: number, channel: number, value: unknown): PeerFrame => ({

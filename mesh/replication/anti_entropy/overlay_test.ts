@@ -3,11 +3,12 @@ import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import { flipStored } from "../../../state/testing/damaged_pack.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { overlayOf } from "../../network/overlay/mod.ts";
-import { get, keyOf, names, type Node, noise, openNode, put, withNodes } from "./testing/volumes.ts";
+import { get, keyOf, names, type Node, openNode, put, withNodes } from "./testing/volumes.ts";
 import type { AntiEntropyOptions } from "./anti_entropy.ts";
 import { chooseContents } from "./choose_contents.ts";
 import { writeUnconfirmed } from "./unconfirmed.ts";
 import { refuseAsPaused } from "./wire/refuse_as_paused.ts";
+import { noise } from "../../../tests/support/noise.ts";
 
 const peerOf = (i: number) => ({ key: keyOf(i + 1), name: `node${i + 1}` });
 

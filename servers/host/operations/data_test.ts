@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { type Entry, O, Qt, S } from "../../../9p/mod.ts";
 import { DEVICES, MOUNTS } from "../../../tests/support/privileges.ts";
 import { skipUnless } from "../../../tests/support/skip.ts";
-import { callOf, fails, Fixture, owner, run, sleep } from "../testing/fixture.ts";
+import { callOf, fails, Fixture, owner, run } from "../testing/fixture.ts";
 import type { Place } from "../place.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);

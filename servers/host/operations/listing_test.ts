@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { type Entry, Qt, type U64 } from "../../../9p/mod.ts";
 import { skipUnless } from "../../../tests/support/skip.ts";
-import { fails, Fixture, isRoot, owner, run, sleep } from "../testing/fixture.ts";
+import { fails, Fixture, isRoot, owner, run } from "../testing/fixture.ts";
 import type { Handle } from "../handle.ts";
 import type { Place } from "../place.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 function list(f: Fixture, dir: Place, max?: number, withAttr?: boolean, handle?: Handle): Entry[] {
   const open = handle ?? f.open(dir, 0);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Qt, S } from "../../../9p/mod.ts";
-import { fails, Fixture, owner, sleep } from "../testing/fixture.ts";
+import { fails, Fixture, owner } from "../testing/fixture.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 Deno.test("walk gives the same place while it is held, with the qid of its file", () => {
   using f = new Fixture();

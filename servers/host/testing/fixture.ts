@@ -125,5 +125,3 @@ export function run(command: string, ...args: string[]): { code: number; output:
   const { code, stdout, stderr } = new Deno.Command(command, { args }).outputSync();
   return { code, output: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
 }
-
-export const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));

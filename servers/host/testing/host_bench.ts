@@ -2,9 +2,10 @@
  * The cost of one operation without the protocol: `deno bench -A servers/host/testing/host_bench.ts`. The folder is below
  * TMPDIR.
  */
-import { Fixture, owner, sleep } from "./fixture.ts";
+import { Fixture, owner } from "./fixture.ts";
 import type { Entry, U64 } from "../../../9p/mod.ts";
 import type { Place } from "../place.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 const f = new Fixture();
 globalThis.addEventListener("unload", () => f[Symbol.dispose]());

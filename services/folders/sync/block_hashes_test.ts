@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { chunkIds, Cutter, gearTable } from "../../../state/chunks/mod.ts";
-import { noise } from "../../../mesh/replication/anti_entropy/testing/volumes.ts";
 import { BlockHashes, blocksOf, hasCuts, hashLike, isFirstBlock, isHashOfZeros } from "./block_hashes.ts";
 import { BLOCK_BYTES, blockCount, hashOf } from "./entry.ts";
+import { noise } from "../../../tests/support/noise.ts";
 
 const KEY = noise(32, 0);
 const idOf = chunkIds(KEY);

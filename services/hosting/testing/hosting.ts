@@ -26,13 +26,6 @@ export async function hostingNode(yaml = ""): Promise<HostingNode> {
   };
 }
 
-export async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + 60_000; !await isSo();) {
-    if (performance.now() > endMs) throw new Error(`It never came true: ${isSo}`);
-    await new Promise((wake) => setTimeout(wake, 20));
-  }
-}
-
 /** False also for a process that has died and was not reaped yet. */
 export function isAlive(pid: number): boolean {
   try {

@@ -242,7 +242,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
     case 24:
     case 25: {
       if (there) return;
-      const filling = noise(random(LARGE_MAX), random);
+      const filling = randomLetters(random(LARGE_MAX), random);
       const text = [word + filling, filling + word, word + filling + word][random(3)];
       copy.write(path, text);
       done.writes(word);
@@ -268,7 +268,7 @@ function strandedOf(copy: PowerLossCopy): NodeRow | undefined {
 }
 
 /** Filler in letters that no written word contains. */
-function noise(size: number, random: Random): string {
+function randomLetters(size: number, random: Random): string {
   const bytes = new Uint8Array(size);
   const letters = randomFrom(random(2 ** 31));
   for (let i = 0; i < size; i++) bytes[i] = 65 + letters(26);

@@ -5,11 +5,12 @@ import { sh } from "../../interop/fuse/rig.ts";
 import { Lab } from "../../mesh/lab.ts";
 import { networkMissing } from "../../mesh/network.ts";
 import { releaseMissing, unpackRelease } from "../../released/program.ts";
-import { inFolder, LAUNCHER } from "../../support/lux9_command.ts";
+import { inFolder } from "../../support/lux9_command.ts";
 import { untilIdle } from "../idle.ts";
 import { buildLoad9p, load9p } from "../load9p.ts";
 import { cpuName, median, table } from "../report.ts";
 import { ROWS, type Turn } from "./rows.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 /** A row is marked if each of its rounds is below this part of the commit's speed. */
 const SLOWER = 0.9;

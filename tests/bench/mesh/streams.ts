@@ -18,6 +18,7 @@ import {
 import { newSecretKey, signerOf } from "../../../mesh/membership/mod.ts";
 import { type Net, startNet } from "../../../mesh/network/connections/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
+import { median } from "../report.ts";
 
 const ROUNDS = 5;
 const PHASE_MS = 250;
@@ -149,8 +150,4 @@ async function during(inFlight: number, ask: () => Promise<unknown>): Promise<nu
     for (; performance.now() - start < PHASE_MS; count++) await ask();
   }));
   return count / (performance.now() - start) * 1000;
-}
-
-function median(values: number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
 }

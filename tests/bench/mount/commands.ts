@@ -4,8 +4,8 @@ import { which } from "../../interop/command.ts";
 import { Rig, sh } from "../../interop/fuse/rig.ts";
 import { untilIdle } from "../idle.ts";
 import { median, table } from "../report.ts";
-import { LAUNCHER } from "../subjects.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const FILE_BYTES_MAX = 2048;
 const VOLUME = "Lux9, volume";

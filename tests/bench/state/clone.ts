@@ -6,6 +6,7 @@ import { S } from "../../../9p/mod.ts";
 import { VolumeStore } from "../../../state/volume/mod.ts";
 import { receiveClone } from "../../../state/worker/mod.ts";
 import { storeEnd } from "../../../faces/client/conflicts/mod.ts";
+import { randomBytes } from "node:crypto";
 
 const ROUNDS = 3;
 const MIB = 1 << 20;
@@ -105,12 +106,6 @@ function make(store: VolumeStore, parent: number, name: string, mode: number): n
     target: "",
   });
   return ino;
-}
-
-function randomBytes(length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; at += 65_536) crypto.getRandomValues(bytes.subarray(at, at + 65_536));
-  return bytes;
 }
 
 function seconds(ms: number): string {

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { automerge } from "../../../state/automerge/mod.ts";
-import { cpuName, publish, table } from "../report.ts";
+import { cpuName, median, publish, table } from "../report.ts";
 import {
   type Attributes,
   authorOf,
@@ -333,8 +333,4 @@ function microseconds(work: () => unknown): number {
   const started = performance.now();
   work();
   return (performance.now() - started) * 1000;
-}
-
-function median(figures: readonly number[]): number {
-  return [...figures].sort((a, b) => a - b)[figures.length >> 1];
 }

@@ -1,8 +1,7 @@
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { VolumeStore } from "../../../state/volume/mod.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../../lux9", import.meta.url));
 const IN_FOLDER = 1000;
 const ROOT_INO = 1;
 const utf8 = new TextEncoder();

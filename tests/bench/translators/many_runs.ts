@@ -3,6 +3,7 @@ import { O, Tree } from "../../../9p/mod.ts";
 import { slope } from "../load/slope.ts";
 import { residentMegabytes, type Verdict } from "../load/verdict.ts";
 import { CAT, command } from "../../../translators/engine/testing/fixture.ts";
+import { openDescriptors } from "../../support/process.ts";
 
 /** Reads in flight. */
 const IN_FLIGHT = 8;
@@ -53,7 +54,7 @@ export async function manyRuns(node: ComputingNode, runs: number, say = console.
     const sample = {
       runs: started,
       megabytes: residentMegabytes(node.pid),
-      descriptors: descriptorsOf(node.pid),
+      descriptors: openDescriptors(node.pid),
     };
     samples.push(sample);
     say(`${sample.runs} runs  ${sample.megabytes.toFixed(1)} MB  ${sample.descriptors} descriptors`);
@@ -137,8 +138,4 @@ async function giveUp(tree: Tree, path: string, wrong: (what: string) => void): 
     const { code, name } = thrown as { code?: string; name?: string };
     if (code !== "EINTR" && name !== "TimeoutError") wrong(`${path} gave ${thrown}`);
   }
-}
-
-function descriptorsOf(pid: number): number {
-  return [...Deno.readDirSync(`/proc/${pid}/fd`)].length;
 }

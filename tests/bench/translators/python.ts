@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { mustRun } from "../../interop/command.ts";
-import { LAUNCHER } from "../../support/lux9_command.ts";
 import { computingNode } from "../../translators/computing_node.ts";
 import { preparePython } from "../../translators/python_home.ts";
 import { median, table } from "../report.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const OUTPUT = "/x/shout/data/input";
 const POLL_MS = 50;

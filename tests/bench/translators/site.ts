@@ -8,9 +8,10 @@ import { parseArgs } from "node:util";
 import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { mustRun } from "../../interop/command.ts";
-import { inFolder, LAUNCHER, ok } from "../../support/lux9_command.ts";
+import { inFolder, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { cpuName, median, table } from "../report.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const VERSION = "3.1.8";
 const PACKAGES = fileURLToPath(new URL(`../../../.lux9/eleventy-${VERSION}`, import.meta.url));

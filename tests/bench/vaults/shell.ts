@@ -1,5 +1,5 @@
 import { run } from "../../interop/command.ts";
-import { LAUNCHER } from "../../support/lux9_command.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 /** Runs a script in `root`, and returns its time in seconds. */
 export async function timed(root: string, script: string, env: Record<string, string>): Promise<number> {

@@ -7,9 +7,8 @@ import { join } from "node:path";
 import { mustRun, run } from "../command.ts";
 import { mountFuse } from "../ninepfuse.ts";
 import { startNode } from "../server.ts";
-import { fileURLToPath } from "node:url";
+import { LAUNCHER } from "../../../os/mod.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../../lux9", import.meta.url));
 const STEP_MS_MAX = 60_000;
 /** Of a repository of a thousand commits each object is read, on both sides. */
 const JUDGING_MS_MAX = 600_000;

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { writeSourceTar } from "../flows/source.ts";
-import { Rig, sh, until } from "./rig.ts";
+import { Rig, sh } from "./rig.ts";
+import { eventually } from "../../support/slowness.ts";
 
 const SCRIPT = new URL("crashes.py", import.meta.url).pathname;
 const FILES = 20;
@@ -17,7 +18,7 @@ export async function workThroughCrashes(kind: "volume" | "host", kills: number)
     sh('exec python3 "$@"', SCRIPT, mode, `${root}/${kind}`, folder);
   const killing = async () => {
     for (let kill = 0; kill < kills; kill++) {
-      await until(() => existsSync(`${folder}/alive`), "the programs go on");
+      await eventually(() => existsSync(`${folder}/alive`), "the programs go on");
       await sleep(100 + kill * 37 % 200);
       await rig.crash();
       await Deno.remove(`${folder}/alive`);

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { LAUNCHER } from "../server.ts";
-import { Rig, rigMissing, sh, until } from "./rig.ts";
+import { Rig, rigMissing, sh } from "./rig.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
+import { eventually } from "../../support/slowness.ts";
 
 interopTest("a mount whose daemon and sweeper were both killed is replaced", rigMissing(), async () => {
   await using rig = await Rig.start();
@@ -33,7 +34,7 @@ interopTest(
     );
     const status = () => Deno.readTextFileSync(`/proc/${sweeper}/status`);
     const SIGUSR1_BIT = 1n << 9n;
-    await until(
+    await eventually(
       () => (BigInt(`0x${/SigCgt:\s*(\w+)/.exec(status())![1]}`) & SIGUSR1_BIT) > 0,
       "it catches the signal",
     );

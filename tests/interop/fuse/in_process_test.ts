@@ -1,11 +1,11 @@
 /** The life of a mount that the node serves itself. */
 import assert from "node:assert/strict";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
-import { assertTook } from "../../support/slowness.ts";
+import { assertTook, eventually } from "../../support/slowness.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { LAUNCHER } from "../server.ts";
-import { Rig, rigMissing, sh, until } from "./rig.ts";
+import { Rig, rigMissing, sh } from "./rig.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 interopTest("in-process: the node and its mount", rigMissing("flock", "timeout"), async (t) => {
   await using rig = await Rig.start();
@@ -30,7 +30,7 @@ interopTest("in-process: the node and its mount", rigMissing("flock", "timeout")
   await t.step("other clients are served while the mount is busy", async () => {
     await using tree = await Tree.dial(rig.address);
     const busy = inMount("touch mem/busy; while test -e mem/busy; do test ! -e mem/absent; done");
-    await until(() => tree.stat("/mem/busy").then(() => true, () => false), "it is busy");
+    await eventually(() => tree.stat("/mem/busy").then(() => true, () => false), "it is busy");
     const start = performance.now();
     for (let i = 0; i < 20; i++) await tree.stat("/mem");
     const ms = performance.now() - start;
@@ -66,10 +66,10 @@ interopTest(
     const writing = sh(script, directory, rig.folder).catch(() => {});
     const done = async () =>
       (await Deno.readTextFile(`${rig.folder}/done`).catch(() => "")).split("\n").length - 1;
-    await until(async () => await done() > 200, "it has written");
+    await eventually(async () => await done() > 200, "it has written");
     await rig.node.end("SIGKILL");
     await writing;
-    await until(() => !mountedAt(directory), "the mount goes");
+    await eventually(() => !mountedAt(directory), "the mount goes");
     await rig.mountInProcess();
     assert.equal(
       await sh('head -n "$2" "$1/volume/lines" | tail -n 1', directory, `${await done()}`),

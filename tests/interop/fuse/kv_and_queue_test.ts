@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { O, Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { Rig, rigMissing, sh, until } from "./rig.ts";
+import { Rig, rigMissing, sh } from "./rig.ts";
+import { eventually } from "../../support/slowness.ts";
 
 interopTest("fuse: kv and queue", rigMissing("bash", "dash"), async (t) => {
   await using rig = await Rig.start();
@@ -12,11 +13,11 @@ interopTest("fuse: kv and queue", rigMissing("bash", "dash"), async (t) => {
   const run = (script: string) => sh(`cd "$1"; ${script}`, mount.directory, rig.folder);
   const json = async (path: string) => JSON.parse(await tree.readText(path));
   const queueIs = (field: string, count: number) =>
-    until(async () => (await json("/queue/q/status.json"))[field] === count, `${field} is ${count}`);
+    eventually(async () => (await json("/queue/q/status.json"))[field] === count, `${field} is ${count}`);
   async function kill(name: string): Promise<void> {
     const { pid } = await json(`/proc/${name}/status.json`);
     Deno.kill(pid, "SIGKILL");
-    await until(async () => {
+    await eventually(async () => {
       const now = await json(`/proc/${name}/status.json`);
       return now.state === "running" && now.pid !== pid;
     }, `${name} is back`);

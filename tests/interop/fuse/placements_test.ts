@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { LAUNCHER } from "../server.ts";
-import { Rig, rigMissing, sh, until } from "./rig.ts";
+import { Rig, rigMissing, sh } from "./rig.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
+import { eventually } from "../../support/slowness.ts";
 
 const MESH_YAML = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false, relay: false}';
 const FILL = `mkdir -p "$1/sub/empty"; cd "$1"; echo one >a; ln a sub/hard; ln -s ../a sub/soft; mkfifo fifo
@@ -104,7 +105,7 @@ interopTest("in place: a folder that changes during the copy stays", rigMissing(
   const stopAtRead = ["-f", "-P", `${folder}/a`, "-e", "inject=pread64:signal=STOP:when=1"];
   const refused = assert.rejects(shareTraced(rig, folder, stopAtRead), /notes\/a changed during the copy/);
   const stopped = () => /^(\d+) +--- stopped/m.exec(Deno.readTextFileSync(`${rig.folder}/trace`))?.[1];
-  await until(() => stopped() !== undefined, "the copy reads the file");
+  await eventually(() => stopped() !== undefined, "the copy reads the file");
   await sh('echo two >>"$1/a"; kill -CONT "$2"', folder, stopped()!);
   await refused;
   assert.equal(mountedAt(folder), undefined);
@@ -116,9 +117,12 @@ interopTest("in place: two machines that have the same folder come to one volume
   await using beta = await meshRig(await alpha.lux9("invite"));
   const [there, here] = [alpha, beta].map(({ folder }) => folder);
   const shows = (path: string, text: string) =>
-    until(async () => await sh('cat "$1" || true', path) === text, `${path} has ${text}`);
+    eventually(async () => await sh('cat "$1" || true', path) === text, `${path} has ${text}`);
   const hears = (name: string) =>
-    until(async () => (await beta.lux9("mesh", "status")).includes(`subscribe ${name}`), "beta hears of it");
+    eventually(
+      async () => (await beta.lux9("mesh", "status")).includes(`subscribe ${name}`),
+      "beta hears of it",
+    );
   const fill = 'mkdir -p "$1/sub"; cd "$1"; echo same >same; echo "$2" >sub/both; echo "$2" >"of-$2"';
   for (const name of ["docs", "twice"]) {
     await sh(fill, `${there}/${name}`, "alpha");
@@ -142,7 +146,7 @@ interopTest("in place: two machines that have the same folder come to one volume
   // A volume on each side, as when neither had heard of the other.
   await beta.lux9("share", `${here}/twice`, "--in-place");
   await beta.lux9("unshare", "twice");
-  await until(async () => !(await alpha.lux9("mesh", "status")).includes("twice"), "alpha hears of it");
+  await eventually(async () => !(await alpha.lux9("mesh", "status")).includes("twice"), "alpha hears of it");
   await alpha.lux9("share", `${there}/twice`);
   await hears("twice");
   await beta.lux9("subscribe", "twice", "--merge");

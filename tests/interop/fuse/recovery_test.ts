@@ -6,7 +6,8 @@ import { mountedAt } from "../../../cli/mount/mounts.ts";
 import { run } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { workThroughCrashes } from "./crashes.ts";
-import { mountOwn, Rig, rigMissing, sh, until } from "./rig.ts";
+import { mountOwn, Rig, rigMissing, sh } from "./rig.ts";
+import { eventually } from "../../support/slowness.ts";
 
 const missing = rigMissing();
 
@@ -61,7 +62,7 @@ interopTest("fuse: never stuck", missing, async (t) => {
     assert.match(await waiting, /volume/);
     // The lock is taken again in a few round trips, which began before these.
     await sh('for i in $(seq 20); do ls "$1"; done', volume);
-    await until(isBack, "the mount is back");
+    await eventually(isBack, "the mount is back");
     assert.equal((await run("flock", ["-n", "-E", "42", `${hasty.directory}/file`, "true"])).code, 42);
     await file.write(Uint8Array.of(0x78));
     assert.equal(await rig.lux9("cat", "/volume/file"), "x");
@@ -91,7 +92,7 @@ interopTest("fuse: never stuck", missing, async (t) => {
   await t.step("a killed daemon leaves no mount, although it is in use", async () => {
     await using _file = await Deno.open(`${volume}/file`);
     await patient.end("SIGKILL");
-    await until(() => !mountedAt(patient.directory), "the mount goes");
+    await eventually(() => !mountedAt(patient.directory), "the mount goes");
   });
 
   await t.step("up --mount mounts, takes the mount over after kill -9, and unmounts", async () => {
@@ -111,16 +112,19 @@ interopTest("fuse: removals, binds and changes through them reach the cache", mi
   await using mount = await rig.mount();
   const inMount = (script: string) => sh(`cd "$1"; ${script}`, mount.directory);
   const becomes = (size: string) =>
-    until(async () => await inMount("stat -c %s volume/d/f || echo none") === size, `the size is ${size}`);
+    eventually(
+      async () => await inMount("stat -c %s volume/d/f || echo none") === size,
+      `the size is ${size}`,
+    );
   await inMount("mkdir volume/d; echo 1 >volume/d/f; echo bind /volume/d /mem >ctl");
   await becomes("2");
   const fids = async (): Promise<number> => JSON.parse(await inMount("cat status.json")).fids;
   await inMount("mkdir volume/many; cd volume/many; touch $(seq 50)");
   const before = await fids();
   await rig.lux9("rm", "-r", "/volume/many");
-  await until(async () => await fids() < before - 40, "removed files are let go");
+  await eventually(async () => await fids() < before - 40, "removed files are let go");
   await inMount("mv mem/f mem/g");
   await becomes("none");
   await inMount("touch host/added; echo bind -a /host /volume/d >ctl");
-  await until(async () => await inMount("ls volume/d") === "added\ng", "the union shows");
+  await eventually(async () => await inMount("ls volume/d") === "added\ng", "the union shows");
 });

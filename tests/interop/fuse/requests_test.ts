@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { MESSAGES, type RName } from "../../../9p/wire/messages.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { LAUNCHER } from "../server.ts";
 import { replyProxy } from "./reply_proxy.ts";
-import { mountOwn, Rig, rigMissing, sh, until } from "./rig.ts";
+import { mountOwn, Rig, rigMissing, sh } from "./rig.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
+import { eventually } from "../../support/slowness.ts";
 
 interopTest("fuse: requests to the node", rigMissing(), async (t) => {
   await using rig = await Rig.start([{ at: "/durable", volume: "durable", durable: "clunk" }]);
@@ -44,7 +45,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
   });
 
   await t.step("a listing is asked for once, and again when it has changed", async () => {
-    await until(async () => await count("Rreaddir", "ls volume") === 0, "the listing is cached");
+    await eventually(async () => await count("Rreaddir", "ls volume") === 0, "the listing is cached");
     await rig.lux9("mkdir", "/volume/g");
     assert.equal(await inMount("ls volume"), "f\ng");
   });
@@ -60,7 +61,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
       await sh('cd "$1/d"; echo more >>1; rm 2; echo replaced >new; mv new 3', rig.hostFolder);
       const began = performance.now();
       const shows = async () => await inMount("cd host/d; stat -c %s 1 2 3 2>/dev/null || true") === "5\n9";
-      await until(shows, "the changes show");
+      await eventually(shows, "the changes show");
       assert.ok(performance.now() - began < 50_000, "before the lease ends");
     },
   );
@@ -75,7 +76,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
         'mkdir("volume/new")\nfor i in range(20): assert not path.exists(f"volume/new/{i}")\nrmdir("volume/new")',
       );
       // The mount answers for 100 ms only, which a loaded machine can miss.
-      await until(async () => await count("Rlerror", probe) < 10, "the mount answers by itself");
+      await eventually(async () => await count("Rlerror", probe) < 10, "the mount answers by itself");
       for (const [here, there] of [["volume/g", `${other.directory}/volume/g`], ["host", rig.hostFolder]]) {
         await inMount(python(`for i in range(50):
           mkdir(f"${here}/n{i}")
@@ -129,7 +130,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
         `mkdir volume/far${++round}; (cd volume/far${round}; touch $(seq 10)); cd n/self/volume/far${round}
 python3 -c 'from os import *; names = listdir(); ${code}'`;
       const probes = () => count("Rxattrwalk", listed("[listxattr(name) for name in names * 10]"));
-      await until(async () => await probes() < 50, "the names are asked for once");
+      await eventually(async () => await probes() < 50, "the names are asked for once");
       assert.equal(await inMount(listed('setxattr("1", "user.a", b"1"); print(*listxattr("1"))')), "user.a");
     },
   });

@@ -1,15 +1,14 @@
 /** A node that can be killed and started again, and mounts by Lux9's own daemon. Nothing of them outlives a test. */
 import { fuseMissing } from "../../../cli/mount/fuse_missing.ts";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
-import { slowness } from "../../support/slowness.ts";
+import { eventually } from "../../support/slowness.ts";
 import { mustRun, run, which } from "../command.ts";
 import { guard } from "../guard.ts";
-import { LAUNCHER } from "../server.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 /** The kinds of file servers in the rig's tree, each at `/KIND`. */
 export const KINDS = ["volume", "host", "mem"] as const;
 
-const WAIT_MS_MAX = 30_000;
 const SCRIPT_MS_MAX = 600_000;
 
 /** Why nothing can be mounted here, or which of these programs is missing; undefined where all is there. */
@@ -38,7 +37,7 @@ export async function startLux9(args: string[], ready: string): Promise<Running>
     await Promise.all([...outputs, guarded[Symbol.asyncDispose]()]);
     return code;
   });
-  await until(() => hasEnded || said.includes(ready), `lux9 ${args[0]} starts`);
+  await eventually(() => hasEnded || said.includes(ready), `lux9 ${args[0]} starts`);
   if (hasEnded) throw new Error(`lux9 ${args.join(" ")} ended with ${await ended}: ${said}`);
   const end = (signal: Deno.Signal) => {
     if (!hasEnded) child.kill(signal);
@@ -60,7 +59,7 @@ export async function mountOwn(address: string, flags: string[], above?: string)
     directory,
     async [Symbol.asyncDispose]() {
       await daemon.end("SIGTERM");
-      await until(() => !mountedAt(directory), "the mount goes");
+      await eventually(() => !mountedAt(directory), "the mount goes");
       await Deno.remove(directory);
     },
   };
@@ -133,12 +132,4 @@ export async function sh(script: string, ...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await run("sh", ["-ec", script, "sh", ...words], options);
   if (code !== 0) throw new Error(`Exit code ${code}: ${script}\n${stdout}${stderr}`);
   return stdout.trim();
-}
-
-export async function until(isSo: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + WAIT_MS_MAX * slowness();
-  while (!await isSo()) {
-    if (performance.now() > deadline) throw new Error(`Waited in vain until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }

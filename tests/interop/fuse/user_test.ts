@@ -1,7 +1,7 @@
 import { asUser, DEVICES, MOUNTS, UNPRIVILEGED } from "../../support/privileges.ts";
 import { interopTest } from "../interop_test_case.ts";
-import { LAUNCHER } from "../server.ts";
 import { rigMissing, sh } from "./rig.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const SCRIPT = new URL("user.sh", import.meta.url).pathname;
 /** `daemon`: fusermount3 wants a user who has a name. */

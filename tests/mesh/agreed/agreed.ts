@@ -1,10 +1,10 @@
 /** Locks and jobs on five nodes, of which three vote. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { LAUNCHER } from "../../support/lux9_command.ts";
 import { slowness, until, within } from "../../support/slowness.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import type { MeshCase } from "../mesh_case.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 export const FIVE = ["alpha", "beta", "gamma", "delta", "epsilon"];
 const WAIT_MS = 60_000;

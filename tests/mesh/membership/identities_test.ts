@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "../../released/program.ts";
-import { LAUNCHER } from "../../support/lux9_command.ts";
 import { until } from "../../support/slowness.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import { networkMissing } from "../network.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const WAIT_MS = 60_000;
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { releaseMissing, unpackRelease } from "../../released/program.ts";
-import { LAUNCHER } from "../../support/lux9_command.ts";
 import { until } from "../../support/slowness.ts";
 import { shellOn } from "../daemons.ts";
 import { Lab } from "../lab.ts";
 import { networkMissing } from "../network.ts";
 import { makePublic, moveBehind, route } from "./internet.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 /** The last release that does not punch holes. */
 const RELEASE = "16372cea";

@@ -1,12 +1,10 @@
 /** `lux9 translator …` and `lux9 explain` against a real node, as people call them. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { join } from "node:path";
 import { GALLERY, galleryFolder } from "../../../translators/gallery/mod.ts";
 import { TestNode } from "../../support/node.ts";
 import { skipUnless, WASMTIME } from "../../support/skip.ts";
-
-const LAUNCHER = fileURLToPath(new URL("../../../lux9", import.meta.url));
+import { LAUNCHER } from "../../../os/mod.ts";
 
 interface Ran {
   readonly code: number;

@@ -1,13 +1,11 @@
 /** Each template from nothing to a file that it computes: new, build, test, install, cat. Needs that language's tools. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { type LanguageName, LANGUAGES } from "../../../translators/sdk/mod.ts";
 import { TestNode } from "../../support/node.ts";
 import { skipUnless, WASMTIME } from "../../support/skip.ts";
 import { missingTool } from "../../../translators/sdk/testing/missing_tool.ts";
-
-const LAUNCHER = fileURLToPath(new URL("../../../lux9", import.meta.url));
+import { LAUNCHER } from "../../../os/mod.ts";
 
 for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
   Deno.test(`a translator in ${language} is made, built, tested, installed and read`, async (t) => {

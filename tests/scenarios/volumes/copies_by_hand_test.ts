@@ -1,31 +1,25 @@
 /** What a person meets on the way to two copies: homes that somebody else has, folders that are none, disks that are full, and words that say what to do. */
 import assert from "node:assert/strict";
-import { inFolder, LAUNCHER, lux9, ok, run } from "../../support/lux9_command.ts";
+import { inFolder, lux9, ok, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { MOUNTS } from "../../support/privileges.ts";
 import { skipUnless } from "../../support/skip.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
+import { randomBytes } from "node:crypto";
 
 const DISK_BYTES = 8 * 1024 * 1024;
 /** More than goes onto it. */
 const LARGE_BYTES = 10 * 1024 * 1024;
-const BLOCK_BYTES = 65_536;
 
 /** A home with the volume `data`, which nobody serves, and a file of so many bytes of noise in it. */
 async function homeWithData(home: string, bytes = 1): Promise<string> {
   await Deno.mkdir(home);
-  await Deno.writeFile(`${home}.file`, noise(bytes));
+  // The zero keeps the file from being taken for text.
+  await Deno.writeFile(`${home}.file`, randomBytes(bytes).fill(0, 0, 1));
   await using node = await TestNode.start({ home, data: "volume" });
   await ok("put", `${home}.file`, "/data/file", "--home", home);
   assert.equal((await node.stop()).code, 0);
   return home;
-}
-
-function noise(bytes: number): Uint8Array<ArrayBuffer> {
-  const made = new Uint8Array(bytes);
-  for (let at = 0; at < bytes; at += BLOCK_BYTES) crypto.getRandomValues(made.subarray(at, at + BLOCK_BYTES));
-  // Whatever else it is, it is no text.
-  made[0] = 0;
-  return made;
 }
 
 /** It fails with that code, and says all of that. */

@@ -8,6 +8,7 @@ import { makeHome, TestNode } from "../../support/node.ts";
 import { asUser, MOUNTS, NOBODY, UNPRIVILEGED } from "../../support/privileges.ts";
 import { MIB } from "../../support/process.ts";
 import { skipUnless } from "../../support/skip.ts";
+import { run } from "../../support/lux9_command.ts";
 
 const DISK_BYTES = 8 * MIB;
 
@@ -20,11 +21,6 @@ async function mountSmall(folder: string): Promise<AsyncDisposable> {
       await run("umount", folder);
     },
   };
-}
-
-async function run(command: string, ...args: string[]): Promise<void> {
-  const { success, stderr } = await new Deno.Command(command, { args }).output();
-  if (!success) throw new Error(`${command} ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
 }
 
 /** Writes until the disk is full; says how many bytes it took. */

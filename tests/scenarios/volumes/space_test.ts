@@ -6,10 +6,11 @@ import { Errno } from "../../../9p/mod.ts";
 import { Journal, newSession } from "../../../faces/mcp/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { until } from "../../support/slowness.ts";
-import { LAUNCHER, lux9, run } from "../../support/lux9_command.ts";
+import { lux9, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { MOUNTS } from "../../support/privileges.ts";
 import { skipUnless } from "../../support/skip.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const MIB = 1024 * 1024;
 

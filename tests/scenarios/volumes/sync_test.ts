@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import { assertBytes } from "../../support/assert_bytes.ts";
 import { DatabaseSync } from "node:sqlite";
 import { receiveClone, type Source, verify } from "../../../state/worker/mod.ts";
-import { inFolder, LAUNCHER, lux9, ok, run } from "../../support/lux9_command.ts";
+import { inFolder, lux9, ok, run } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { MOUNTS } from "../../support/privileges.ts";
 import { skipUnless } from "../../support/skip.ts";
 import { until } from "../../support/slowness.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
 const DISK_BYTES = 96 * 1024 * 1024;
 const FILE_BYTES = 64 * 1024;

@@ -1,7 +1,6 @@
 /** Volumes of a node: as a person has them, over a stop and a start, and on a disk that is full. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { verify } from "../../../state/worker/mod.ts";
 import type { Client } from "../../conformance/client.ts";
 import { refuses } from "../../support/connect.ts";
@@ -9,8 +8,8 @@ import { TestNode } from "../../support/node.ts";
 import { asUser, MOUNTS, UNPRIVILEGED } from "../../support/privileges.ts";
 import { skipUnless } from "../../support/skip.ts";
 import { until } from "../../support/slowness.ts";
+import { LAUNCHER } from "../../../os/mod.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../../lux9", import.meta.url));
 const DISK_BYTES = 48 * 1024 * 1024;
 
 /** What a command prints, and its code. */

@@ -6,6 +6,7 @@ import { HashCache } from "./hash_cache.ts";
 import { HashJobs } from "./hash_jobs.ts";
 import { concatenated, type Input, UNWANTED } from "./input.ts";
 import { openStored } from "./stored_input.ts";
+import { sleep } from "../../../tests/support/process.ts";
 
 const MIB = 1024 * 1024;
 const LONG = 3 * MIB;
@@ -16,7 +17,6 @@ const call = (signal = never): Call => ({
   signal,
 });
 
-const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
 
 /** A file in memory that was written a while ago, and how much of it has been read. */

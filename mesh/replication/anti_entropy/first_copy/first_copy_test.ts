@@ -5,9 +5,10 @@ import { VolumeStore } from "../../../../state/volume/mod.ts";
 import { verify } from "../../../../state/worker/mod.ts";
 import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
-import { connect, get, keyOf, names, noise, put, withNodes } from "../testing/volumes.ts";
+import { connect, get, keyOf, names, put, withNodes } from "../testing/volumes.ts";
 import { refuseAsPaused } from "../wire/refuse_as_paused.ts";
 import { firstCopy } from "./first_copy.ts";
+import { noise } from "../../../../tests/support/noise.ts";
 
 const NEW = { key: keyOf(99), name: "new" };
 

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { until } from "../../../../tests/support/slowness.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
-import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../testing/volumes.ts";
+import { connect, keyOf, type Node, openNode, put, withNodes } from "../testing/volumes.ts";
 import { firstCopy } from "../first_copy/first_copy.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import { type PeerFacts, peerStates } from "./peer_states.ts";
+import { noise } from "../../../../tests/support/noise.ts";
 
 const NOTHING = { files: 0, bytes: 0 };
 const SOME = { files: 1, bytes: 10 };

@@ -47,19 +47,6 @@ export function get(store: VolumeStore, name: string): string | undefined {
 export const names = (store: VolumeStore): string[] =>
   store.index.list(ROOT_INO, 0, 100_000).map(({ name }) => name).sort();
 
-/** Incompressible bytes, determined by the seed. Different seeds share no chunk. */
-export function noise(length: number, seed: number): Uint8Array {
-  let state = Math.imul(seed + 1, 0x9e3779b1) | 1;
-  const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; at++) {
-    state ^= state << 13;
-    state ^= state >>> 17;
-    state ^= state << 5;
-    bytes[at] = state >>> 24;
-  }
-  return bytes;
-}
-
 /** A member's key. */
 export const keyOf = (number: number): string => number.toString(16).padStart(16, "0").padEnd(64, "0");
 

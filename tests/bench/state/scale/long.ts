@@ -21,7 +21,7 @@ export async function longFile(home: string, bytes: number): Promise<Figure[]> {
       await using dir = await tree.walk("/v");
       const file = await dir.create("long", { mode: S.IFREG | 0o644 }, O.RDWR, signal);
       const began = performance.now();
-      await writeFrom(file, 0, noise(bytes, hash), signal);
+      await writeFrom(file, 0, noiseReader(bytes, hash), signal);
       const written = performance.now();
       await file.fsync();
       await file.close();
@@ -94,7 +94,7 @@ function grown(idle: number, node: VolumeNode): Figure {
 }
 
 /** Bytes that no program makes smaller, the same in each run. */
-function noise(bytes: number, hash: Hash): { read(into: Uint8Array): Promise<number | null> } {
+function noiseReader(bytes: number, hash: Hash): { read(into: Uint8Array): Promise<number | null> } {
   const cipher = createCipheriv("aes-128-ctr", new Uint8Array(16), new Uint8Array(16));
   const zeros = new Uint8Array(STEP);
   let left = bytes;

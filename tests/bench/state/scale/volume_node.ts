@@ -2,9 +2,10 @@ import { DatabaseSync } from "node:sqlite";
 import { join } from "node:path";
 import { parseAddress, Tree } from "../../../../9p/mod.ts";
 import { RawClient } from "../../raw.ts";
-import { LAUNCHER, startNode, type Subject } from "../../subjects.ts";
+import { startNode, type Subject } from "../../subjects.ts";
 import { residentMegabytes } from "../../load/verdict.ts";
 import { type Figure, say } from "./figure.ts";
+import { LAUNCHER } from "../../../../os/mod.ts";
 
 const VOLUME = "v";
 const RESIDENT_MB_MAX = 600;
