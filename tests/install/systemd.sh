@@ -70,8 +70,10 @@ update() {
     install -D "$CHECKOUT/state/store/schema.ts" next/state/store/schema.ts
     install -D /dev/null next/cli/main.ts
     echo 'export const VERSION = "90.0.0";' >next/cli/version.ts
-    jq --arg program $program '{nodeModulesDir, lock: "\($program)/deno.lock",
-        imports: (.imports + {"file://\($program)/cli/version.ts": "./cli/version.ts"}), compilerOptions}' "$CHECKOUT/deno.json" >next/deno.json
+    bundled=$(ssh ann@pi "grep -l 'export{VERSION}' $program/dist/cli/*.js")
+    jq --arg program $program --arg bundled "$bundled" '{nodeModulesDir, lock: "\($program)/deno.lock",
+        imports: (.imports + {"file://\($program)/cli/version.ts": "./cli/version.ts", "file://\($bundled)": "./cli/version.ts"}),
+        compilerOptions}' "$CHECKOUT/deno.json" >next/deno.json
     sed -e "s|^    note_nohup|    own=\$root root=$program|" -e 's|--cached-only --config "$root|--cached-only --config "$own|' \
         -e '1a [ ! -e /tmp/crash ] || kill -KILL $$' "$CHECKOUT/lux9" >next/lux9
     chmod +x next/lux9
