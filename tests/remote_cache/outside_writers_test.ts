@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { O } from "../../9p/mod.ts";
+import { O, type RemoteFile } from "../../9p/mod.ts";
 import { World } from "./world.ts";
 
 const LOCK = { type: "write", start: 0, length: 0, procId: 1, clientId: "c" } as const;
@@ -48,3 +48,34 @@ Deno.test("9pfuse cannot write into a replaced file, and mounts hear of a replac
   await world.pass(50);
   assert(world.doubted.includes(qid.path));
 });
+
+for (const top of ["mem", "host"]) {
+  Deno.test(`a kernel that remembers a directory's old name cannot change its files (${top})`, async () => {
+    await using world = await World.start();
+    const far = await world.client(world.far);
+    const tree = await world.client(world.near);
+    await far.mkdir(`/${top}/d`);
+    const changes = {
+      remove: (_: RemoteFile, file: RemoteFile) => file.remove(),
+      overwrite: (_: RemoteFile, file: RemoteFile) => file.open(O.WRONLY | O.TRUNC),
+      truncate: (_: RemoteFile, file: RemoteFile) => file.setattr({ size: 0 }),
+      listToRemove: (dir: RemoteFile) => dir.open(O.RDONLY),
+    };
+    for (const [name, change] of Object.entries(changes)) {
+      await far.writeFile(`/${top}/d/f`, "keep");
+      const dir = await world.run(tree.walk(`/n/far/${top}/d`));
+      const file = await world.run(tree.walk(`/n/far/${top}/d/f`));
+      const workingFile = await world.run(tree.walk(`/n/far/${top}/d/f`));
+      await world.run(tree.readText(`/n/far/${top}/d/f`));
+      await world.pass(600);
+      await far.rename(`/${top}/d`, `/${top}/${name}`);
+      await far.mkdir(`/${top}/d`);
+      await assert.rejects(world.run<unknown>(change(dir, file)), { code: "ESTALE" }, name);
+      assert.equal(await far.readText(`/${top}/${name}/f`), "keep");
+
+      // By now the kernel has forgotten the name, so only a program that works in the directory still uses it.
+      await world.pass(2000);
+      if (top === "mem") await world.run(workingFile.setattr({ size: 0 }));
+    }
+  });
+}

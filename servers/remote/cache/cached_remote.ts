@@ -107,6 +107,23 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     return handle;
   }
 
+  async function openVerified(place: Place, flags: number, call: Call): Promise<Handle> {
+    const directories = lookups.remembered.leadingTo(place);
+    const canLook = lookups.canLookAt(place);
+    if (!canLook && canWrite(flags)) await lookups.verifyDirectories(directories, "asking", call);
+    const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
+    if (!(place.qid.type & Qt.DIR) || handle.place !== place) return handle;
+    // `rm -r` goes on in an open directory for longer than the kernel remembers its name. The open has brought the news.
+    try {
+      await lookups.verifyDirectories(directories, "leases", call);
+      return handle;
+    } catch (thrown) {
+      pages.delete(handle);
+      await plain.close!(place, handle, call);
+      throw thrown;
+    }
+  }
+
   async function listWithAttributes(handle: Handle, cookie: U64, max: number, call: Call): Promise<Entry[]> {
     const entries = await files.use(handle, call.signal, async ({ fid }) => {
       const leases = lookups.leasesOf(handle.life);
@@ -120,7 +137,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
 
   return {
     open: (place, flags, call) =>
-      lookups.canLookAt(place) ? open(place, flags, call) : plain.open!(place, flags, call),
+      looksStored(place.qid) ? openVerified(place, flags, call) : plain.open!(place, flags, call),
     list(dir, handle, cookie, max, withAttr, call) {
       const entries = pages.get(handle)?.read(cookie, max, call);
       if (entries) return entries;
@@ -170,6 +187,14 @@ function changes(lookups: Lookups): Partial<Server> {
     return leases.follow(call.signal, () => act({ user: call.user, signal: call.signal, seen: new Map() }));
   }
 
+  /** A change that destroys data is worth a round trip for "asking". A new name follows a walk, which has brought the news. */
+  function verify(place: Place, by: "asking" | "leases", call: Call): Promise<unknown> {
+    return Promise.all([
+      lookups.verify(place, call),
+      lookups.verifyDirectories(lookups.uncheckedDirectories(place, call), by, call),
+    ]);
+  }
+
   return {
     write(place, handle, offset, data, call) {
       const write = () => plain.write!(place, handle, offset, data, call);
@@ -177,11 +202,11 @@ function changes(lookups: Lookups): Partial<Server> {
       return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(place, call, write);
     },
     async setattr(place, wanted, handle, call) {
-      if (!handle) await lookups.verify(place, call);
+      if (!handle) await verify(place, wanted.size === undefined ? "leases" : "asking", call);
       await change(place, call, () => plain.setattr!(place, wanted, handle, call));
     },
     async create(dir, name, what, flags, call) {
-      await lookups.verify(dir, call);
+      await verify(dir, "leases", call);
       // The guard must get to check a file that exists already.
       return await change(
         dir,
@@ -190,11 +215,11 @@ function changes(lookups: Lookups): Partial<Server> {
       );
     },
     async make(dir, name, what, call) {
-      await lookups.verify(dir, call);
+      await verify(dir, "leases", call);
       return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
     },
     async link(place, dir, name, call) {
-      await Promise.all([lookups.verify(place, call), lookups.verify(dir, call)]);
+      await Promise.all([verify(place, "leases", call), verify(dir, "leases", call)]);
       await change(dir, call, () => plain.link!(place, dir, name, call));
     },
     async remove(place, call) {
@@ -202,17 +227,19 @@ function changes(lookups: Lookups): Partial<Server> {
       const hasName = lookups.cached(place, call) !== undefined;
       // Those who hold the place need a fid to go on using the file.
       if (hasName && place.holds > 0) lookups.bind(place, call);
-      await lookups.verify(hasName ? place.parent! : place, call);
+      await verify(hasName ? place.parent! : place, "asking", call);
       await change(place, call, () => hasName ? plain.unlink(place, call) : plain.remove!(place, call));
+      lookups.remembered.forget(place);
     },
     async rename(place, dir, name, noReplace, call) {
       const replaced = dir.children.get(name);
       if (replaced?.holds) lookups.bind(replaced, call);
-      await Promise.all([lookups.verify(place, call), lookups.verify(dir, call)]);
+      await Promise.all([verify(place, "asking", call), verify(dir, "asking", call)]);
       await change(dir, call, () => plain.rename!(place, dir, name, noReplace, call));
+      if (replaced) lookups.remembered.forget(replaced);
     },
     async setxattr(place, name, value, flags, call) {
-      await lookups.verify(place, call);
+      await verify(place, "leases", call);
       await plain.setxattr!(place, name, value, flags, call);
       lookups.leasesOf()?.expectNews();
     },

@@ -1,6 +1,7 @@
 import {
   type Attr,
   type Call,
+  canWrite,
   Errno,
   type Later,
   type Message,
@@ -25,6 +26,7 @@ import type { Reach } from "../reach.ts";
 import type { Remote } from "../remote.ts";
 import { type Clock, isRecent, Leases } from "./leases.ts";
 import { CachedWalks } from "./cached_walks.ts";
+import { RememberedNames } from "./remembered_names.ts";
 
 /** The result of a Tlook with a new fid. `file` is undefined if a name was missing. */
 export interface Looked {
@@ -45,6 +47,7 @@ const UNSTEADY_MS = 3000;
 
 /** Answers walks and stats from the leases, or else with one Tlook. */
 export class Lookups {
+  readonly remembered: RememberedNames;
   readonly #leases = new WeakMap<Life, Leases>();
   readonly #walks: CachedWalks;
   readonly #unsteadyMs = new WeakMap<Place, number>();
@@ -59,6 +62,7 @@ export class Lookups {
     readonly clock: Clock,
     readonly onDoubt: (file: U64) => void,
   ) {
+    this.remembered = new RememberedNames(clock);
     this.#walks = new CachedWalks(clock);
   }
 
@@ -114,6 +118,7 @@ export class Lookups {
     if (!file) return this.#walkThere(dir, name, call);
     const place = this.reach.places().named(dir, name, { ...file.qid });
     this.#walks.add(place);
+    this.remembered.add(place);
     // With a fid, a working directory survives a rename on the other node.
     if (place.qid.type & Qt.DIR) this.bind(place, call);
     return place;
@@ -127,7 +132,11 @@ export class Lookups {
     const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
     if (!looked) return await this.plain.walk(dir, name, call);
     const { file, life, reply } = looked;
-    if (file) return places.arrived(dir, name, file, { life, file });
+    if (file) {
+      const place = places.arrived(dir, name, file, { life, file });
+      if (this.#isLeased(place)) this.remembered.add(place);
+      return place;
+    }
     // The missing name may be that of the directory, which can have been moved with a program inside it.
     if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
       return await this.plain.walk(dir, name, call);
@@ -169,6 +178,10 @@ export class Lookups {
     this.bind(place, call);
     this.#opening.set(place, (this.#opening.get(place) ?? 0) + 1);
     try {
+      // The route was chosen first, because news that arrive meanwhile could confirm a walk that inotify has yet to refute.
+      if (canWrite(fields.flags ?? 0)) {
+        await this.verifyDirectories(this.uncheckedDirectories(place, call), "asking", call);
+      }
       const looked = await this.#look(route, fields, call);
       const file = looked?.file;
       if (file && this.reach.places().identify(place, { ...file.qid })) return { ...looked, place, file };
@@ -201,13 +214,36 @@ export class Lookups {
     const { life, file } = looked;
     if (file?.qid.path !== place.qid.path) {
       file?.letGo();
-      throw new NineError(
-        "ESTALE",
-        `${JSON.stringify(place.name)} has just been moved or replaced on the other node: try again`,
-      );
+      throw moved(place);
     }
     this.reach.places().arrived(place.parent!, place.name, file, { life, file });
     for (let at: Place | undefined = place; at; at = at.parent) this.#walks.confirm(at);
+  }
+
+  /**
+   * Throws ESTALE if a kernel may have reached the place by a name that a directory no longer has. The kernel then resolves
+   * the path again. With "leases", the other node is asked only if a lease is gone, which misses news that are on their way.
+   */
+  async verifyDirectories(directories: readonly Place[], by: "asking" | "leases", call: Call): Promise<void> {
+    const isCurrent = (dir: Place) => by === "leases" && !dir.isDetached && this.#isLeased(dir);
+    if (directories.every(isCurrent)) return;
+    const detached = directories.find((dir) => dir.isDetached);
+    if (detached) throw moved(detached);
+    const [deepest] = directories;
+    const above = directories.at(-1)!.parent!;
+    const below: string[] = [];
+    for (let at = deepest; at !== above && at.parent; at = at.parent) below.unshift(at.name);
+    const { from, wname } = this.#routeTo(above);
+    const looked = await this.#look({ from, wname: [...wname, ...below] }, {}, call);
+    looked?.file?.letGo();
+    if (looked && looked.file?.qid.path !== deepest.qid.path) throw moved(deepest);
+  }
+
+  /** The remembered directories on the way to a place, without those that `open` and `verify` walk again themselves. */
+  uncheckedDirectories(place: Place, { user }: Call): Place[] {
+    const directories = this.remembered.leadingTo(place);
+    if (user.standing !== "owner" || !this.canLookAt(place) || !place.path()) return directories;
+    return directories.slice(directories.findLastIndex((dir) => this.#walks.isDoubtful(dir)) + 1);
   }
 
   /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
@@ -269,4 +305,11 @@ export class Lookups {
 
 function missing(): NineError {
   return withoutStack(Errno.ENOENT, phraseOf(Errno.ENOENT));
+}
+
+function moved({ name }: Place): NineError {
+  return new NineError(
+    "ESTALE",
+    `${JSON.stringify(name)} has just been moved or replaced on the other node: try again`,
+  );
 }
