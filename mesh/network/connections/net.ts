@@ -1,8 +1,8 @@
-import { slowdown, stretched } from "../../../lib/time/slowdown.ts";
+import { slowdown } from "../../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, reasonOf } from "../../../9p/mod.ts";
 import { OldMembers } from "../legacy/mod.ts";
-import { P2p } from "../libp2p/mod.ts";
-import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
+import type { Link } from "../libp2p/mod.ts";
+import { Identity, type Incoming, isKey } from "../tls/mod.ts";
 import { Subscribers } from "../../../os/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
@@ -10,32 +10,20 @@ import { CallBacks } from "./call_back.ts";
 import type { Contact } from "./presence/contact.ts";
 import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
 import { LinkRoutes } from "./link_routes.ts";
-import { Listeners } from "./listeners.ts";
 import { Presence } from "./presence/presence.ts";
 import { PunchedPaths } from "./punch/punched_paths.ts";
-import { Reachability, type ReachabilityOptions, type Witness } from "./reachability.ts";
+import { Reachability } from "./reachability/reachability.ts";
 import { Requests } from "./requests.ts";
 import { Routes } from "./routes.ts";
 import type { ConnectOptions, Gossip, Key, Kind, NetCheck, NetOptions, NetReport, Peer } from "./types.ts";
+import { Discovery } from "./discovery.ts";
+import { Transports } from "./transports.ts";
+import { Witnesses } from "./reachability/witnesses.ts";
 import { WayChecks } from "./presence/way_checks.ts";
 
-/** How long a connection has to prove its key. */
-const PROOF_MS = 10_000;
-/** The limits for connections that have proven no key yet: in all, and from one host. */
-const LOBBY = { total: 256, perHost: 32 };
 const BEAT_MS = 1000;
-/**
- * The interval, in beats, at which absent members are looked for by multicast DNS, with up to `ASK_MEMBERS` that are there.
- * Every node in the local network answers, and reads all answers. So the interval grows with the square of their number.
- */
-const ASK_BEATS = 30;
-const ASK_MEMBERS = 7;
-/** A node of a larger mesh first tries the addresses that it knows for so many beats. */
-const FIRST_ASK_BEATS = 3;
 /** The interval, in beats, at which a failed listener is opened again, and this node's addresses are looked at. */
 const LISTEN_BEATS = 2;
-/** The most non-members whose addresses are kept. */
-const STRANGERS_MAX = 64;
 /** If the wall clock has run this far ahead of the monotonic one, the machine has slept. */
 const SLEPT_MS = 5000;
 
@@ -51,7 +39,18 @@ export async function startNet(options: NetOptions): Promise<Net> {
   }
 }
 
-/** This node's connections to the members of a mesh. */
+/**
+ * This node's connections to the members of a mesh. It joins five layers, which are built in this order:
+ *
+ * 1. `Transports`, `Requests` and `OldMembers` (for releases without libp2p) exchange bytes with proven keys.
+ * 2. `Presence` and `Discovery` know which members are online, and where.
+ * 3. `Routes` opens outgoing streams: directly, by `LinkRoutes` or by `PunchedPaths`.
+ * 4. `Admission` accepts or refuses incoming streams.
+ * 5. `WayChecks` and `Reachability` test who can reach whom.
+ *
+ * A part is given the earlier parts that it uses. It reaches later ones only through the callbacks in its
+ * `#new…` method, which it must not call from its constructor.
+ */
 export class Net implements AsyncDisposable {
   /** A newer libp2p connection has become a member's link. The earlier one stays for as long as it carries a stream. */
   readonly relinked = new Subscribers<[key: Key]>();
@@ -59,13 +58,17 @@ export class Net implements AsyncDisposable {
   readonly betterRoute = new Subscribers<[key: Key]>();
   readonly gossip: Gossip;
   readonly #identity: Identity;
-  readonly #lobby = new Lobby(LOBBY);
-  readonly #listeners: Listeners;
+  /** A random name of this run, by which members notice a restart. */
+  readonly #run = crypto.randomUUID();
+  readonly #relays: boolean;
+  readonly #beatMs: number;
+  readonly #transports: Transports;
   readonly #book = new AddressBook();
   readonly #callBacks = new CallBacks();
-  readonly #p2p: P2p;
   readonly #old: OldMembers;
   readonly #presence: Presence;
+  readonly #discovery: Discovery;
+  readonly #links: LinkRoutes;
   readonly #requests: Requests;
   readonly #admission: Admission;
   readonly #punched: PunchedPaths;
@@ -77,171 +80,41 @@ export class Net implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #beating: ReturnType<typeof setInterval>;
   #beats = 0;
-  #askedBeat = 0;
   #announced = "";
   #sleptMs = Date.now() - performance.now();
+  readonly #report = (report: NetReport) => this.options.onReport?.(report);
+  readonly #probe = (key: Key, signal?: AbortSignal) => this.#routes.probe(key, signal);
+  readonly #incoming: Incoming = {
+    judge: (key, kind) => this.#admission.judge(key, kind),
+    take: (key, kind, stream) => this.#admission.take(key, kind, stream),
+    report: this.#report,
+  };
 
   constructor(readonly options: NetOptions) {
-    const identity = this.#identity = new Identity(options.secret);
-    const { mesh, mdns = true, beatMs = BEAT_MS } = options;
-    const book = this.#book;
-    const callBacks = this.#callBacks;
-    const closing = this.#closing.signal;
-    const run = crypto.randomUUID();
-    const relays = options.relay !== false;
-    const report = (report: NetReport) => options.onReport?.(report);
-    const addresses = () => this.addresses();
-    const incoming: Incoming = {
-      judge: (key, kind) => this.#admission.judge(key, kind),
-      take: (key, kind, stream) => this.#admission.take(key, kind, stream),
-      report,
-    };
-    this.#listeners = new Listeners({
-      listen: options.listen,
-      port: options.port,
-      open: (host, port) =>
-        new Listener(host, port, {
-          ...incoming,
-          identity,
-          proofMs: PROOF_MS,
-          lobby: this.#lobby,
-          isHarmless: (key, kind) => this.#admission.isHarmless(key, kind),
-          onLibp2p: (fd, address) => this.#p2p.accept(fd, address),
-        }),
-      report: (message) => report({ message }),
-    });
-    const p2p = this.#p2p = new P2p({
-      ...incoming,
-      secret: options.secret,
-      run,
-      relay: relays,
-      mdns,
-      beatMs,
-      onLink: (link) => {
-        const replaces = this.#contacts.get(link.key)?.link !== undefined;
-        this.#presence.linked(link);
-        this.#punched.retry(link.key);
-        if (replaces) this.relinked.emit(link.key);
-        if (replaces && link.relay === undefined) this.betterRoute.emit(link.key);
-      },
-      onUnlink: (key, reason, isSilent) => this.#presence.unlinked(key, reason, isSilent),
-      onFound: (key, addresses) => this.#find(key, addresses),
-      onTwin: (key) => this.#presence.sawTwin(key),
-    });
-    const gossip = this.gossip = gossipOn(p2p, mesh);
-    const onTry = (key: Key, addresses: readonly string[]) => this.#reachability.try(key, addresses);
-    const onCall = (key: Key, id: string, kind: string) => this.#admission.callBack(key, id, kind);
-    const onPunch = (key: Key, request: Uint8Array) => this.#punched.answer(key, request);
-    const requests = this.#requests = new Requests({ p2p, onCheck: onTry, onCall, onPunch });
-    const old = this.#old = new OldMembers({
-      own: identity.key,
-      run,
-      beatMs,
-      relays,
-      p2p,
-      addresses,
-      onTry,
-      onCall,
-      linked: () => this.#presence.members.direct.map(({ key }) => key),
-      addressesOf: (key) => book.textsOf(key),
-      twins: () => this.#presence.twinsSeen,
-      lacks: (key) => this.#contacts.get(key)?.lacksDirectWay ?? false,
-      streamsOf: (key) => this.#contacts.get(key)?.streams,
-      openDirect: (key, kind, signal) => this.#routes.openDirect(key, kind, signal),
-      openCarrier: async (relay) => {
-        const stream = await this.#routes.openDirect(relay, "libp2p");
-        this.#admission.hold(relay, "libp2p", stream);
-        return stream;
-      },
-      learn: (key, addresses) => this.#presence.learn(key, addresses),
-      onDecline: (key, id, reason) => callBacks.decline(key, id, reason),
-      onLink: (key, reason) => this.#contacts.get(key)?.heldChanged(reason),
-      onChange: () => this.#presence.changed(),
-    });
-    const probe = (key: Key, signal?: AbortSignal) => this.#routes.probe(key, signal);
-    this.#presence = new Presence({
-      ...options,
-      signer: identity,
-      run,
-      relays,
-      beatMs,
-      p2p,
-      gossip,
-      old,
-      book,
-      addresses,
-      report,
-      onAddresses: (key, addresses) => {
-        this.#punched.retry(key);
-        options.onAddresses?.(key, addresses);
-      },
-      ways: (key) => ({
-        dial: (signal, onlyDirect) => links.dial(key, signal, onlyDirect),
-        probe: () => probe(key),
-        held: () => old.link(key),
-      }),
-    });
-    const { members, records: { states }, comparisons } = this.#presence;
-    const links: LinkRoutes = new LinkRoutes({
-      p2p,
-      old,
-      book,
-      states,
-      probe,
-      isThere: (key) => members.contacts.get(key)?.isThere ?? false,
-      onUse: (key) => members.use(key),
-    });
-    const punched = this.#punched = new PunchedPaths({
-      identity,
-      incoming,
-      requests,
-      closing,
-      addresses,
-      presence: this.#presence,
-      listeners: this.#listeners,
-      onPath: (key) => this.betterRoute.emit(key),
-    });
-    this.#routes = new Routes({
-      identity,
-      book,
-      callBacks,
-      closing,
-      p2p,
-      old,
-      links,
-      requests,
-      members,
-      punched,
-      lookAround: mdns ? () => this.#lookAround() : undefined,
-      entrances: (key) => this.#entrances?.key === key ? this.#entrances.entrances : [],
-    });
-    this.#admission = new Admission({
-      relays,
-      callBacks,
-      closing,
-      old,
-      requests,
-      comparisons,
-      report,
-      contacts: members.contacts,
-      routes: this.#routes,
-      streams: options.streams,
-      isOutdated: options.isOutdated,
-      onStream: (stream) => options.onStream(stream),
-    });
-    this.#checks = new WayChecks(members.contacts, probe);
-    this.#reachability = new Reachability({
-      identity,
-      closing,
-      announce: options.announce ?? [],
-      mapped: options.mapped,
-      listeners: this.#listeners,
-      witnesses: () => this.#witnesses(),
-      others: () => this.#others(links),
-    });
-    this.#listeners.open();
+    this.#identity = new Identity(options.secret);
+    this.#relays = options.relay !== false;
+    this.#beatMs = options.beatMs ?? BEAT_MS;
+
+    this.#transports = this.#newTransports();
+    this.gossip = this.#transports.gossip;
+    this.#requests = this.#newRequests();
+    this.#old = this.#newOldMembers();
+
+    this.#presence = this.#newPresence();
+    this.#discovery = this.#newDiscovery();
+
+    this.#links = this.#newLinkRoutes();
+    this.#punched = this.#newPunchedPaths();
+    this.#routes = this.#newRoutes();
+
+    this.#admission = this.#newAdmission();
+
+    this.#checks = new WayChecks(this.#contacts, this.#probe);
+    this.#reachability = this.#newReachability();
+
+    this.#transports.listeners.open();
     this.#announce();
-    this.#beating = setInterval(() => this.#beat(), beatMs);
+    this.#beating = setInterval(() => this.#beat(), this.#beatMs);
   }
 
   get key(): Key {
@@ -254,12 +127,12 @@ export class Net implements AsyncDisposable {
 
   /** The port that was chosen for port 0. */
   get chosenPort(): number | undefined {
-    return this.#listeners.chosenPort;
+    return this.#transports.listeners.chosenPort;
   }
 
   /** Why this node does not listen at an address. It keeps trying. */
   get listenFailure(): string | undefined {
-    return this.#listeners.failure;
+    return this.#transports.listeners.failure;
   }
 
   /** Keys that two processes use at once, as this node or a member that is there sees it. This node's key may be among them. */
@@ -267,18 +140,9 @@ export class Net implements AsyncDisposable {
     return new Set([...this.#presence.twinsSeen, ...this.#presence.twinsTold]);
   }
 
-  async discover(): Promise<void> {
-    const { mdns = true, mesh } = this.options;
-    if (!mdns) return;
-    await this.#old.discover({
-      key: this.key,
-      mesh,
-      on: mdns === true ? undefined : mdns,
-      addresses: () => this.addresses(),
-      onFound: (key, addresses) => this.#find(key, addresses),
-      report: (message) => this.options.onReport?.({ message }),
-    });
-    if ((this.options.members ?? 0) <= ASK_MEMBERS) this.#lookAround();
+  /** Starts multicast DNS, unless it is turned off. */
+  discover(): Promise<void> {
+    return this.#discovery.start();
   }
 
   /**
@@ -299,9 +163,9 @@ export class Net implements AsyncDisposable {
     const allowed = new Set([...keys].filter((key) => isKey(key) && key !== this.key));
     const hasChanged = this.#presence.allow(allowed);
     // Also if the members are the same: a new role may open or close a topic.
-    this.#p2p.allow(allowed);
+    this.#transports.p2p.allow(allowed);
     if (!hasChanged || this.#presence.members.edges.size > 0) return;
-    this.#askedBeat = allowed.size < ASK_MEMBERS ? -Infinity : this.#beats - ASK_BEATS + FIRST_ASK_BEATS;
+    this.#discovery.querySoon(allowed.size);
   }
 
   /** Ends the open streams with a member, which may open new ones. */
@@ -373,7 +237,7 @@ export class Net implements AsyncDisposable {
   async netcheck(): Promise<NetCheck> {
     const [checked, relayed] = await Promise.all([this.#reachability.check(), this.#punched.check()]);
     this.#announce();
-    const relays = [...this.#p2p.links.values()].flatMap(({ relay }) => relay ?? []);
+    const relays = [...this.#transports.p2p.links.values()].flatMap(({ relay }) => relay ?? []);
     return { ...checked, relays: [...new Set(relays)], relayed };
   }
 
@@ -383,30 +247,15 @@ export class Net implements AsyncDisposable {
     this.#closing.abort();
     clearInterval(this.#beating);
     // The port closes first: a neighbour whose link ends looks there whether this node has stopped.
-    const listeners = this.#listeners.close();
-    this.#lobby.closeAll();
+    const listeners = this.#transports.stopListening();
     this.#admission.close();
     this.#presence.close();
     this.#old.close();
-    await Promise.all([listeners, this.#p2p.close()]);
+    await Promise.all([listeners, this.#transports.p2p.close()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  /** Multicast DNS is unauthenticated, so only a few addresses of non-members are kept, for joining. */
-  #find(key: Key, addresses: readonly string[]): void {
-    if (this.#contacts.has(key) || this.#book.size < this.#contacts.size + STRANGERS_MAX) {
-      this.learn(key, addresses);
-    }
-  }
-
-  #lookAround(): void {
-    if (this.options.mdns === false || this.#closing.signal.aborted) return;
-    this.#askedBeat = this.#beats;
-    this.#p2p.lookAround();
-    this.#old.lookAround();
   }
 
   /** Returns whether this node's addresses have changed. */
@@ -414,19 +263,19 @@ export class Net implements AsyncDisposable {
     const addresses = this.addresses();
     if (addresses.join() === this.#announced || this.#closing.signal.aborted) return false;
     this.#announced = addresses.join();
-    this.#p2p.announce(addresses);
+    this.#transports.p2p.announce(addresses);
     this.#presence.changed();
     return true;
   }
 
   #beat(): void {
     try {
-      slowdown.beat(this.options.beatMs ?? BEAT_MS, performance.now());
+      slowdown.beat(this.#beatMs, performance.now());
       const sleptMs = Date.now() - performance.now();
       let hasMoved = sleptMs - this.#sleptMs > SLEPT_MS;
       this.#sleptMs = sleptMs;
       if (++this.#beats % LISTEN_BEATS === 0) {
-        this.#listeners.open();
+        this.#transports.listeners.open();
         hasMoved = this.#announce() || hasMoved;
       }
       const contacts = [...this.#contacts.values()];
@@ -434,48 +283,204 @@ export class Net implements AsyncDisposable {
       this.#old.beat();
       this.#presence.beat();
       this.#punched.beat();
-      const there = contacts.filter(({ isThere }) => isThere).length;
-      const isDue =
-        this.#beats - this.#askedBeat >= stretched(ASK_BEATS) * Math.ceil((there + 1) / ASK_MEMBERS) ** 2;
-      const isMissing = there === 0 || contacts.some(({ isWanted, isThere }) => isWanted && !isThere);
-      if (hasMoved || (isDue && isMissing)) this.#lookAround();
+      if (hasMoved) this.#discovery.query();
+      else this.#discovery.queryIfDue(contacts);
     } catch (thrown) {
       // An exception in a timer would end the process.
       this.options.onReport?.({ message: reasonOf(thrown) });
     }
   }
 
-  #witnesses(): Witness[] {
-    const linked = this.#presence.members.direct.map(({ key }): Witness => ({
-      seen: this.#presence.seenBy(key),
-      askReached: (addresses, maxMs) => this.#requests.check(key, addresses, maxMs),
-    }));
-    return [...linked, ...this.#old.direct.values()];
+  /** A libp2p connection has become a member's link. */
+  #linked(link: Link): void {
+    const replaces = this.#contacts.get(link.key)?.link !== undefined;
+    this.#presence.linked(link);
+    this.#punched.retry(link.key);
+    if (replaces) this.relinked.emit(link.key);
+    if (replaces && link.relay === undefined) this.betterRoute.emit(link.key);
   }
 
-  #others(links: LinkRoutes): ReturnType<ReachabilityOptions["others"]> {
-    const { members } = this.#presence;
-    const witnesses = new Set(members.direct.map(({ key }) => key));
-    return this.peers()
-      .filter(({ key, way, isLegacy }) => way !== "away" && !isLegacy && !witnesses.has(key))
-      .map(({ key }) => ({
-        addresses: this.#book.textsOf(key),
-        askReached: async (addresses, maxMs) => {
-          const late = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(maxMs)]);
-          // Without a link the request fails, which counts as no answer.
-          if (!this.#p2p.links.has(key)) await links.dial(key, late, false).catch(() => {});
-          members.use(key);
-          return await this.#requests.check(key, addresses, maxMs);
-        },
-      }));
+  #newTransports(): Transports {
+    const { mesh, listen, port, secret, mdns = true } = this.options;
+    return new Transports({
+      mesh,
+      listen,
+      port,
+      identity: this.#identity,
+      incoming: this.#incoming,
+      isHarmless: (key, kind) => this.#admission.isHarmless(key, kind),
+      libp2p: {
+        secret,
+        run: this.#run,
+        relay: this.#relays,
+        mdns,
+        beatMs: this.#beatMs,
+        onLink: (link) => this.#linked(link),
+        onUnlink: (key, reason, isSilent) => this.#presence.unlinked(key, reason, isSilent),
+        onFound: (key, addresses) => this.#discovery.found(key, addresses),
+        onTwin: (key) => this.#presence.sawTwin(key),
+      },
+    });
   }
-}
 
-/** The topics of one mesh. */
-function gossipOn(p2p: P2p, mesh: string): Gossip {
-  const topicOf = (name: string) => `lux9/${mesh}/${name}`;
-  return {
-    subscribe: (name, topic) => p2p.subscribe(topicOf(name), topic),
-    publish: (name, bytes) => p2p.publish(topicOf(name), bytes),
-  };
+  #newRequests(): Requests {
+    return new Requests({
+      p2p: this.#transports.p2p,
+      onCheck: (key, addresses) => this.#reachability.try(key, addresses),
+      onCall: (key, id, kind) => this.#admission.callBack(key, id, kind),
+      onPunch: (key, request) => this.#punched.answer(key, request),
+    });
+  }
+
+  #newOldMembers(): OldMembers {
+    return new OldMembers({
+      own: this.key,
+      run: this.#run,
+      beatMs: this.#beatMs,
+      relays: this.#relays,
+      p2p: this.#transports.p2p,
+      addresses: () => this.addresses(),
+      onTry: (key, addresses) => this.#reachability.try(key, addresses),
+      onCall: (key, id, kind) => this.#admission.callBack(key, id, kind),
+      linked: () => this.#presence.members.direct.map(({ key }) => key),
+      addressesOf: (key) => this.#book.textsOf(key),
+      twins: () => this.#presence.twinsSeen,
+      lacks: (key) => this.#contacts.get(key)?.lacksDirectWay ?? false,
+      streamsOf: (key) => this.#contacts.get(key)?.streams,
+      openDirect: (key, kind, signal) => this.#routes.openDirect(key, kind, signal),
+      openCarrier: async (relay) => {
+        const stream = await this.#routes.openDirect(relay, "libp2p");
+        this.#admission.hold(relay, "libp2p", stream);
+        return stream;
+      },
+      learn: (key, addresses) => this.#presence.learn(key, addresses),
+      onDecline: (key, id, reason) => this.#callBacks.decline(key, id, reason),
+      onLink: (key, reason) => this.#contacts.get(key)?.heldChanged(reason),
+      onChange: () => this.#presence.changed(),
+    });
+  }
+
+  #newPresence(): Presence {
+    return new Presence({
+      ...this.options,
+      signer: this.#identity,
+      run: this.#run,
+      relays: this.#relays,
+      beatMs: this.#beatMs,
+      p2p: this.#transports.p2p,
+      gossip: this.gossip,
+      old: this.#old,
+      book: this.#book,
+      addresses: () => this.addresses(),
+      report: this.#report,
+      onAddresses: (key, addresses) => {
+        this.#punched.retry(key);
+        this.options.onAddresses?.(key, addresses);
+      },
+      ways: (key) => ({
+        dial: (signal, onlyDirect) => this.#links.dial(key, signal, onlyDirect),
+        probe: () => this.#probe(key),
+        held: () => this.#old.link(key),
+      }),
+    });
+  }
+
+  #newDiscovery(): Discovery {
+    return new Discovery({
+      config: this.options,
+      own: this.key,
+      p2p: this.#transports.p2p,
+      old: this.#old,
+      book: this.#book,
+      contacts: this.#contacts,
+      closing: this.#closing.signal,
+      addresses: () => this.addresses(),
+      report: this.#report,
+      beats: () => this.#beats,
+      learn: (key, addresses) => this.learn(key, addresses),
+    });
+  }
+
+  #newLinkRoutes(): LinkRoutes {
+    const { members, records } = this.#presence;
+    return new LinkRoutes({
+      p2p: this.#transports.p2p,
+      old: this.#old,
+      book: this.#book,
+      probe: this.#probe,
+      states: records.states,
+      isThere: (key) => members.contacts.get(key)?.isThere ?? false,
+      onUse: (key) => members.use(key),
+    });
+  }
+
+  #newPunchedPaths(): PunchedPaths {
+    return new PunchedPaths({
+      identity: this.#identity,
+      incoming: this.#incoming,
+      requests: this.#requests,
+      closing: this.#closing.signal,
+      addresses: () => this.addresses(),
+      presence: this.#presence,
+      listeners: this.#transports.listeners,
+      onPath: (key) => this.betterRoute.emit(key),
+    });
+  }
+
+  #newRoutes(): Routes {
+    const { mdns = true } = this.options;
+    return new Routes({
+      identity: this.#identity,
+      book: this.#book,
+      callBacks: this.#callBacks,
+      closing: this.#closing.signal,
+      p2p: this.#transports.p2p,
+      old: this.#old,
+      links: this.#links,
+      requests: this.#requests,
+      punched: this.#punched,
+      members: this.#presence.members,
+      lookAround: mdns ? () => this.#discovery.query() : undefined,
+      entrances: (key) => this.#entrances?.key === key ? this.#entrances.entrances : [],
+    });
+  }
+
+  #newAdmission(): Admission {
+    return new Admission({
+      relays: this.#relays,
+      callBacks: this.#callBacks,
+      closing: this.#closing.signal,
+      old: this.#old,
+      requests: this.#requests,
+      report: this.#report,
+      contacts: this.#contacts,
+      routes: this.#routes,
+      comparisons: this.#presence.comparisons,
+      streams: this.options.streams,
+      isOutdated: this.options.isOutdated,
+      onStream: (stream) => this.options.onStream(stream),
+    });
+  }
+
+  #newReachability(): Reachability {
+    const witnesses = new Witnesses({
+      presence: this.#presence,
+      requests: this.#requests,
+      old: this.#old,
+      book: this.#book,
+      p2p: this.#transports.p2p,
+      links: this.#links,
+      closing: this.#closing.signal,
+      peers: () => this.peers(),
+    });
+    return new Reachability({
+      identity: this.#identity,
+      closing: this.#closing.signal,
+      listeners: this.#transports.listeners,
+      announce: this.options.announce ?? [],
+      mapped: this.options.mapped,
+      witnesses: () => witnesses.linked(),
+      others: () => witnesses.others(),
+    });
+  }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Identity } from "../tls/mod.ts";
-import type { Listeners } from "./listeners.ts";
+import type { Identity } from "../../tls/mod.ts";
+import type { Listeners } from "../listeners.ts";
 import { Reachability } from "./reachability.ts";
 
 const LOCAL = "tcp!192.168.1.2!5641";

@@ -1,10 +1,10 @@
-import { formatAddress } from "../../../9p/mod.ts";
-import { dialDirect, type Identity } from "../tls/mod.ts";
-import { hostOf, tcpAddresses } from "./address_book.ts";
-import { isOpen, isOpenToAll } from "./entrances.ts";
-import type { Listeners } from "./listeners.ts";
-import { isIPv6, isPublic, isPublicName, isYggdrasil } from "./own_addresses.ts";
-import type { Key, NetCheck } from "./types.ts";
+import { formatAddress } from "../../../../9p/mod.ts";
+import { dialDirect, type Identity } from "../../tls/mod.ts";
+import { hostOf, tcpAddresses } from "../address_book.ts";
+import { isOpen, isOpenToAll } from "../entrances.ts";
+import type { Listeners } from "../listeners.ts";
+import { isIPv6, isPublic, isPublicName, isYggdrasil } from "../own_addresses.ts";
+import type { Key, NetCheck } from "../types.ts";
 
 export interface ReachabilityOptions {
   readonly identity: Identity;
