@@ -3,7 +3,8 @@ import { checkInNoMesh } from "./founding.ts";
 import { standingOf, takesNewIdentity } from "./standing.ts";
 import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
-import { type MeshConfig, RunningMesh } from "./running_mesh.ts";
+import type { MeshConfig } from "./mesh_config.ts";
+import { RunningMesh } from "./running_mesh.ts";
 
 /** Joins with a home on which no node runs. Returns the names of the mesh and the node. The caller holds the home's lock. */
 export async function joinWithoutNode(

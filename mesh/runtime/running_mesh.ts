@@ -1,5 +1,5 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Count, InvitationLine, Key, Member, TpmPin } from "../membership/mod.ts";
+import type { Count, InvitationLine, Key, Member } from "../membership/mod.ts";
 import {
   type ConnectOptions,
   type Gossip,
@@ -7,24 +7,27 @@ import {
   type Net,
   type NetCheck,
   type Peer,
-  type PeerStream,
   startNet,
   Topics,
 } from "../network/connections/mod.ts";
 import { ResumableStreams } from "../network/resumable/mod.ts";
 import { pause, within } from "../../lib/async/pause.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { joinBy, serveJoin } from "./join.ts";
-import { askWhyRefused } from "./refusal.ts";
+import { joinBy } from "./join.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { LastSeen } from "./last_seen.ts";
 import { isOnLan } from "../../lib/io/lan.ts";
 import type { LocalSettings } from "./local_settings.ts";
 import { type About, aboutSchema, presentAbilities } from "./member_protocol.ts";
-import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
-import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
+import { HeldStreams, type StreamNeeds } from "./streams/held_streams.ts";
+import { MemberStreams, type MemberStreamsOptions } from "./streams/member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { OUTDATED, VersionGate } from "./version_gate.ts";
+import type { MeshPart } from "./mesh_part.ts";
+import { type MeshConfig, pinOf } from "./mesh_config.ts";
+import { RefusalPoller } from "./refusal_poller.ts";
+import { StoredSettings } from "./stored_settings.ts";
+import { Dispatcher } from "./streams/dispatcher.ts";
 import { MemberStandings } from "./member_standings.ts";
 
 /** The default port for connections of members. */
@@ -33,8 +36,7 @@ const MESH_PORT = 5641;
 /** The length of the key prefixes in the network's messages. */
 const KEY_DIGITS = 8;
 
-/** The interval at which this node asks a member why it is refused. */
-const ASK_MS = 10_000;
+/** The interval at which addresses are saved, and versions and refusals are checked. */
 const LOOK_MS = 1000;
 
 /** How long a stream waits to learn its member's version, in a mesh that uses new rules. */
@@ -48,39 +50,6 @@ const CHECK_MS = 500;
 const ADDRESSES_MAX = 32;
 
 const versionSchema = aboutSchema.omit({ addresses: true });
-
-/** The key `mesh` of lux9.yaml. */
-export interface MeshConfig {
-  readonly listen?: readonly string[];
-  readonly announce?: readonly string[];
-  readonly relay?: boolean;
-  readonly discover?: boolean;
-  readonly bytesPerSecond?: number;
-  readonly limitLan?: boolean;
-  readonly tpm?: string;
-}
-
-/** A part of the node that uses the mesh. It implements the events that it needs. */
-export interface MeshPart {
-  /** The membership or this node's settings have changed. */
-  changed?(): void;
-  /** A member is there now, has restarted, is reached another way, or has changed between the releases with and without libp2p. */
-  met?(member: Member): void;
-  /** A member's process has restarted so fast that it was never away. `met` follows. */
-  restarted?(key: Key): void;
-  /** A member has become unreachable. */
-  lost?(member: Member): void;
-  /** `isNeighbour` has changed for some of `peers`. */
-  neighboursChanged?(): void;
-  /** Offers a member's incoming stream. Returns whether this part took it. */
-  take?(stream: PeerStream, member: Member): boolean;
-  /** A promise delays the offer of that stream to all parts. It must not reject. */
-  delay?(stream: PeerStream): Promise<unknown> | undefined;
-  /** Further addresses of this node, which are announced. */
-  mapped?(): readonly string[];
-  /** Called before the connections close, in the reverse order of `use`. */
-  close?(): void | Promise<void>;
-}
 
 export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream" | "onAgreed"> {
   readonly folder: MeshFolder;
@@ -114,6 +83,8 @@ export class RunningMesh {
   readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
   readonly #held: HeldStreams;
+  readonly #dispatcher: Dispatcher;
+  readonly #refusals: RefusalPoller;
   readonly #resumable = new ResumableStreams({
     connect: (key, kind, signal) => this.#connectPlain(key, kind, signal),
     isRelayed: (key) => this.peer(key)?.way === "relayed" && !this.peer(key)?.isUnchecked,
@@ -125,10 +96,7 @@ export class RunningMesh {
   /** The network is opened and closed by one caller at a time. */
   readonly #netTurn = new Serial();
   #asking: ReturnType<typeof setInterval> | undefined;
-  readonly #askedMs = new Map<Key, number>();
-  #settings: LocalSettings;
-  /** Addresses that members have announced since the settings were last saved. */
-  readonly #announced = new Map<Key, readonly string[]>();
+  readonly #stored: StoredSettings;
   /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
   readonly #standings: MemberStandings;
@@ -147,13 +115,13 @@ export class RunningMesh {
       onTrouble: (thrown) => options.onTrouble("mesh", reasonOf(thrown)),
     });
     this.#config = options.config ?? {};
-    this.#settings = options.folder.settings();
+    this.#stored = new StoredSettings(options.folder, (reason) => options.onTrouble("mesh", reason));
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
     this.versions = new VersionGate({
       kept,
       about: (key) => this.about(key),
-      remembered: () => this.#settings.ruleSets ?? {},
-      remember: (ruleSets) => this.#remember({ ruleSets }),
+      remembered: () => this.settings.ruleSets ?? {},
+      remember: (ruleSets) => this.#stored.remember({ ruleSets }),
     });
     this.#standings = new MemberStandings(this.versions, options.onTrouble);
     this.#streams = new MemberStreams({
@@ -174,6 +142,18 @@ export class RunningMesh {
       connect: (key, carrier, signal) =>
         this.#connectPlain(key, "member", signal, { overLibp2p: carrier === "libp2p" }),
     });
+    this.#dispatcher = new Dispatcher({
+      kept,
+      versions: this.versions,
+      streams: this.#streams,
+      parts: this.#parts,
+      memberOf: (key) => this.#member(key),
+      checkVersion: (key) => this.#checkVersion(key),
+      borrowPolicy: () => options.borrowPolicy?.(),
+      isClosed: () => this.#isClosed,
+      onError: (key, reason) => options.onTrouble(this.nameOf(key), reason),
+    });
+    this.#refusals = new RefusalPoller({ kept, connect: (key) => this.connect(key, "join") });
     kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
     kept.added.subscribe(() => this.#renew());
   }
@@ -188,13 +168,12 @@ export class RunningMesh {
   }
 
   get settings(): LocalSettings {
-    return this.#settings;
+    return this.#stored.current;
   }
 
   /** Saves them durably. */
   set settings(settings: LocalSettings) {
-    this.#options.folder.saveSettings(settings);
-    this.#settings = settings;
+    this.#stored.save(settings);
   }
 
   /** The bandwidth limit for sending to a member by its present route. */
@@ -207,7 +186,7 @@ export class RunningMesh {
   }
 
   get isPaused(): boolean {
-    return this.#settings.isPaused;
+    return this.settings.isPaused;
   }
 
   /** The other members and how each is reached; empty while paused. */
@@ -254,7 +233,7 @@ export class RunningMesh {
   /** A member's version, abilities and addresses, if it is there or has connected since this node started. */
   about(key: Key): About | undefined {
     const told = versionSchema.safeParse(this.#net?.about(key)).data;
-    return told ? { ...told, addresses: this.#settings.addresses[key] ?? [] } : this.#abouts.get(key);
+    return told ? { ...told, addresses: this.settings.addresses[key] ?? [] } : this.#abouts.get(key);
   }
 
   nameOf(key: Key): string {
@@ -299,14 +278,14 @@ export class RunningMesh {
     const tpm = await pinOf(this.#config);
     await this.#open(line.mesh);
     await joinBy(line, name, this.kept, this.#net!, tpm);
-    this.#announced.set(line.inviter, line.addresses);
-    this.#saveAddresses();
+    this.#stored.noteAddresses(line.inviter, line.addresses);
+    this.#stored.saveAddresses();
     this.#renew();
   }
 
   async pause(isPaused: boolean): Promise<void> {
     if (isPaused === this.isPaused) return;
-    this.settings = { ...this.#settings, isPaused };
+    this.settings = { ...this.settings, isPaused };
     await this.#reopen();
   }
 
@@ -388,7 +367,7 @@ export class RunningMesh {
       mesh,
       listen: config.listen,
       // Reuses the last port, which the others know.
-      port: this.#settings.port ?? (config.listen ? undefined : MESH_PORT),
+      port: this.settings.port ?? (config.listen ? undefined : MESH_PORT),
       announce: config.announce,
       mapped: () => this.#parts.flatMap((part) => part.mapped?.() ?? []),
       relay: config.relay,
@@ -397,7 +376,7 @@ export class RunningMesh {
       streams: this.#options.streams,
       onStream: (incoming) => {
         const stream = this.#resumable.take(incoming);
-        if (stream) this.#take(stream);
+        if (stream) this.#dispatcher.dispatch(stream);
       },
       about: this.#version(),
       isOutdated: (key) => this.versions.admits(key) === false,
@@ -408,7 +387,7 @@ export class RunningMesh {
         for (const part of this.#parts) part.restarted?.(peer.key);
         this.#moved(peer);
       },
-      onAddresses: (key, addresses) => this.#announced.set(key, addresses),
+      onAddresses: (key, addresses) => this.#stored.noteAddresses(key, addresses),
       onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),
     });
     // The node may have stopped meanwhile.
@@ -418,13 +397,13 @@ export class RunningMesh {
     net.betterRoute.subscribe((key) => this.#resumable.move(key));
     this.#topics.attach(net.gossip);
     this.#asking = setInterval(() => {
-      this.#saveAddresses();
+      this.#stored.saveAddresses();
       this.#followVersions();
-      void this.#askWhyRefused();
+      void this.#refusals.poll(this.peers);
     }, LOOK_MS);
     const port = net.chosenPort;
-    if (port !== undefined && port !== this.#settings.port) this.#remember({ port });
-    for (const [key, addresses] of Object.entries(this.#settings.addresses)) net.learn(key, addresses);
+    if (port !== undefined && port !== this.settings.port) this.#stored.remember({ port });
+    for (const [key, addresses] of Object.entries(this.settings.addresses)) net.learn(key, addresses);
   }
 
   /** Announces a change of this node's abilities, and acts on those of other members. */
@@ -439,57 +418,17 @@ export class RunningMesh {
     }
   }
 
-  /** A member that refuses this node may lack the operation that admitted it, or know of its removal. */
-  async #askWhyRefused(): Promise<void> {
-    for (const { key, isRefused } of this.peers) {
-      if (!isRefused || performance.now() < (this.#askedMs.get(key) ?? -Infinity) + ASK_MS) continue;
-      this.#askedMs.set(key, performance.now());
-      try {
-        await askWhyRefused(await this.connect(key, "join"), this.kept);
-      } catch {
-        // It is asked again after ASK_MS.
-      }
-    }
-  }
-
   async #closeNet(): Promise<void> {
     // They outlast a change of the configuration.
     if (this.#isClosed || this.isPaused) await this.#resumable.close();
     clearInterval(this.#asking);
-    this.#saveAddresses();
+    this.#stored.saveAddresses();
     this.#topics.attach(undefined);
     this.#held.close();
     this.#streams.close();
     const net = this.#net;
     this.#net = undefined;
     await net?.close();
-  }
-
-  #take(stream: PeerStream): void {
-    const { key, kind, duplex } = stream;
-    const failed = (thrown: unknown) => {
-      if (!this.#isClosed) this.#options.onTrouble(this.nameOf(key), reasonOf(thrown));
-    };
-    if (kind === "join") {
-      const onAdmitted = (ruleSet: number) => this.versions.note([[key, ruleSet]]);
-      serveJoin(stream, this.kept, this.#options.borrowPolicy?.(), onAdmitted).catch(failed);
-      return;
-    }
-    const member = this.#member(key);
-    if (member === undefined) return duplex.close();
-    if (kind === "member") {
-      this.#streams.talk(key, duplex).catch(failed);
-      return;
-    }
-    const delays = this.#parts.flatMap((part) => part.delay?.(stream) ?? []);
-    if (!this.versions.admits(key)) delays.push(this.#checkVersion(key).catch(failed));
-    if (delays.length > 0) Promise.all(delays).then(() => this.#offer(stream)).catch(failed);
-    else this.#offer(stream);
-  }
-
-  #offer(stream: PeerStream): void {
-    const member = this.#isClosed || !this.versions.admits(stream.key) ? undefined : this.#member(stream.key);
-    if (!member || !this.#parts.some((part) => part.take?.(stream, member))) stream.duplex.close();
   }
 
   /** A member has connected, gone away, or is reached another way. */
@@ -519,30 +458,9 @@ export class RunningMesh {
     this.#abouts.set(key, about);
     if (this.versions.ruleSet > 1) this.#followVersions();
     this.#net?.learn(key, about.addresses);
-    this.#announced.set(key, about.addresses);
+    this.#stored.noteAddresses(key, about.addresses);
     // A node that has only just joined may be killed before the next interval, and must find its way back.
-    if (this.#settings.addresses[key] === undefined) this.#saveAddresses();
-  }
-
-  /** Stores the members' addresses for the next start. */
-  #saveAddresses(): void {
-    const known = this.#settings.addresses;
-    const fresh = [...this.#announced].filter(([key, addresses]) => known[key]?.join() !== addresses.join());
-    this.#announced.clear();
-    if (fresh.length === 0) return;
-    this.#remember({
-      addresses: { ...known, ...Object.fromEntries(fresh.map(([key, all]) => [key, [...all]])) },
-    });
-  }
-
-  /** Saves hints that only help the next start. A failure is only reported: a full disk must not cost a connection. */
-  #remember(hints: Partial<LocalSettings>): void {
-    this.#settings = { ...this.#settings, ...hints };
-    try {
-      this.#options.folder.saveSettings(this.#settings);
-    } catch (thrown) {
-      this.#options.onTrouble("mesh", reasonOf(thrown));
-    }
+    if (this.settings.addresses[key] === undefined) this.#stored.saveAddresses();
   }
 
   #about(): About {
@@ -597,15 +515,4 @@ export class RunningMesh {
     const member = this.kept.self === undefined ? undefined : this.kept.membership.members.get(key);
     return member?.removed ? undefined : member;
   }
-}
-
-/** The pin of the configured TPM, if there is one. Throws if that gives no quote. */
-export async function pinOf({ tpm }: MeshConfig = {}): Promise<TpmPin | undefined> {
-  if (tpm === undefined) return undefined;
-  const { quoteOf }: typeof import("../attestation/tpm/mod.ts") = await import(
-    import.meta.resolve("../attestation/tpm/mod.ts")
-  );
-  const { key, pcrs } = await quoteOf(tpm, new Uint8Array());
-  // machine/layout.ts defines the variable.
-  return { key, pcrs, ...Deno.env.has("LUX9_MEASURED") && { servers: [] } };
 }

@@ -1,14 +1,14 @@
-import type { Duplex } from "../../9p/mod.ts";
-import { NineError, reasonOf } from "../../9p/mod.ts";
-import { type Key, type Operation, RULE_SET } from "../membership/mod.ts";
-import { onAbort, orAborted } from "../../lib/async/or_aborted.ts";
-import { TimeBudget } from "../../lib/time/time_budget.ts";
-import type { Gossip } from "../network/connections/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
-import { type Frame, FrameStream } from "../network/frame_stream.ts";
-import { OperationGossip } from "./operation_gossip.ts";
-import type { StoredMembership } from "./stored_membership.ts";
-import { type About, aboutSchema, MEMBER, MESSAGE_BYTES_MAX } from "./member_protocol.ts";
+import type { Duplex } from "../../../9p/mod.ts";
+import { NineError, reasonOf } from "../../../9p/mod.ts";
+import { type Key, type Operation, RULE_SET } from "../../membership/mod.ts";
+import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
+import { TimeBudget } from "../../../lib/time/time_budget.ts";
+import type { Gossip } from "../../network/connections/mod.ts";
+import { Subscribers } from "../../../os/mod.ts";
+import { type Frame, FrameStream } from "../../network/frame_stream.ts";
+import { OperationGossip } from "../operation_gossip.ts";
+import type { StoredMembership } from "../stored_membership.ts";
+import { type About, aboutSchema, MEMBER, MESSAGE_BYTES_MAX } from "../member_protocol.ts";
 
 /** The delay before heads are sent after operations were received, which come in bursts. */
 const COMPARE_MS = 200;

@@ -1,10 +1,10 @@
-import { stretched } from "../../lib/time/slowdown.ts";
-import type { Duplex } from "../../9p/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
-import type { Key } from "../membership/mod.ts";
-import type { Peer } from "../network/connections/mod.ts";
+import { stretched } from "../../../lib/time/slowdown.ts";
+import type { Duplex } from "../../../9p/mod.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import type { Key } from "../../membership/mod.ts";
+import type { Peer } from "../../network/connections/mod.ts";
 import type { MemberStreams } from "./member_streams.ts";
-import { Redial } from "../../lib/io/redial.ts";
+import { Redial } from "../../../lib/io/redial.ts";
 
 /** How long the member with the higher key leaves the dialling to the other. */
 const YIELD_MS = 1000;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { Key } from "../membership/mod.ts";
-import { until } from "../../tests/support/slowness.ts";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
-import { FrameStream } from "../network/frame_stream.ts";
-import { twoMembers } from "./testing/members.ts";
-import type { StoredMembership } from "./stored_membership.ts";
-import { MEMBER } from "./member_protocol.ts";
+import type { Key } from "../../membership/mod.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import { duplexPair } from "../../../lib/io/duplex_pair.ts";
+import { FrameStream } from "../../network/frame_stream.ts";
+import { twoMembers } from "../testing/members.ts";
+import type { StoredMembership } from "../stored_membership.ts";
+import { MEMBER } from "../member_protocol.ts";
 import { MemberStreams } from "./member_streams.ts";
 
 interface Node {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { duplexPair } from "../../lib/io/duplex_pair.ts";
-import { until } from "../../tests/support/slowness.ts";
-import type { Peer } from "../network/connections/mod.ts";
-import { twoMembers } from "./testing/members.ts";
+import { duplexPair } from "../../../lib/io/duplex_pair.ts";
+import { until } from "../../../tests/support/slowness.ts";
+import type { Peer } from "../../network/connections/mod.ts";
+import { twoMembers } from "../testing/members.ts";
 import { type Carrier, HeldStreams } from "./held_streams.ts";
 import { MemberStreams } from "./member_streams.ts";
 
