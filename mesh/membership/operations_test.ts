@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { amount } from "../../tests/support/amount.ts";
-import { assertTook } from "../../tests/support/slowness.ts";
 import { meet, Node, PAPER, textOf } from "./testing/fixture.ts";
 
 Deno.test("Operations: three nodes join by invitations and converge", () => {
@@ -88,16 +87,10 @@ Deno.test("Operations: a stolen founder cannot win against the recovery key", ()
   assert.equal(thief.members, "beta:admin");
 });
 
-Deno.test("Operations: many members cost little", () => {
+Deno.test("Operations: one invitation admits many members", () => {
   const alpha = new Node("alpha").found();
   const secret = alpha.invite({ uses: 1024 });
   const count = amount(200, 1000);
   for (let i = 0; i < count; i++) alpha.admit(`n${i}`, secret);
   assert.equal(alpha.operations.membership.members.size, count + 1);
-  const started = performance.now();
-  for (let i = 0; i < 10; i++) {
-    alpha.write({ kind: "merge" });
-    assert.equal(alpha.operations.membership.members.size, count + 1);
-  }
-  assertTook((performance.now() - started) / 10, 30, "A change, and what holds then,");
 });

@@ -7,7 +7,6 @@ import { DatabaseGuard } from "../guard/mod.ts";
 import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { Keeper } from "./keeper.ts";
 import { verify } from "./mod.ts";
-import { assertTook } from "../../tests/support/slowness.ts";
 import { flip } from "../../tests/support/flip.ts";
 
 const ROOT_INO = 1;
@@ -363,9 +362,8 @@ Deno.test("extending a version by a hole does not read the hole, and gives the c
       assert.equal(row.size, size);
       return row.content;
     };
-    const started = performance.now();
+    // Reading a hole of this size would never end.
     assert.deepEqual(await contentOf("changed", false), await contentOf("whole", true));
-    assertTook(performance.now() - started, 10_000, "It");
     await store.close();
   });
 });

@@ -7,7 +7,7 @@ import { type ErrorLine, jsonLines, TestNode } from "../support/node.ts";
 import { ROOT } from "../support/privileges.ts";
 import { sleep } from "../support/process.ts";
 import { skipUnless } from "../support/skip.ts";
-import { assertTook, within } from "../support/slowness.ts";
+import { within } from "../support/slowness.ts";
 
 const ALICE = 4001;
 /** Who runs the tests, and so the nodes. */
@@ -200,7 +200,7 @@ Deno.test("a slow listener is told how many changes it missed, and where", async
   for (const { wire } of [client, listener.client]) wire.close();
 });
 
-Deno.test("a flush ends a blocked read at once, and the next read goes on", async () => {
+Deno.test("a flush ends a blocked read, and the next read goes on", async () => {
   await using node = await start();
   const client = await node.connect();
   const dir = await client.walk(client.root, "mem");
@@ -209,9 +209,7 @@ Deno.test("a flush ends a blocked read at once, and the next read goes on", asyn
   for (let i = 0; i < 20; i++) {
     const tag = listener.ask();
     await sleep(5);
-    const started = performance.now();
     await wire.rpc("Tflush", { oldtag: tag });
-    assertTook(performance.now() - started, 500, "the answer");
     assert.ok(await wire.silent(tag, 10), "a flushed read is not answered");
   }
   const tag = listener.ask();

@@ -19,7 +19,10 @@ function ownSlowness(): number {
   return ranNs > 0 ? 1 + waitedNs / ranNs : 1;
 }
 
-/** Throws where something took longer than `maxMs` on a quiet machine. */
+/**
+ * Checks a promised time-out: that it ends a wait, or that an answer does not wait for it. `maxMs` is for a quiet machine.
+ * A limit on speed belongs in a benchmark instead.
+ */
 export function assertTook(ms: number, maxMs: number, what: string): void {
   if (ms <= maxMs) return;
   const times = slowness();

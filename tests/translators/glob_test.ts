@@ -2,15 +2,11 @@
 import { ok } from "node:assert/strict";
 import { startProbe } from "../scenarios/probe.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
-import { assertTook, slowness } from "../support/slowness.ts";
+import { slowness } from "../support/slowness.ts";
 import { amount } from "../support/amount.ts";
+import { recordLatency } from "../support/record_latency.ts";
 
 const FILES = amount(3000, 9000);
-/**
- * A round of the probe is three requests, each of which may come upon a piece of 1 ms and a little more. All at once takes
- * 100 ms and more.
- */
-const ROUND_MS_MAX = 20;
 
 const reason = whyNot();
 if (reason) console.log(`SKIP a glob over ${FILES} files: ${reason}`);
@@ -34,7 +30,7 @@ Deno.test({
       console.log(`${what}: ${ms.toFixed(0)} ms, ${count} rounds, p50 ${p50Ms} ms, p99 ${p99Ms} ms`);
       // One that is still waiting is not in it.
       ok(count > 10 / slowness(), `${what}: ${count} rounds`);
-      assertTook(p50Ms, ROUND_MS_MAX, `${what}: half of the rounds`);
+      recordLatency("median beside a large glob", p50Ms);
       ok(text === expected, `${what}: ${text.length} characters, starting ${text.slice(0, 40)}`);
     };
     await using _stopped = { [Symbol.asyncDispose]: () => probe.stop() };

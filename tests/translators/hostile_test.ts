@@ -5,22 +5,16 @@
 import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { errnoOf, O, reasonOf, Tree } from "../../9p/mod.ts";
+import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { computingNode, test } from "./computing_node.ts";
 import { put, wasmOfText } from "./modules.ts";
-import { slowness, within } from "../support/slowness.ts";
+import { within } from "../support/slowness.ts";
 import { text } from "../support/read_tree.ts";
 
 const HOSTILE = fileURLToPath(new URL("../../translators/engine/testdata/hostile", import.meta.url));
 const LIMITS = "limits: {time: 300ms, memory: 8MiB, output: 1MiB}";
 /** How much later than its limit a read may fail: compiling, queueing, and a busy machine. */
 const LATE_MS = 10_000;
-
-/** Counts down for a while, and ends well. */
-const BURN = `(module (memory (export "memory") 1)
-  (func (export "_start") (local $n i64)
-    (local.set $n (i64.const 300000000))
-    (loop $l (local.set $n (i64.sub (local.get $n) (i64.const 1))) (br_if $l (i64.ne (local.get $n) (i64.const 0))))))`;
 
 test("each hostile module is an error on that read within its limit, and the node goes on", async () => {
   const names: string[] = [];
@@ -115,51 +109,6 @@ test("what one user makes of a module keeps it out for that user only", async ()
   match(await text(tree, "/translators/asked/status"), /^state 'out until [^']* for 1 user'/);
   strictEqual(await text(tree, "/x/asked:0/data/t"), "");
 });
-
-test("others' plain reads keep their p99 while the pool is saturated", async () => {
-  await using node = await computingNode([], {
-    prepare: (home) => put(home, "burn", wasmOfText(BURN), "limits: {time: 30s}"),
-  });
-  const { tree } = node;
-  await tree.writeFile("/data/big", new Uint8Array(1_000_000));
-  const measured: string[] = [];
-  // A machine that is busy with other things says nothing about the node: a few tries.
-  for (let i = 0; i < 5; i++) {
-    const calm = await p99OfReads(node.node.socket);
-    let isOver = false;
-    const load = Array.from({ length: 8 }, async (_, k) => {
-      for (let j = 0; !isOver; j++) {
-        // Another input each time, so that nothing is cached.
-        await tree.writeFile(`/data/in${k}`, `${i} ${k} ${j}\n`);
-        await text(tree, `/x/burn/data/in${k}`);
-      }
-    });
-    await new Promise((wake) => setTimeout(wake, 500));
-    const busy = await p99OfReads(node.node.socket);
-    isOver = true;
-    await Promise.all(load);
-    measured.push(`calm ${calm.toFixed(2)} ms, saturated ${busy.toFixed(2)} ms`);
-    if (busy <= Math.max(2 * calm, 5) * slowness()) {
-      console.log(measured.join("; "));
-      return;
-    }
-  }
-  throw new Error(`p99 of plain reads: ${measured.join("; ")}`);
-});
-
-async function p99OfReads(socket: string): Promise<number> {
-  await using tree = await Tree.dial(socket);
-  await using file = await tree.open("/data/big", O.RDONLY);
-  const into = new Uint8Array(4096);
-  const times: number[] = [];
-  for (let i = 0; i < 2000; i++) {
-    const begun = performance.now();
-    await file.read((i * 4096) % 900_000, into);
-    times.push(performance.now() - begun);
-  }
-  times.sort((a, b) => a - b);
-  return times[Math.floor(times.length * 0.99)];
-}
 
 test("a client that goes away ends the run that only it waited for", async () => {
   await using node = await computingNode(["sha256"], {

@@ -3,7 +3,7 @@ import { ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { O } from "../../9p/mod.ts";
 import { computingNode, test } from "./computing_node.ts";
-import { assertTook } from "../support/slowness.ts";
+import { eventually } from "../support/slowness.ts";
 import { text } from "../support/read_tree.ts";
 
 const MIB = 1024 * 1024;
@@ -64,14 +64,13 @@ test("who goes away in the middle of a long output ends the run", async () => {
     await using file = await tree.open("/x/gzip/data/big", O.RDONLY);
     ok(await file.read(0, new Uint8Array(1000)) > 0);
   }
-  // The one Worker is free for somebody else at once.
-  const begun = performance.now();
+  // The one Worker is free for somebody else.
   await tree.writeFile("/data/t", "x");
   await text(tree, "/x/gzip/data/t");
-  assertTook(performance.now() - begun, 3000, "the first bytes");
-  await new Promise((wake) => setTimeout(wake, 200));
-  const left = [...Deno.readDirSync(`${node.node.home}/cache/results`)].filter(({ name }) =>
-    name.startsWith("tmp.")
-  );
-  strictEqual(left.length, 0);
+  const results = `${node.node.home}/cache/results`;
+  const names = () => Array.from(Deno.readDirSync(results), ({ name }) => name);
+  await eventually(() => !names().some((name) => name.startsWith("tmp.")), "the partial output is removed");
+  // A run that went on to its end would have left at least 2 MB.
+  const finished = names().filter((name) => !name.startsWith("tmp."));
+  ok(finished.every((name) => Deno.statSync(`${results}/${name}`).size < MIB));
 });

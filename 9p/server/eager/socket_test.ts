@@ -4,6 +4,7 @@ import { hammer, pair, TGETATTR } from "./testing/peers.ts";
 import { Attention } from "./attention.ts";
 import { EagerSocket } from "./socket.ts";
 import { Descriptor } from "./descriptor.ts";
+import { assertTook } from "../../../tests/support/slowness.ts";
 
 const ignore = !Descriptor.isPossible;
 
@@ -121,8 +122,8 @@ Deno.test({
     second.close();
     // A machine that does other things as well makes every time longer: what polling starves has no bound at all.
     // Starving shows in every turn (by setImmediate a second client waited 35 ms); a busy machine in some.
-    assert(percentile(late, 0.5) < 10, `A timer of 1 ms: half within ${percentile(late, 0.5)} ms`);
-    assert(percentile(waited, 0.5) < 10, `A second client: half within ${percentile(waited, 0.5)} ms`);
+    assertTook(percentile(late, 0.5), 10, "A timer of 1 ms");
+    assertTook(percentile(waited, 0.5), 10, "A second client");
   },
 });
 

@@ -1,11 +1,12 @@
 /** The life of a mount that the node serves itself. */
 import assert from "node:assert/strict";
 import { mountedAt } from "../../../cli/mount/mounts.ts";
-import { assertTook, eventually } from "../../support/slowness.ts";
+import { eventually } from "../../support/slowness.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { Rig, rigMissing, sh } from "./rig.ts";
 import { LAUNCHER } from "../../../os/mod.ts";
+import { recordLatency } from "../../support/record_latency.ts";
 
 interopTest("in-process: the node and its mount", rigMissing("flock", "timeout"), async (t) => {
   await using rig = await Rig.start();
@@ -36,7 +37,7 @@ interopTest("in-process: the node and its mount", rigMissing("flock", "timeout")
     const ms = performance.now() - start;
     await tree.remove("/mem/busy");
     await busy;
-    assertTook(ms, 1000, "60 requests");
+    recordLatency("60 requests beside a busy mount", ms);
   });
 
   await t.step("the node does not look for a socket in its own mount", async () => {

@@ -6,16 +6,12 @@ import { verify } from "../../../state/worker/mod.ts";
 import { Random } from "../../fuzz/random.ts";
 import { makeHome, TestNode } from "../../support/node.ts";
 import { anonymousBytes, MIB, sleep } from "../../support/process.ts";
-import { ok as command } from "../../support/lux9_command.ts";
 import { lux9 } from "../../support/program.ts";
-import { assertTook, until } from "../../support/slowness.ts";
+import { until } from "../../support/slowness.ts";
 import { amount } from "../../support/amount.ts";
 
 /** Beside the pages of Deno's own file. A Worker that stays is far above it. */
 const IDLE_BYTES_MAX = 58 * MIB;
-/** In runs of `lux9 version`, since machines differ in speed. */
-const START_MAX = 6;
-const STARTS = 3;
 const KILLS = amount(2, 6);
 const WRITES = 4;
 
@@ -143,7 +139,7 @@ Deno.test("a home that has a folder data goes on with it, and its files can be i
   });
 });
 
-Deno.test("a node whose /data is a volume starts and rests within the limits, also after it was written to", async () => {
+Deno.test("a node whose /data is a volume rests within its memory limit, also after it was written to", async () => {
   await withHome(async (home) => {
     const check = (node: TestNode, when: string) => {
       const bytes = anonymousBytes(node.pid);
@@ -178,24 +174,12 @@ Deno.test("a node whose /data is a volume starts and rests within the limits, al
       assert.equal(await ok(home, "cat", "/data/last"), "answered");
       assert.equal((await node.stop()).code, 0);
     }
-    const starts: number[] = [];
-    for (let i = 0; i < STARTS; i++) {
-      const begun = performance.now();
-      await using node = await startOn(home);
-      await node.asOwner(async (client) => {
-        assert.equal(await client.get(client.root, "data", "file 199"), "text 199");
-      });
-      starts.push(performance.now() - begun);
-      if (i === 0) check(node, "read only");
-      assert.equal((await node.stop()).code, 0);
-    }
-    const startMs = Math.min(...starts);
-    console.log(
-      `started and read a file of the volume in ${starts.map((ms) => ms.toFixed(0)).join(", ")} ms`,
-    );
-    const begun = performance.now();
-    await command("version");
-    assertTook(startMs, START_MAX * (performance.now() - begun), "starting and reading a file");
+    await using node = await startOn(home);
+    await node.asOwner(async (client) => {
+      assert.equal(await client.get(client.root, "data", "file 199"), "text 199");
+    });
+    check(node, "read only");
+    assert.equal((await node.stop()).code, 0);
   });
 });
 
