@@ -59,3 +59,13 @@ export function unless<T>(codes: readonly ErrnoName[], promise: Promise<T>): Pro
     throw thrown;
   });
 }
+
+/** The function's value, or undefined if it throws one of these errors. */
+export function unlessSync<T>(codes: readonly ErrnoName[], act: () => T): T | undefined {
+  try {
+    return act();
+  } catch (thrown) {
+    if (codes.some((code) => Errno[code] === errnoOf(thrown))) return undefined;
+    throw thrown;
+  }
+}

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
+import { mkdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   c,
@@ -6,12 +6,13 @@ import {
   failure,
   FALLOC_FL,
   interrupted,
+  listDirectory,
   MAP_SHARED,
   OPEN,
   PROT_READ,
   SEEK_END,
 } from "../../os/libc/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
 import { fileClosed, fileOpened, killPoint } from "../../lib/supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";
@@ -50,12 +51,7 @@ class RealDisk implements Disk {
   }
 
   list(folder: string): string[] {
-    try {
-      return readdirSync(this.path(folder)).sort();
-    } catch (thrown) {
-      if (errnoOf(thrown) === Errno.ENOENT) return [];
-      throw withContext(thrown, `List ${this.path(folder)}`);
-    }
+    return unlessSync(["ENOENT"], () => listDirectory(this.path(folder)).sort()) ?? [];
   }
 
   rename(from: string, to: string): void {
