@@ -5,10 +5,12 @@ import {
   checkListable,
   CONTENT_XATTR,
   DISK_FREE_XATTR,
+  Errno,
   type Later,
   NineError,
   OTHERS_CHANGE_XATTR,
   UPTIME_XATTR,
+  withoutStack,
 } from "../../9p/mod.ts";
 import { GUARD_XATTR, WRITING_XATTR } from "../../state/store/file_use.ts";
 import { othersChange } from "./history/changes_since.ts";
@@ -65,7 +67,8 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
   const value =
     (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??
       (isShown(name, call) ? find(tree, place.inode, name) : undefined);
-  if (!value) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
+  // This is the usual answer, so it must be cheap.
+  if (!value) throw withoutStack(Errno.ENODATA, `No attribute ${JSON.stringify(name)}`);
   return value;
 }
 

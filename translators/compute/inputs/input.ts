@@ -179,6 +179,9 @@ export async function* piecesOf(from: Readable): AsyncGenerator<Uint8Array> {
   }
 }
 
+/** Keeps one read of many tiny files from holding up other requests. */
+const INPUTS_IN_ONE_READ_MAX = 128;
+
 /** Several inputs, one behind the other, as what a module reads from its standard input. */
 export interface Concatenated {
   readonly size: number;
@@ -193,16 +196,28 @@ export function concatenated(inputs: readonly Input[]): Later<Concatenated> {
     return then(input.whole(), (bytes) => ({ size: input.size, bytes, read: input.read.bind(input) }));
   }
   const size = inputs.reduce((sum, input) => sum + input.size, 0);
-  const read = (offset: number, into: Uint8Array): Later<number> => {
-    let start = 0;
-    for (const input of inputs) {
-      if (offset < start + input.size) return input.read(offset - start, into);
-      start += input.size;
-    }
-    return 0;
-  };
+  const read = (offset: number, into: Uint8Array) => readAcross(inputs, offset, into);
   if (size > SHORT_BYTES) return { size, bytes: undefined, read };
   return then(joined(inputs), (bytes) => ({ size, bytes, read }));
+}
+
+/**
+ * Reads the input at the offset, and as many whole inputs behind it as fit and are ready. Each read of a module is a
+ * round trip to its Worker or process, which costs far more than a small file.
+ */
+function readAcross(inputs: readonly Input[], offset: number, into: Uint8Array): Later<number> {
+  let first = 0;
+  for (; first < inputs.length && offset >= inputs[first].size; first++) offset -= inputs[first].size;
+  let filled = 0;
+  for (const input of inputs.slice(first, first + INPUTS_IN_ONE_READ_MAX)) {
+    if (filled > 0 && input.size > into.length - filled) break;
+    if (input.size === 0) continue;
+    const count = input.read(offset, into.subarray(filled));
+    if (count !== input.size - offset) return then(count, (last) => filled + last);
+    filled += count;
+    offset = 0;
+  }
+  return filled;
 }
 
 /** Undefined where the bytes of one are not at hand. */
