@@ -14,7 +14,7 @@ export function copiedMode(attr: Attr): number {
   return looksComputed(attr) ? attr.mode | 0o200 : attr.mode;
 }
 
-/** Whether a node's qid may be that of a stored file, directory or link. It is false for computed files, control files and streams. */
+/** Whether a node's qid may belong to a stored file, directory or link. It is false for computed files, control files and streams. */
 export function looksStored({ path, type, version }: Qid): boolean {
   return path >= STORED_PATH_MIN && (version !== 0 || (type & (Qt.DIR | Qt.SYMLINK)) !== 0);
 }

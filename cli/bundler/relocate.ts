@@ -18,7 +18,7 @@ const HIDDEN_KEYWORD = "\0hidden\0";
 const LAZY_IMPORT = /\bimport\(\s*import\.meta\.resolve\(\s*("\.[^"]+"),?\s*\),?\s*\)/g;
 const COMPUTED_IMPORT = /\bimport\(\s*import\.meta\.resolve\(\s*([\w.]+|`[^`]+`),?\s*\),?\s*\)/g;
 const MODULE_NAME = /(?<!from )"\.\.?\/[^"]+\.ts"/g;
-/** Any `import()` but that of a literal, of a package, or of a file in a package. */
+/** Matches an `import()` unless it names a literal, a package, or a file in a package. */
 const UNKNOWN_IMPORT =
   /(?<![.\w])import\((?!\s*("[^"]+"\s*[,)]|(new URL\("[^"]+", )?import\.meta\.resolve\("[^.]))/g;
 const MODULE_URL =

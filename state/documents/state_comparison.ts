@@ -7,7 +7,7 @@ interface State {
   readonly journal: Journal;
 }
 
-/** What two states show about the records of one author that both claim to include. */
+/** The result of comparing two states on one author's records, as far as both claim to include them. */
 export interface ChainComparison {
   readonly author: Author;
   /** The last record that is known to be the same in both states, or 0. */

@@ -1,4 +1,4 @@
-/** What the cache must not keep, and how it ends. */
+/** The files that the cache must not keep, and the events that empty it. */
 import assert from "node:assert/strict";
 import { LEASES_MAX } from "../../9p/leases/mod.ts";
 import { call, owned } from "../../mesh/remote_trees/mounts/testing/nodes.ts";

@@ -441,7 +441,7 @@ function keyOfStep({ module, argv, env }: Step, inputs: readonly InputName[]): s
   return keyOf({ module, argv, env, inputs: inputs.map(({ hash }) => hash) });
 }
 
-/** What a step reads: its further inputs out of `all`, and then `sources`, which for the first step is `all` too. */
+/** The inputs of a step: its further inputs out of `all`, and then `sources`, which for the first step is `all` too. */
 function withFurther(step: Step, sources: Inputs, all: Inputs): Inputs {
   const ordinary = sources === all ? ordinaryOf(step, all.list) : sources.list;
   return Inputs.selected([...furtherOf(step, all.list), ...ordinary], [sources, all]);

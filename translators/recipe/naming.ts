@@ -6,7 +6,7 @@ const PLACEHOLDER = /\{(dir|name|stem|ext)\}/g;
 const VARIABLE_DEPTH = /\{dir\}|^(\{ext\})+$/;
 const NAME_BYTES_MAX = 255;
 
-/** What is wrong with the text of a recipe's `as`, if anything. */
+/** Describes the mistake in a recipe's `as`, if it has one. */
 export function namingMistake(template: string): string | undefined {
   const filled = template.replace(PLACEHOLDER, "x");
   if (/[{}]/.test(filled)) return "must have no other placeholders than {dir}, {name}, {stem} and {ext}";

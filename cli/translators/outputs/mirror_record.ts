@@ -3,7 +3,7 @@ import { z } from "zod";
 import { exists, NineError, removeQuietly, replaceFileSync } from "../../../os/mod.ts";
 
 export const RECORD_NAME = ".lux9-outputs.json";
-/** What a pass has begun since the record was written. It is left behind only if the pass is interrupted. */
+/** The journal of the copies that a pass has begun since the record was written. It is left behind only if the pass is interrupted. */
 const JOURNAL_NAME = ".lux9-outputs.journal";
 
 const COPY = z.object({

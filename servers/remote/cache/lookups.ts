@@ -137,7 +137,7 @@ export class Lookups {
       if (this.#isLeased(place)) this.remembered.add(place);
       return place;
     }
-    // The missing name may be that of the directory, which can have been moved with a program inside it.
+    // The directory itself may be missing, since it can have been moved with a program inside it.
     if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
       return await this.plain.walk(dir, name, call);
     }

@@ -31,7 +31,7 @@ const { values } = parseArgs({
 interface Builder {
   readonly command: readonly string[];
   readonly watchFlags: readonly string[];
-  /** What it prints after each build in watch mode. */
+  /** The text that it prints after each build in watch mode. */
   readonly finished: string;
   write(name: string, text: string): Promise<unknown>;
 }

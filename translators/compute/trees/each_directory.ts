@@ -14,7 +14,7 @@ import { withLabels } from "../runs/labels.ts";
 
 /** An answer of `make` is an extended attribute, of which clients take 128 KiB. */
 const ANSWER_BYTES_MAX = 120 * 1024;
-/** What an entry takes in that answer, besides its name. */
+/** The size of an entry in that answer, besides its name. */
 const ENTRY_BYTES = 84;
 
 /** The directory that a recipe with `each` makes, or one below it. It mirrors a folder of inputs. */

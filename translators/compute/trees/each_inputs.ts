@@ -13,7 +13,7 @@ interface Match {
   readonly output: readonly string[];
 }
 
-/** What claims one name among the outputs. More than one input, or an input and a directory, are a collision. */
+/** The inputs that claim one name among the outputs. More than one input, or an input and a directory, are a collision. */
 export interface Claims {
   /** By their spelled paths, so that a file counts once if several globs match it. */
   readonly files: Map<string, Match>;
