@@ -1,5 +1,6 @@
 /**
  * 9P2000, 9P2000.u and 9P2000.L: the messages, the engine that serves a tree to clients, and the client.
+ * docs/reference/library.md has an example of both ends.
  *
  * @module
  */

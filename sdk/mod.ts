@@ -1,5 +1,6 @@
 /**
- * The module `"lux9"`: all that a server needs. docs/how-to/servers.md shows how to write one.
+ * The module `"lux9"`: all that a server needs. docs/how-to/servers.md shows how to write one, and
+ * docs/reference/library.md has an example that needs no node.
  *
  * @module
  */
