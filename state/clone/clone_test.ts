@@ -9,15 +9,7 @@ import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, type Source, verify } from "../worker/mod.ts";
 import { newPackMessage, STATE, stateMessage } from "../copies/state_messages.ts";
 import { noise } from "../../tests/support/noise.ts";
-
-async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-clone-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 /** For tests that use offsets in the first pack: a spool would become a second pack. */
 const ONE_PACK = { spoolAfterBytes: Infinity };
@@ -34,7 +26,7 @@ async function made(folder: string, options = {}): Promise<Volume> {
 }
 
 Deno.test("a clone is an independent replica with the same tree and snapshots, and syncs with its source", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const told: number[] = [];
     const { files } = await receiveClone(`${folder}/b`, await source.source(), {
@@ -61,7 +53,7 @@ Deno.test("a clone is an independent replica with the same tree and snapshots, a
 });
 
 Deno.test("writes during a clone arrive whole with the next exchange", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const plain = await source.source();
     let count = 0;
@@ -88,7 +80,7 @@ Deno.test("writes during a clone arrive whole with the next exchange", async () 
 });
 
 Deno.test("a clone that is interrupted anywhere leaves no volume, and the next attempt succeeds", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     let isDone = false;
     for (let after = 0; !isDone; after++) {
@@ -125,7 +117,7 @@ Deno.test("a clone that is interrupted anywhere leaves no volume, and the next a
 });
 
 Deno.test("a stopped clone resumes with the received contents that are sound", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     // Runs an attempt that is cut after this many pack messages, and returns the content bytes received.
     const attempt = async (messages: number): Promise<number> => {
@@ -170,7 +162,7 @@ Deno.test("a stopped clone resumes with the received contents that are sound", a
 });
 
 Deno.test("an on-demand clone drops the packs of a stopped whole clone", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const plain = await source.source();
     let packs = 0;
@@ -192,7 +184,7 @@ Deno.test("an on-demand clone drops the packs of a stopped whole clone", async (
 });
 
 Deno.test("a clone that asks for contents from an impossible position gets an error", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     for (const offset of [-1, 0.5, NaN, 2 ** 53]) {
       const plain = await source.source();
@@ -212,7 +204,7 @@ Deno.test("a clone that asks for contents from an impossible position gets an er
 });
 
 Deno.test("unsound data from a source creates no volume", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const wrong = async (change: (message: Uint8Array) => Uint8Array, why: RegExp) => {
       const plain = await source.source();
@@ -268,7 +260,7 @@ Deno.test("unsound data from a source creates no volume", async () => {
 });
 
 Deno.test("a clone of a damaged replica names the affected files, and another replica repairs them", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     await receiveClone(`${folder}/whole`, await source.source());
     {
@@ -292,7 +284,7 @@ Deno.test("a clone of a damaged replica names the affected files, and another re
 });
 
 Deno.test("a clone rejects forged chunk bytes with a matching checksum, and invalid checksums", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     await source.store.caughtUp();
     using db = new DatabaseSync(`${folder}/a/index.sqlite`);

@@ -1,36 +1,19 @@
 import assert from "node:assert/strict";
 import { assertBytes } from "../../tests/support/assert_bytes.ts";
-import { S } from "../../9p/mod.ts";
 import { VolumeStore } from "../volume/mod.ts";
 import { carry } from "../testing/carry_exchange.ts";
 import { flipStored } from "../testing/damaged_pack.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { verify } from "../worker/mod.ts";
 import { noise } from "../../tests/support/noise.ts";
+import { createFile } from "../testing/create_file.ts";
 
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
 
 function put(store: VolumeStore, name: string, bytes: Uint8Array): number {
   const there = store.index.edge(ROOT_INO, name);
-  const ino = there?.ino ?? store.nextIno();
-  if (there === undefined) {
-    store.append({
-      kind: "create",
-      by: "me",
-      time: now(),
-      ino,
-      parent: ROOT_INO,
-      eid: store.nextEid(),
-      name,
-      mode: S.IFREG | 0o644,
-      uid: "me",
-      gid: "us",
-      flags: 0,
-      rdev: 0,
-      target: "",
-    });
-  }
+  const ino = there?.ino ?? createFile(store, name, now());
   store.append({ kind: "write", by: "me", time: now(), ino, offset: 0, bytes });
   store.append({ kind: "settle", by: "me", time: now(), ino });
   return ino;

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../testing/meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened } from "../testing/meetings.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const LOST = 4;
 
@@ -17,7 +18,7 @@ interface Replicas {
 }
 
 function afterRollback(act: (replicas: Replicas) => Promise<void>, options?: typeof SHORT): Promise<void> {
-  return withFolder(async (folder) => {
+  return inFolder(async (folder) => {
     const own = `${folder}/own`;
     await begun(own);
     for (const name of ["peer", "stale"]) copyFolder(own, `${folder}/${name}`);

@@ -6,8 +6,9 @@ import { carry } from "../testing/carry_exchange.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../testing/meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened } from "../testing/meetings.ts";
 import { noise } from "../../tests/support/noise.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 /** Makes one side's independent changes. */
 async function change(volume: Volume, who: string): Promise<void> {
@@ -43,7 +44,7 @@ function check(volume: Volume, whose: readonly string[]): void {
 }
 
 Deno.test("a copied home gets a key of its own, and syncs with the original", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
     copyFolder(folders[0], folders[1]);
@@ -66,7 +67,7 @@ Deno.test("a copied home gets a key of its own, and syncs with the original", as
 
 Deno.test("an undetected copy of a home yields its branch when it meets the original, and nothing is lost", async () => {
   for (let round = 0; round < 3; round++) {
-    await withFolder(async (folder) => {
+    await inFolder(async (folder) => {
       const folders = [`${folder}/a`, `${folder}/b`];
       await begun(folders[0]);
       copyFolder(folders[0], folders[1]);
@@ -99,7 +100,7 @@ Deno.test("an undetected copy of a home yields its branch when it meets the orig
 });
 
 Deno.test("a restored backup takes a new author, and gets its lost writes back", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const [a, b, backup] = ["a", "b", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);
     copyFolder(a, b);
@@ -136,7 +137,7 @@ Deno.test("a restored backup takes a new author, and gets its lost writes back",
 });
 
 Deno.test("a restored backup that is written to before its first exchange loses nothing, nor does a third replica", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const [a, b, c, backup] = ["a", "b", "c", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);
     copyFolder(a, b);
@@ -183,7 +184,7 @@ Deno.test("a restored backup that is written to before its first exchange loses 
 });
 
 Deno.test("a replica that returns after records were pruned merges the peer's state, and loses no write", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
     copyFolder(folders[0], folders[1]);
@@ -214,7 +215,7 @@ Deno.test("a replica that returns after records were pruned merges the peer's st
 });
 
 Deno.test("replicas that each pruned records which the other lacks merge each other's state", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
     copyFolder(folders[0], folders[1]);
@@ -235,7 +236,7 @@ Deno.test("replicas that each pruned records which the other lacks merge each ot
 });
 
 Deno.test("a rejoin that is cut anywhere leaves the replica unchanged, and the next one succeeds", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
     copyFolder(folders[0], folders[1]);
@@ -267,7 +268,7 @@ Deno.test("a rejoin that is cut anywhere leaves the replica unchanged, and the n
 });
 
 Deno.test("a copied home's writes revive files and folders that were trimmed elsewhere", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const [a, b, c] = ["a", "b", "c"].map((name) => `${folder}/${name}`);
     {
       await using first = await Volume.open(a);
@@ -309,7 +310,7 @@ Deno.test("a copied home's writes revive files and folders that were trimmed els
 });
 
 Deno.test("a replica that is killed while it yields a branch or merges a state has the old or the new state", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const from = `${folder}/from`;
     const gone = `${folder}/gone`;
     await begun(from);
@@ -386,7 +387,7 @@ type Change = (volume: Volume, peer: Volume) => Promise<unknown>;
 
 /** Syncs the changes of `lose` between two replicas, and then runs `act` with one of them rolled back to before that. */
 function withRollback(lose: Change, act: Change, options?: typeof SHORT): Promise<void> {
-  return withFolder(async (folder) => {
+  return inFolder(async (folder) => {
     const [own, other, snapshot] = ["own", "other", "snapshot"].map((name) => `${folder}/${name}`);
     await begun(own);
     copyFolder(own, other);

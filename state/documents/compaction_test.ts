@@ -6,6 +6,7 @@ import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore, type VolumeStoreOptions } from "../volume/mod.ts";
 import { verify } from "../worker/mod.ts";
 import { amount } from "../../tests/support/amount.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const ROOT_INO = 1;
 const FOLDERS = 8;
@@ -106,17 +107,8 @@ function stored(folder: string, sql: string): number {
   }
 }
 
-async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-tidy-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
-
 Deno.test("collection re-roots documents that are mostly history, without any visible change", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await work(folder, {});
     const before = seen(store.index);
     const [operations, nodes] = [
@@ -160,7 +152,7 @@ Deno.test("collection re-roots documents that are mostly history, without any vi
 });
 
 Deno.test("the journal is bounded, and its remaining records form a chain", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await work(folder, { journal: { records: 20, bytes: 1 << 20 } });
     const before = seen(store.index);
     await store.collect();
@@ -177,7 +169,7 @@ Deno.test("the journal is bounded, and its remaining records form a chain", asyn
 });
 
 Deno.test("a document that is edited continuously is re-rooted meanwhile", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 0 });
     let most = 0;
     for (let i = 0; i < 700; i++) {
@@ -199,7 +191,7 @@ Deno.test("a document that is edited continuously is re-rooted meanwhile", async
 });
 
 Deno.test("a kill at any point of compaction leaves everything intact and consistent", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await work(folder, {});
     await store.close();
     const before = seenIn(folder);

@@ -6,18 +6,10 @@ import { DatabaseGuard } from "./database_guard.ts";
 import { readWal } from "./database_wal.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD } from "./layout.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 const time = { sec: 1_700_000_000, nsec: 0 };
 const PAGE = 4096;
-
-async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-guard-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
 
 function mkdir(store: VolumeStore, name: string): void {
   store.append({
@@ -51,7 +43,7 @@ function change(path: string, act: (bytes: Uint8Array) => void): void {
 }
 
 Deno.test("a damaged page of the database is named by verify and mended at the next start", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     const whole = Deno.readFileSync(`${folder}/${DATABASE}`);
     for (let page = 0; page < whole.length / PAGE; page += 3) {
@@ -72,7 +64,7 @@ Deno.test("a damaged page of the database is named by verify and mended at the n
 });
 
 Deno.test("an empty database without a guard counts as a new volume, and reports no problem", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL");
     db.close();
@@ -83,7 +75,7 @@ Deno.test("an empty database without a guard counts as a new volume, and reports
 });
 
 Deno.test("a volume with more damaged pages than parity can repair is refused, and the pages are named", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     change(`${folder}/${DATABASE}`, (bytes) => bytes.fill(0xee, 2 * PAGE, 4 * PAGE));
     assert.match(verify(folder).problems.join(), /Page 3 of index.sqlite.*Page 4 of index.sqlite/);
@@ -92,7 +84,7 @@ Deno.test("a volume with more damaged pages than parity can repair is refused, a
 });
 
 Deno.test("a missing database is not recreated beside existing packs", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     const ino = store.nextIno();
     store.append({
@@ -121,7 +113,7 @@ Deno.test("a missing database is not recreated beside existing packs", async () 
 });
 
 Deno.test("pages that another program wrote are accepted if all rows are valid", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("VACUUM");
@@ -136,7 +128,7 @@ Deno.test("pages that another program wrote are accepted if all rows are valid",
 });
 
 Deno.test("a guard of a newer version is refused, and a missing one is created", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     const troubles: string[] = [];
     Deno.removeSync(`${folder}/${GUARD}`);
@@ -159,7 +151,7 @@ Deno.test("a guard of a newer version is refused, and a missing one is created",
 });
 
 Deno.test("readWal reads the database's log as SQLite does, and tells a bad frame from an unfinished one", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 0 });
     for (let i = 0; i < 5; i++) {
       mkdir(store, `directory ${i}`);
@@ -204,7 +196,7 @@ Deno.test("readWal reads the database's log as SQLite does, and tells a bad fram
 });
 
 Deno.test("verify of a volume that is not there says so, and makes none", async () => {
-  await withFolder((folder) => {
+  await inFolder((folder) => {
     assert.throws(() => verify(`${folder}/none`), /There is no volume in/);
     assert.deepEqual([...Deno.readDirSync(folder)], []);
     return Promise.resolve();
@@ -212,7 +204,7 @@ Deno.test("verify of a volume that is not there says so, and makes none", async 
 });
 
 Deno.test("a guard lost to a power loss before its first write is created, and reports no problem", async () => {
-  await withFolder((folder) => {
+  await inFolder((folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; CREATE TABLE some(value)");
     db.exec("PRAGMA wal_checkpoint(PASSIVE)");
@@ -230,7 +222,7 @@ Deno.test("a guard lost to a power loss before its first write is created, and r
 });
 
 Deno.test("a guard torn by a power loss during a checkpoint is not damage, and the next checkpoint repairs it", async () => {
-  await withFolder((folder) => {
+  await inFolder((folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0");
     db.exec("PRAGMA synchronous = OFF; CREATE TABLE some(value)");
@@ -298,7 +290,7 @@ Deno.test("a guard torn by a power loss during a checkpoint is not damage, and t
 });
 
 Deno.test("damage reports a lost commit in the WAL, but no transaction that is unfinished or was rolled back", (test) =>
-  withFolder(async (folder) => {
+  inFolder(async (folder) => {
     await make(folder);
     const disk = realDisk(folder);
     using guard = new DatabaseGuard(disk);

@@ -8,15 +8,6 @@ import { carry } from "./carry_exchange.ts";
 import { Volume } from "./volume_client.ts";
 import { nextStep } from "../worker/mod.ts";
 
-export async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-rejoin-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
-
 /** Syncs two replicas as often as needed, and returns the steps that they took. */
 export async function meet(a: Volume, b: Volume): Promise<string[]> {
   const steps: string[] = [];

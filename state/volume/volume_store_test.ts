@@ -5,28 +5,15 @@ import { flipStored } from "../testing/damaged_pack.ts";
 import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
 import { flip } from "../../tests/support/flip.ts";
+import { createFile } from "../testing/create_file.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
 
 /** Makes a file with these bytes, which is a version when this resolves. */
 async function put(store: VolumeStore, name: string, bytes: Uint8Array): Promise<number> {
-  const ino = store.nextIno();
+  const ino = createFile(store, name, time);
   const common = { by: "me", time };
-  store.append({
-    kind: "create",
-    ...common,
-    ino,
-    parent: ROOT_INO,
-    eid: store.nextEid(),
-    name,
-    mode: S.IFREG | 0o644,
-    uid: "me",
-    gid: "us",
-    flags: 0,
-    rdev: 0,
-    target: "",
-  });
   store.append({ kind: "write", ...common, ino, offset: 0, bytes });
   store.append({ kind: "settle", ...common, ino });
   await store.caughtUp();

@@ -8,40 +8,12 @@ import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
 import { Keeper } from "./keeper.ts";
 import { verify } from "./mod.ts";
 import { flip } from "../../tests/support/flip.ts";
+import { inFolder } from "../../tests/support/lux9_command.ts";
+import { createFile } from "../testing/create_file.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
 const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 };
-
-async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-keeper-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
-
-/** A new file, which is open. */
-function create(store: VolumeStore, name: string): number {
-  const ino = store.nextIno();
-  store.append({
-    kind: "create",
-    by: "me",
-    time,
-    ino,
-    parent: ROOT_INO,
-    eid: store.nextEid(),
-    name,
-    mode: S.IFREG | 0o644,
-    uid: "me",
-    gid: "us",
-    flags: 0,
-    rdev: 0,
-    target: "",
-  });
-  return ino;
-}
 
 function write(store: VolumeStore, ino: number, offset: number, length: number) {
   const bytes = Uint8Array.from({ length }, (_, i) => Math.imul(i + offset, 0x9e3779b1) >>> 24);
@@ -85,9 +57,9 @@ function watched(folder: string, onSynced: (path: string) => void): Disk {
 }
 
 Deno.test("a killed process's commits are synced before the log drops their operations", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
-    create(store, "file");
+    createFile(store, "file");
     await store.caughtUp();
     // The rows are only in the WAL, and the WAL is not synced.
     store.abandon();
@@ -102,10 +74,10 @@ Deno.test("a killed process's commits are synced before the log drops their oper
 });
 
 Deno.test("a start without a checkpoint keeps the writes that the database file needs if its WAL is lost", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const options = { segmentBytes: 8192 };
     const store = await VolumeStore.open(folder, options);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     for (let i = 0; i < 8; i++) write(store, ino, i * 5000, 5000);
     await store.sync();
     await store.caughtUp();
@@ -134,9 +106,9 @@ Deno.test("a start without a checkpoint keeps the writes that the database file 
 });
 
 Deno.test("settling at start is synced before later operations, since the log does not record it", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
-    write(store, create(store, "file"), 0, 5000);
+    write(store, createFile(store, "file"), 0, 5000);
     await store.caughtUp();
     store.abandon();
     const left = `${folder}/left`;
@@ -156,11 +128,11 @@ Deno.test("settling at start is synced before later operations, since the log do
 });
 
 Deno.test("replaying a restore finds the same snapshot after the database lost its commits", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const durable = durableOf(folder);
     let store = await VolumeStore.open(folder);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     for (let i = 0; i < 5; i++) {
       write(store, ino, 0, 100 + i);
       settle(store, ino);
@@ -169,7 +141,7 @@ Deno.test("replaying a restore finds the same snapshot after the database lost i
     await store.snapshot("five", "me");
     truncate(store, ino, 7);
     settle(store, ino);
-    create(store, "other");
+    createFile(store, "other");
     await store.caughtUp();
     await store.restore("five", [], "before", "me");
     assert.equal(store.index.node(ino)!.size, 104);
@@ -186,11 +158,11 @@ Deno.test("replaying a restore finds the same snapshot after the database lost i
 });
 
 Deno.test("a restore is durable before operations refer to the files that it numbered", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const durable = durableOf(folder);
     const store = await VolumeStore.open(folder);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     await store.snapshot("one", "me");
     store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
     await store.restore("one", [], "before", "me");
@@ -219,9 +191,9 @@ Deno.test("a restore is durable before operations refer to the files that it num
 });
 
 Deno.test("removing a snapshot waits for a restore from it", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { onTrouble: assert.fail });
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     write(store, ino, 0, 100);
     settle(store, ino);
     await store.snapshot("first", "me");
@@ -235,7 +207,7 @@ Deno.test("removing a snapshot waits for a restore from it", async () => {
 });
 
 Deno.test("a database that cannot be synced is not reported as durable, and is closed again", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const failing = watched(folder, (path) => {
       throw new NineError("EIO", `${path} cannot be synced`);
@@ -264,14 +236,14 @@ Deno.test("a database that cannot be synced is not reported as durable, and is c
 });
 
 Deno.test("damage in the log that is found while the node runs is reported", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const troubles: string[] = [];
     const onTrouble = (message: string) => troubles.push(message);
     const store = await VolumeStore.open(folder, { gatherMs: 1e9, onTrouble });
-    create(store, "one");
-    const ino = create(store, "two");
+    createFile(store, "one");
+    const ino = createFile(store, "two");
     const { segment, position } = write(store, ino, 0, 5000);
-    create(store, "three");
+    createFile(store, "three");
     await store.log.sync();
     flip(`${folder}/log/${String(segment).padStart(10, "0")}`, position + 1000);
     await store.caughtUp();
@@ -285,9 +257,9 @@ Deno.test("damage in the log that is found while the node runs is reported", asy
 });
 
 Deno.test("writes over a damaged content stay in the log, and other operations are applied", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     let store = await VolumeStore.open(folder);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     write(store, ino, 0, 200_000);
     settle(store, ino);
     await store.close();
@@ -298,7 +270,7 @@ Deno.test("writes over a damaged content stay in the log, and other operations a
     // An append alone would not need the damaged chunk.
     const place = write(store, ino, 199_999, 11);
     settle(store, ino);
-    create(store, "other");
+    createFile(store, "other");
     await store.caughtUp();
     assert.match(
       troubles.join(),
@@ -325,16 +297,16 @@ Deno.test("writes over a damaged content stay in the log, and other operations a
 });
 
 Deno.test("a restore does not wait for writes over a damaged content", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     let store = await VolumeStore.open(folder);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     write(store, ino, 0, 200_000);
     settle(store, ino);
     await store.snapshot("one", "me");
     await store.close();
     flip(`${folder}/packs/000001`, 199_000);
     store = await VolumeStore.open(folder);
-    create(store, "other");
+    createFile(store, "other");
     write(store, ino, 200_000, 10);
     await store.restore("one", [], "before", "me");
     assert.equal(store.index.edge(ROOT_INO, "other"), undefined);
@@ -343,11 +315,11 @@ Deno.test("a restore does not wait for writes over a damaged content", async () 
 });
 
 Deno.test("extending a version by a hole does not read the hole, and gives the canonical form", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     const size = 2 ** 50;
     const contentOf = async (name: string, isAtOnce: boolean) => {
-      const ino = create(store, name);
+      const ino = createFile(store, name);
       write(store, ino, 0, 150_000);
       if (!isAtOnce) settle(store, ino);
       await store.caughtUp();
@@ -369,13 +341,13 @@ Deno.test("extending a version by a hole does not read the hole, and gives the c
 });
 
 Deno.test("collecting works while applying does not, as it may be what makes room", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     let store = await VolumeStore.open(folder);
-    create(store, "file");
+    createFile(store, "file");
     await store.close();
     edit(folder, "UPDATE document SET saved = x'00'; DELETE FROM change");
     store = await VolumeStore.open(folder);
-    create(store, "other");
+    createFile(store, "other");
     await assert.rejects(store.caughtUp(), /Document .* does not match its checksum|Document .* is damaged/);
     await store.collect();
     await assert.rejects(store.caughtUp(), /Document .* does not match its checksum|Document .* is damaged/);
@@ -404,12 +376,12 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
       ],
     ] as const
   ) {
-    await withFolder(async (folder) => {
+    await inFolder(async (folder) => {
       const troubles: string[] = [];
       let store = await VolumeStore.open(folder, { gatherMs: 0 });
-      const ino = create(store, "file");
+      const ino = createFile(store, "file");
       for (let i = 0; i < files; i++) {
-        create(store, `file ${i}`);
+        createFile(store, `file ${i}`);
         await store.caughtUp();
       }
       await store.close();
@@ -417,7 +389,7 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
       assert.notDeepEqual(verify(folder).problems, []);
       store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
       store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
-      create(store, "other");
+      createFile(store, "other");
       // The Worker retries by itself.
       for (let tries = 0; tries < 600 && store.index.edge(ROOT_INO, "other") === undefined; tries++) {
         await new Promise((wake) => setTimeout(wake, 100));
@@ -431,12 +403,12 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
 });
 
 Deno.test("if the removal of a reused name is lost, the name leads to the new file and the old file is renamed", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (message) => told.push(message) });
     const name = `${"ä".repeat(127)}x`;
-    const first = create(store, name);
-    const second = create(store, name);
+    const first = createFile(store, name);
+    const second = createFile(store, name);
     await store.caughtUp();
     assert.equal(store.index.edge(ROOT_INO, name)!.ino, second);
     assert.equal(store.index.edge(ROOT_INO, `${"ä".repeat(124)}.lost-${first}`)!.ino, first);
@@ -447,10 +419,10 @@ Deno.test("if the removal of a reused name is lost, the name leads to the new fi
 });
 
 Deno.test("a failed collection stops nothing else", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const troubles: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     write(store, ino, 0, 10);
     settle(store, ino);
     await store.caughtUp();
@@ -470,9 +442,9 @@ Deno.test("a failed collection stops nothing else", async () => {
 });
 
 Deno.test("a file that is settled and written to again is read from the second write on", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
-    const ino = create(store, "file");
+    const ino = createFile(store, "file");
     write(store, ino, 0, 10);
     await store.caughtUp();
     // Within one transaction.
@@ -490,10 +462,10 @@ Deno.test("a file that is settled and written to again is read from the second w
 });
 
 Deno.test("changes wait if the log has too many bytes, however few its operations", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 1e9 });
     Object.defineProperty(store.log, "bytes", { get: () => 2 ** 31 });
-    create(store, "file");
+    createFile(store, "file");
     assert.ok(store.index.applied < store.log.last);
     await store.behind();
     assert.equal(store.index.applied, store.log.last);

@@ -6,15 +6,7 @@ import { parse } from "yaml";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
 import { newTranslator } from "./new_translator.ts";
 import { readRecipe } from "./build.ts";
-
-async function withFolder(test: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-sdk-" });
-  try {
-    await test(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
+import { inFolder } from "../../tests/support/lux9_command.ts";
 
 function refuses(code: string) {
   return (thrown: { errno: number }) => errnoName(thrown.errno) === code;
@@ -22,7 +14,7 @@ function refuses(code: string) {
 
 for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
   Deno.test(`newTranslator: a ${language} translator has its name everywhere, and all that it needs`, () =>
-    withFolder(async (folder) => {
+    inFolder(async (folder) => {
       const made = await newTranslator(join(folder, "deep/mine"), "mine-2", language);
       for (const file of ["manifest.yaml", "cases.yaml", "build.json", ".gitignore"]) {
         ok(made.includes(file), file);
@@ -38,14 +30,14 @@ for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
 }
 
 Deno.test("newTranslator: a folder with something in it is left alone", () =>
-  withFolder(async (folder) => {
+  inFolder(async (folder) => {
     await Deno.writeTextFile(join(folder, "mine.txt"), "");
     await rejects(newTranslator(folder, "mine", "c"), refuses("EEXIST"));
     deepEqual(await readdir(folder), ["mine.txt"]);
   }));
 
 Deno.test("newTranslator: a name that no manifest may have is refused, and so is a language without a template", () =>
-  withFolder(async (folder) => {
+  inFolder(async (folder) => {
     for (const name of ["", "A", "1a", "a_b", "../a", "a".repeat(33)]) {
       await rejects(newTranslator(join(folder, "x"), name, "c"), refuses("EINVAL"), name);
     }
@@ -54,7 +46,7 @@ Deno.test("newTranslator: a name that no manifest may have is refused, and so is
   }));
 
 Deno.test("readRecipe: what leads out of the folder, or is no command, is refused", () =>
-  withFolder(async (folder) => {
+  inFolder(async (folder) => {
     await rejects(readRecipe(folder), refuses("ENOENT"));
     const wrong = [
       "{",

@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
-import { asOriginal, begun, meet, SHORT, shortened, withFolder } from "../../../state/testing/meetings.ts";
+import { asOriginal, begun, meet, SHORT, shortened } from "../../../state/testing/meetings.ts";
 import { copyFolder } from "../../../state/testing/folder_exchange.ts";
 import { Volume } from "../../../state/testing/volume_client.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { connect, get, openNode } from "./testing/volumes.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
 
 const LOST = ["lost 1", "lost 2"];
 const NEW = ["new 1", "new 2", "new 3"];
 
 for (const order of [["restored", "peer"], ["peer", "restored"]]) {
   Deno.test(`nodes resolve a fork whose start the peer has pruned, if the ${order[0]} node leads`, () =>
-    withFolder(async (folder) => {
+    inFolder(async (folder) => {
       await begun(`${folder}/original`);
       for (const name of order) copyFolder(`${folder}/original`, `${folder}/${name}`);
       asOriginal(`${folder}/restored`);

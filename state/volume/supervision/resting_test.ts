@@ -1,47 +1,19 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { S } from "../../../9p/mod.ts";
 import { amount } from "../../../tests/support/amount.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { verify } from "../../worker/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD, VolumeStore, type VolumeStoreOptions } from "../mod.ts";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
+import { createFile } from "../../testing/create_file.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
 /** A real node waits longer. */
 const RESTING: VolumeStoreOptions = { gatherMs: 0, restMs: 20, retryMs: 100 };
 
-async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-resting-" });
-  try {
-    await act(folder);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
-
 const isAtRest = (store: VolumeStore) => store.state.worker === undefined;
 const rests = (store: VolumeStore) => until("the Worker rests", () => isAtRest(store));
-
-function create(store: VolumeStore, name: string): number {
-  const ino = store.nextIno();
-  store.append({
-    kind: "create",
-    by: "me",
-    time,
-    ino,
-    parent: ROOT_INO,
-    eid: store.nextEid(),
-    name,
-    mode: S.IFREG | 0o644,
-    uid: "me",
-    gid: "us",
-    flags: 0,
-    rdev: 0,
-    target: "",
-  });
-  return ino;
-}
 
 function write(store: VolumeStore, ino: number, text: string, offset = 0): void {
   store.append({ kind: "write", by: "me", time, ino, offset, bytes: new TextEncoder().encode(text) });
@@ -59,7 +31,7 @@ function get(store: VolumeStore, name: string): string {
 }
 
 function put(store: VolumeStore, name: string, text: string): number {
-  const ino = create(store, name);
+  const ino = createFile(store, name);
   write(store, ino, text);
   settle(store, ino);
   return ino;
@@ -75,7 +47,7 @@ async function make(folder: string): Promise<void> {
 const clean = (folder: string) => assert.deepEqual(verify(folder).problems, []);
 
 Deno.test("a cleanly closed volume is read without a Worker, and the first change starts one", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { onTrouble: assert.fail });
     assert.ok(isAtRest(store));
@@ -100,7 +72,7 @@ Deno.test("a cleanly closed volume is read without a Worker, and the first chang
 });
 
 Deno.test("a volume that is damaged or was not closed cleanly opens with a Worker", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { gatherMs: 1e9 });
     put(store, "later", "in the log alone");
@@ -110,7 +82,7 @@ Deno.test("a volume that is damaged or was not closed cleanly opens with a Worke
     assert.equal(get(store, "later"), "in the log alone");
     await store.close();
   });
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     const troubles: string[] = [];
     const bytes = Deno.readFileSync(`${folder}/${DATABASE}`);
@@ -125,7 +97,7 @@ Deno.test("a volume that is damaged or was not closed cleanly opens with a Worke
 });
 
 Deno.test("an idle Worker exits, and the next change starts another", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { ...RESTING, onTrouble: assert.fail });
     for (let round = 0; round < 4; round++) {
       put(store, `file ${round}`, `round ${round}`);
@@ -147,9 +119,9 @@ Deno.test("an idle Worker exits, and the next change starts another", async () =
 });
 
 Deno.test("unsettled files and open orphans survive the exit of an idle Worker", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     let store = await VolumeStore.open(folder, { ...RESTING, onTrouble: assert.fail });
-    const ino = create(store, "open");
+    const ino = createFile(store, "open");
     write(store, ino, "before ");
     const held = put(store, "held", "without a name");
     await store.caughtUp();
@@ -179,7 +151,7 @@ Deno.test("unsettled files and open orphans survive the exit of an idle Worker",
 });
 
 Deno.test("requests made while the Worker starts or exits are served, even if the volume closes meanwhile", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     const answered = new Map<string, string>();
     let next = 0;
     for (let closings = 0; closings < amount(2, 4); closings++) {
@@ -211,7 +183,7 @@ Deno.test("requests made while the Worker starts or exits are served, even if th
 });
 
 Deno.test("a volume closes cleanly even while its Worker starts", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { gatherMs: 0, onTrouble: assert.fail });
     put(store, "late", "at the end");
@@ -226,7 +198,7 @@ Deno.test("a volume closes cleanly even while its Worker starts", async () => {
 });
 
 Deno.test("if the Worker fails to start, waiting requests fail with the reason, and work resumes once it starts", async () => {
-  await withFolder(async (folder) => {
+  await inFolder(async (folder) => {
     await make(folder);
     const troubles: string[] = [];
     const store = await VolumeStore.open(folder, {

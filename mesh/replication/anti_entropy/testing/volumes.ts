@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { S } from "../../../../9p/mod.ts";
 import { copyFolder } from "../../../../state/testing/folder_exchange.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../../../state/volume/mod.ts";
 import { verify } from "../../../../state/worker/mod.ts";
 import { AntiEntropy, type AntiEntropyOptions } from "../anti_entropy.ts";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
+import { createFile } from "../../../../state/testing/create_file.ts";
 
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
@@ -13,24 +13,7 @@ const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
 export function put(store: VolumeStore, name: string, contents: string | Uint8Array): void {
   const bytes = typeof contents === "string" ? new TextEncoder().encode(contents) : contents;
   const there = store.index.edge(ROOT_INO, name);
-  const ino = there?.ino ?? store.nextIno();
-  if (there === undefined) {
-    store.append({
-      kind: "create",
-      by: "me",
-      time: now(),
-      ino,
-      parent: ROOT_INO,
-      eid: store.nextEid(),
-      name,
-      mode: S.IFREG | 0o644,
-      uid: "me",
-      gid: "us",
-      flags: 0,
-      rdev: 0,
-      target: "",
-    });
-  }
+  const ino = there?.ino ?? createFile(store, name, now());
   store.append({ kind: "write", by: "me", time: now(), ino, offset: 0, bytes });
   store.append({ kind: "settle", by: "me", time: now(), ino });
 }
