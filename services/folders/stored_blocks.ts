@@ -79,7 +79,14 @@ export function awaitedContents(
   const { size } = decodeDescriptor(content);
   // A long job copies a large file while it arrives.
   const end = size > LONG_BYTES ? BLOCK_BYTES : size;
-  const hasArrived = () => isClosed() || !store.isArriving || !store.lacks(content, 0, end);
+  function hasArrived(): boolean {
+    try {
+      return isClosed() || !store.isArriving || !store.lacks(content, 0, end);
+    } catch {
+      // A timer calls this. End the wait, and let the read of the file report the error.
+      return true;
+    }
+  }
   if (hasArrived()) return undefined;
   return { size, order: ino, hasArrived, volumeCommits: () => isClosed() ? -1 : store.index.seq };
 }

@@ -1,5 +1,5 @@
 import { VerifiedChunks } from "./verified_chunks.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
 import { chunkIds, chunkSum, type IdOf, isSameId } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
@@ -101,8 +101,9 @@ export class ChunkReader {
     try {
       return this.list(id, size).list;
     } catch {
-      this.chunk(id);
-      return undefined;
+      // The read may have failed only once. Only the bytes can prove that there are no entries to keep alive.
+      const bytes = this.chunk(id);
+      return unlessSync(["EIO"], () => new List(bytes, size));
     }
   }
 
@@ -122,6 +123,7 @@ export class ChunkReader {
   /**
    * The missing chunks that the bytes `start`…`end` of a content need, each as a descriptor. A missing list
    * is yielded without its entries, which are unknown. `withLists` adds the missing lists outside the range.
+   * Throws if a list is unreadable for another reason than damage, such as EMFILE.
    */
   *lacking(
     { id, depth, size }: Descriptor,
@@ -143,7 +145,8 @@ export class ChunkReader {
     let list: List;
     try {
       list = this.list(id, size).list;
-    } catch {
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO && errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       // The list is damaged, or its writer referred to a chunk that is not a list. Its entries are unknown.
       return;
     }

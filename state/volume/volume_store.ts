@@ -1,4 +1,4 @@
-import { Errno, NineError, type Principal } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type Principal } from "../../9p/mod.ts";
 import { ChunkReader, type Content, decodeDescriptor } from "../chunks/mod.ts";
 import { diskFull } from "../disk/mod.ts";
 import type { Log } from "../log/mod.ts";
@@ -309,7 +309,8 @@ export class VolumeStore {
   lacks(content: Uint8Array, start: number, end: number, withLists = false): boolean {
     try {
       return !this.contents.lacking(decodeDescriptor(content), start, end, withLists).next().done;
-    } catch {
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO) throw thrown;
       // Damaged chunks do not count as absent.
       return false;
     }
@@ -532,6 +533,7 @@ export class VolumeStore {
   async close(): Promise<void> {
     this.#end();
     await this.log.sync();
+    // This saves the times of last use, which only order evictions.
     if (this.cache.isBounded) await this.#packs.byLastUse().catch(() => {});
     await this.state.settled();
     // If the Worker cannot start, the operations are applied at the next start of the node.
