@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { NineError } from "../../os/mod.ts";
 import { seeded, SimulatedDisk } from "../disk/mod.ts";
 import { payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, spoolPath } from "./mod.ts";
+import { SpoolReader } from "./spools.ts";
 
 const HEAD = Uint8Array.of(1, 2, 3);
 const BODY_BYTES = 5000;
@@ -90,4 +92,19 @@ Deno.test("shrink removes the spools and the current segment once nothing in the
   assert.deepEqual([disk.list("log").length, log.bytes], [1, 128]);
   using after = new Log(disk.powerLoss(1), "log", { after: 2 });
   assert.deepEqual([after.last, after.torn, after.damage], [2, undefined, []]);
+});
+
+Deno.test("SpoolReader: a short or missing spool is damage, and one that cannot be opened is not", () => {
+  const disk = new SimulatedDisk();
+  using log = new Log(disk, "log");
+  const { segment } = spool(log, 7);
+  using reader = new SpoolReader(disk, "log");
+  const into = new Uint8Array(BODY_BYTES);
+  assert.throws(() => reader.read(segment, 1, into), { code: "EIO" });
+  assert.throws(() => reader.read(segment - 1, 0, into), { code: "EIO" });
+  reader.close();
+  disk.open = () => {
+    throw new NineError("EMFILE", "Too many open files");
+  };
+  assert.throws(() => reader.read(segment, 0, into), { code: "EMFILE" });
 });
