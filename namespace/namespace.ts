@@ -407,6 +407,7 @@ export class Namespace {
     try {
       return this.#tree.backings(await this.walkPath("/" + names.join("/"), call))[0];
     } catch {
+      // A broken or absent server must not prevent a mount over it, and with that the node's start.
       return undefined;
     }
   }

@@ -66,6 +66,7 @@ export class Sight {
       }
       return false;
     } catch {
+      // A check that fails or would have to wait hides the event.
       return false;
     }
   }

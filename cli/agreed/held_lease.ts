@@ -30,6 +30,7 @@ export class HeldLease {
     sentMs: number,
   ) {
     this.sentMs = sentMs;
+    // It rejects when `release` aborts it. Failed renewals show in `trouble` and `age`.
     this.#renew().catch(() => {});
   }
 
@@ -78,6 +79,7 @@ export class HeldLease {
       await keepLeaseEnd(home, end);
       return true;
     } catch {
+      // The caller asks the node again, or warns that the end is not recorded.
       return false;
     }
   }

@@ -50,6 +50,7 @@ export class ShareLinks {
     const endMs = Date.parse(parent && this.tokens.parent(parent)?.expires || expires.toISOString());
     const all = this.tokens.list();
     const ended = all.filter((link) => !this.#works(link));
+    // Only tidying: these links are refused already, and the next new link tries again.
     await Promise.allSettled(ended.map(({ id }) => this.tokens.revoke(id)));
     if (all.filter((link) => link.user === maker?.user && !ended.includes(link)).length >= LINKS_MAX) {
       throw new NineError("EDQUOT", `A user has at most ${LINKS_MAX} links: revoke some`);

@@ -69,6 +69,7 @@ export class OpenFile {
   }
 
   async handles(): Promise<unknown[]> {
+    // A twin that failed to open has nothing to flush, and the write that needed it got the error.
     return [this.handle, ...await this.#twin?.then((twin) => [twin], () => []) ?? []];
   }
 

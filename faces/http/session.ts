@@ -77,6 +77,7 @@ async function startSession(
   const others = tokens.list().filter((one) => one.kind !== "token");
   const surplus = others.filter((one) => one.parent === parent).slice(0, -SESSIONS_MAX);
   const ended = others.filter((one) => surplus.includes(one) || !isLive(one, Date.now()));
+  // Tidying must not fail a sign-in. The next one tries again.
   await Promise.allSettled(ended.map((one) => tokens.revoke(one.id)));
   return text;
 }

@@ -312,6 +312,7 @@ export class Borrows implements HeldBorrows {
     const { call, settled } = this.#options;
     const isCovered = async (use: Use) => conflicts(loan, await this.#accessOf(use, call));
     const { changes } = this.#namespace.gate;
+    // Only the end of each change matters here. Its own caller gets its error.
     await Promise.allSettled([
       ...loan.roots.map(async ({ store }) => await settled(store)),
       ...[...changes].map(async ([change, use]) => await isCovered(use).catch(() => true) && await change),

@@ -308,6 +308,7 @@ export class Configuration {
       this.#steps.purpose = purpose;
       return await job().finally(() => this.#steps.purpose = undefined);
     });
+    // The caller gets the error, and the next job runs regardless.
     this.#queue = done.catch(() => {});
     return done;
   }

@@ -150,6 +150,7 @@ export class Watches {
       // A close may end writes through a mapping: it invalidates the cache, but programs get no event.
       return mask & OF_FILES ? { file, dir, name } : { file };
     } catch {
+      // The file may be gone already. Its name is still invalidated.
       return { dir, name };
     }
   }

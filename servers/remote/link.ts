@@ -210,6 +210,7 @@ export class Link implements AsyncDisposable {
     try {
       await this.#begin();
     } catch {
+      // The old connection stays in use.
       return;
     }
     const look = () => {

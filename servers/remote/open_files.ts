@@ -71,6 +71,7 @@ export class OpenFiles {
     this.handles.delete(handle);
     // An abandoned read must not reopen the file.
     handle.failure = CLOSED;
+    // A failed reopening leaves no fid to release.
     handle.reopening?.then(() => handle.file.letGo(), () => {});
     try {
       // The server closed the file when the connection ended.

@@ -302,6 +302,7 @@ export class Volumes {
     if (open === undefined) {
       open = this.#start(name);
       this.#open.set(name, open);
+      // The caller gets the error, so others that wait for `#open` may ignore it. The next use tries again.
       open.catch(() => this.#open.delete(name));
     }
     return open;

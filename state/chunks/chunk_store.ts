@@ -84,6 +84,7 @@ export class ChunkStore implements ChunkSink {
     try {
       this.packs.read(place.pack, place.offset, found);
     } catch {
+      // The caller stores the chunk again, which repairs an unreadable one.
       return false;
     }
     if (Buffer.compare(found, bytes) !== 0) return false;

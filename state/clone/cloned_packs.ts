@@ -133,6 +133,7 @@ export function isThere(packs: Packs, { id, pack, offset, length }: ClonedChunk,
   try {
     packs.read(pack, offset, bytes);
   } catch {
+    // An unreadable chunk must be fetched, like a damaged one.
     return false;
   }
   return isSameId(idOf(bytes), id);

@@ -122,6 +122,7 @@ export class ContentWriter {
       this.store.packs.read(place.pack, place.offset, bytes);
       return place.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
     } catch {
+      // A chunk that cannot be read cannot be supplied, whatever the reason.
       return undefined;
     }
   }

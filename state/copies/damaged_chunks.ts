@@ -40,6 +40,7 @@ export function* damagedPieces(
       const { list } = reader.list(piece.id, piece.size);
       for (const part of list.parts(piece.depth)) yield* look(part);
     } catch {
+      // At worst, a sound chunk is fetched again.
       left--;
       yield piece;
     }

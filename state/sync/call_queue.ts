@@ -12,6 +12,7 @@ export class CallQueue {
   /** Runs `step` after all earlier steps have finished. */
   take<T>(step: () => Promise<T> | T): Promise<T> {
     const result = this.#last.then(step);
+    // The caller gets the error, and the next step runs regardless.
     this.#last = result.catch(() => {});
     return result;
   }

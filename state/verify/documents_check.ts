@@ -113,6 +113,7 @@ export class DocumentsCheck {
     try {
       return isOnlyIn(treeRecords(node, found.tree), doc);
     } catch {
+      // The check of the tree's rows reports a damaged one.
       return false;
     }
   }

@@ -22,6 +22,7 @@ export function appliedAtCleanClose(disk: Disk, folder: string): number | undefi
     if (!isGuarded(disk, frozen === undefined ? DATABASE_BYTES_MAX : Infinity)) return undefined;
     return appliedIfSettled(path, frozen);
   } catch {
+    // The volume then opens with a full recovery, which reports the problem.
     return undefined;
   }
 }

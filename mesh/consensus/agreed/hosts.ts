@@ -97,6 +97,7 @@ function membershipAfter(log: readonly string[], offered: readonly string[], kep
     try {
       return operations.add(new Uint8Array(Buffer.from(text, "base64")), kept.operations) !== undefined;
     } catch {
+      // The operation is invalid. Adding it does no I/O, so every node finds the same.
       return false;
     }
   };

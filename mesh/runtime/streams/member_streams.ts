@@ -78,6 +78,7 @@ export class MemberStreams {
     this.#period ??= setInterval(() => this.#compare(), PERIOD_MS);
     this.#streams.get(key)?.close();
     this.#streams.set(key, stream);
+    // Here and below, a send fails only on a broken stream, which its reader notices too.
     const send = (kind: number, payload: Uint8Array) => void stream.send(kind, payload).catch(() => {});
     send(MEMBER.about, new TextEncoder().encode(JSON.stringify(this.#options.about())));
     send(MEMBER.operations, kept.operations.hello());
@@ -161,6 +162,7 @@ export class MemberStreams {
   /** Resolves when every member with a stream has processed all earlier messages, or its ping has failed. */
   async told(): Promise<void> {
     const streams = [...this.#streams.keys()];
+    // A member that does not answer catches up when it is back.
     await Promise.allSettled(streams.map((key) => this.ping(key, key)));
   }
 

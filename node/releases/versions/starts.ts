@@ -43,6 +43,7 @@ export class Starts {
       const lines = Deno.readTextFileSync(this.#file).split("\n", CRASHES_MAX).map((line) => line.split(" "));
       return lines.filter(([boot]) => boot === bootId()).map(([, sec]) => Number(sec));
     } catch {
+      // Only crashes that are known may make the node go back.
       return [];
     }
   }

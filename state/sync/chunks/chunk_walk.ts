@@ -109,7 +109,7 @@ export class ChunkWalk {
     try {
       this.#stack.push({ pieces: this.#store.piecesOf(list), root, at: 0 });
     } catch {
-      // The writer named a chunk as a list that is not one, so no replica can have this content.
+      // The list is unreadable, or its writer named a chunk that is no list. The content counts as incomplete.
       this.giveUp(root);
     }
   }

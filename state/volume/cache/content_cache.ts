@@ -212,6 +212,7 @@ export class ContentCache {
         if (elsewhere && this.isDue) await this.#evictSome(elsewhere);
         const evicted = this.#unfreed - unfreed;
         const freed = this.#free();
+        // The `await` below throws the error.
         this.#freeing = freed.catch(() => {}).finally(() => this.#freeing = undefined);
         await freed;
         return evicted;
@@ -283,7 +284,7 @@ export class ContentCache {
   #askForEviction(): void {
     if (this.#due !== undefined) return;
     this.#addedSinceDue = 0;
-    // Not within the write that filled the cache.
+    // Not within the write that filled the cache. A failed eviction shows in `troubles`.
     this.#due = Promise.resolve().then(this.#options.onDue).catch(() => {}).finally(() =>
       this.#due = undefined
     );

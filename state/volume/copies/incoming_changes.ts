@@ -62,6 +62,7 @@ export class IncomingChanges {
 
   /** Merges the changes, and returns the reason for each record that was refused. */
   async receive(news: News): Promise<readonly string[]> {
+    // The earlier call's error goes to its own caller.
     while (this.#receiving !== undefined) await this.#receiving.promise.catch(() => {});
     this.#options.progress.checkAlive();
     const receiving = this.#receiving = Promise.withResolvers<readonly string[]>();

@@ -62,6 +62,7 @@ export class CollectionScheduler {
 
   /** Collects, after the history of a path was deleted. It fails unless the bytes are gone from the disk. */
   async purge(path: readonly string[]): Promise<void> {
+    // Here and in `compact`, an earlier run's error goes to its own caller.
     while (this.#running !== undefined) await this.#running.catch(() => {});
     await this.#run(true, path);
   }
@@ -112,6 +113,7 @@ export class CollectionScheduler {
     if (this.#afterPart !== undefined || this.#isClosed || !this.#options.space.isLow) return;
     this.#afterPart = setTimeout(() => {
       this.#afterPart = undefined;
+      // Failures are already reported through `onTrouble`.
       if (this.#running === undefined) this.#run(true, undefined).catch(() => {});
       else this.partRemoved();
     }, Math.max(AFTER_PART_MS, this.#tookMs));

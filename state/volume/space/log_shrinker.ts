@@ -57,6 +57,7 @@ export class LogShrinker {
     const { space, progress } = this.#options;
     if (progress.stuck !== undefined) return undefined;
     if (!space.isTight && space.owed <= Math.max(owedMax, GROWN_BYTES)) return this.#resume();
+    // After a failure the log keeps its records, and a change that finds no room gets its own error.
     return (this.#running ?? this.shrink(true)).catch(() => {});
   }
 
@@ -111,6 +112,7 @@ export class LogShrinker {
 
   async #shrink(settles: boolean, before: Promise<void> | undefined): Promise<void> {
     const { log, space, progress, settle, begin, dropped } = this.#options;
+    // The earlier run's error goes to its own caller.
     if (before !== undefined) await before.catch(() => {});
     const { owed } = space;
     try {
