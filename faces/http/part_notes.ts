@@ -30,9 +30,9 @@ export class PartNotes {
     for (const { name } of Deno.readDirSync(this.#folder)) {
       try {
         this.#notes.set(name, JSON.parse(Deno.readTextFileSync(`${this.#folder}/${name}`)));
-      } catch {
-        // A note is written before its part is made.
-        Deno.removeSync(`${this.#folder}/${name}`);
+      } catch (thrown) {
+        // A torn note has no part yet. An unreadable one stays for the next start.
+        if (thrown instanceof SyntaxError) Deno.removeSync(`${this.#folder}/${name}`);
       }
     }
     this.#abandoned = new Set(this.#notes.keys());

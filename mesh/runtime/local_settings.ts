@@ -46,11 +46,11 @@ export type LocalSettings = Readonly<z.infer<typeof schema>>;
 
 export const NO_SETTINGS: LocalSettings = schema.parse({});
 
-/** An invalid file gives the defaults. Peers supply most of it again. */
-export function parseSettings(text: string): LocalSettings {
+/** Undefined if the text is invalid. */
+export function parseSettings(text: string): LocalSettings | undefined {
   try {
     return schema.parse(JSON.parse(text));
   } catch {
-    return NO_SETTINGS;
+    return undefined;
   }
 }

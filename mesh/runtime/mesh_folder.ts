@@ -1,11 +1,11 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { type NameBindings, newSecretKey, type Operation } from "../membership/mod.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, isPresent, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { fileIdentity, hasIdentity } from "../../state/guard/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
@@ -54,7 +54,7 @@ export class MeshFolder {
 
   /** Whether the home is in a mesh. */
   get exists(): boolean {
-    return existsSync(join(this.path, OPERATIONS));
+    return isPresent(join(this.path, OPERATIONS));
   }
 
   get seenFile(): string {
@@ -165,9 +165,15 @@ export class MeshFolder {
   }
 
   /** A damaged file counts as missing: nothing in it is worth refusing to start. */
-  settings(): LocalSettings {
+  settings(onDamage?: (reason: string) => void): LocalSettings {
     const file = this.#read(SETTINGS);
-    return file === undefined ? NO_SETTINGS : parseSettings(new TextDecoder().decode(file));
+    const settings = file === undefined ? NO_SETTINGS : parseSettings(new TextDecoder().decode(file));
+    if (settings !== undefined) return settings;
+    onDamage?.(
+      `${join(this.path, SETTINGS)} is damaged, so this node has forgotten its subscriptions and pauses: ` +
+        "set those again that lux9.yaml does not declare",
+    );
+    return NO_SETTINGS;
   }
 
   saveSettings(settings: LocalSettings): void {
@@ -232,12 +238,12 @@ export class MeshFolder {
 
 /** machine-id(5) asks that the id itself is not passed on. Empty if the machine has none. */
 function machineHash(): string {
-  try {
-    const id = readFileSync("/etc/machine-id", "utf8").trim();
-    return id && sumOf(Buffer.from(`lux9 ${id}`)).toHex();
-  } catch {
-    return "";
-  }
+  // A passing failure must throw, or the node would take itself for a clone.
+  const id = unlessSync(
+    ["ENOENT", "EISDIR", "EACCES", "EPERM"],
+    () => readFileSync("/etc/machine-id", "utf8").trim(),
+  );
+  return id ? sumOf(Buffer.from(`lux9 ${id}`)).toHex() : "";
 }
 
 function fileOf(operations: Iterable<Operation>, ruleSet: number): Uint8Array {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Operations, recoverySigner, recoveryText, signerOf } from "../membership/mod.ts";
 import { SimulatedDisk } from "../../state/disk/mod.ts";
 import { MeshFolder } from "./mesh_folder.ts";
+import { StoredSettings } from "./stored_settings.ts";
 
 const NOW = 1_800_000_000;
 
@@ -70,14 +71,16 @@ Deno.test("MeshFolder: reports damage and returns the intact operations; leaves 
   assert.throws(() => folder.operations(), /another version/);
 });
 
-Deno.test("MeshFolder: unreadable settings count as missing", () => {
+Deno.test("MeshFolder: damaged settings are reported, and count as missing", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   folder.secret();
   folder.saveSettings({ ...folder.settings(), port: 5641, isPaused: true });
   assert.equal(folder.settings().port, 5641);
   disk.open("settings.json").truncate(5);
-  assert.equal(folder.settings().isPaused, false);
+  const reports: string[] = [];
+  assert.equal(new StoredSettings(folder, (reason) => reports.push(reason)).current.isPaused, false);
+  assert.match(reports.join(), /settings\.json is damaged/);
   folder.remove();
   assert.deepEqual(disk.list(""), []);
 });

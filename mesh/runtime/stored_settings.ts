@@ -14,7 +14,7 @@ export class StoredSettings {
   constructor(folder: Pick<MeshFolder, "settings" | "saveSettings">, onError: (reason: string) => void) {
     this.#folder = folder;
     this.#onError = onError;
-    this.#current = folder.settings();
+    this.#current = folder.settings(onError);
   }
 
   get current(): LocalSettings {

@@ -4,6 +4,7 @@ import { Slice } from "../../lib/async/turns.ts";
 import { type Location, locationOf } from "../aliases.ts";
 import type { Mount } from "../mount.ts";
 import type { Backing, Node } from "../node.ts";
+import { optionalXattr } from "../operations/optional_xattr.ts";
 
 /** In a larger folder, every file with a second name counts as covered. */
 const FILES_MAX = 1_000_000;
@@ -28,9 +29,7 @@ export async function otherWaysTo({ mount, inner }: Backing, call: Call): Promis
   const { server, source } = mount;
   // In a store of plain files, users set the attributes.
   if (source.origin || server.qid(inner).version !== 0 || server.parent(inner) === inner) return [];
-  const value = await Promise.try(() => server.getxattr?.(inner, REACHED_BY_XATTR, call)).catch(() =>
-    undefined
-  );
+  const value = await optionalXattr(server, inner, REACHED_BY_XATTR, call);
   const { store } = locationOf(mount, inner);
   return value
     ? new TextDecoder().decode(value).split("\n", WAYS_MAX).map((name) => ({ store, names: [name] }))

@@ -3,6 +3,7 @@ import { type Call, DURABLE_XATTR, type Later, NineError, reasonOf } from "../..
 import { pause } from "../../lib/async/pause.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Backing } from "../node.ts";
+import { optionalXattr } from "./optional_xattr.ts";
 
 const RETRY_MS = 200;
 
@@ -18,9 +19,9 @@ export function storeDraft(
   if (server.qid(inner).version !== 0) return store();
   const use: Use = { kind: "write", file, handle };
   if (!gate.borrows?.wait(use, call)) return gate.begun(use, store());
-  return Promise.try(() => server.getxattr?.(server.parent(inner), DURABLE_XATTR, call)).catch(() =>
-    undefined
-  )
+  // If the server does not answer, the file may be a draft.
+  return optionalXattr(server, server.parent(inner), DURABLE_XATTR, call)
+    .then((value) => value !== undefined, () => true)
     .then((isDraft) => isDraft ? gate.change(use, call, store) : store());
 }
 

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { syncFile } from "../../os/mod.ts";
+import { isPresent, syncFile } from "../../os/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
@@ -21,7 +21,7 @@ export interface Rotation {
 
 /** The paths of a log's files, oldest first. */
 export function auditFiles(folder: string): string[] {
-  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const names = isPresent(folder) ? readdirSync(folder) : [];
   return names.filter((name) => /^\d{8}\.jsonl$/.test(name)).sort().map((name) => join(folder, name));
 }
 
@@ -66,10 +66,10 @@ export class ChainFiles {
     const lines = utf8.encode(text);
     const seal = await sealOf(this.#last, lines);
     const bytes = concatenate([lines, utf8.encode(`${JSON.stringify(seal)}\n`)]);
-    const { available, reserve } = roomAt(existsSync(this.folder) ? this.folder : dirname(this.folder));
+    const { available, reserve } = roomAt(isPresent(this.folder) ? this.folder : dirname(this.folder));
     if (available - bytes.byteLength < reserve * (1 - RESERVE_PART)) throw diskFull(this.folder);
     try {
-      if (!existsSync(this.folder)) await Deno.mkdir(this.folder, { mode: 0o700 });
+      if (!isPresent(this.folder)) await Deno.mkdir(this.folder, { mode: 0o700 });
       await Deno.writeFile(this.#path, bytes, { append: true, mode: 0o600 });
     } catch (thrown) {
       this.#isTorn = true;
@@ -81,11 +81,11 @@ export class ChainFiles {
   }
 
   async sync(): Promise<void> {
-    if (existsSync(this.#path)) await syncFile(this.#path);
+    if (isPresent(this.#path)) await syncFile(this.#path);
   }
 
   async #mend(): Promise<void> {
-    if (this.#isTorn && existsSync(this.#path)) await Deno.truncate(this.#path, this.#size);
+    if (this.#isTorn && isPresent(this.#path)) await Deno.truncate(this.#path, this.#size);
     this.#isTorn = false;
   }
 

@@ -1,7 +1,7 @@
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { NineError, replaceFile } from "../../os/mod.ts";
+import { isPresent, NineError, replaceFile, unlessSync } from "../../os/mod.ts";
 import { readConfigFile } from "./schema/config_file.ts";
 
 /** How many generations are kept. */
@@ -36,8 +36,11 @@ export class Generations {
 
   constructor(home: string) {
     this.#folder = join(home, "generations");
+    // An index that is intact but unreadable must not be replaced: it may hold the way back of a trial.
+    const file = join(this.#folder, "index.json");
+    const text = unlessSync(["ENOENT", "ENOTDIR", "EIO"], () => Deno.readTextFileSync(file));
     try {
-      this.index = index.parse(JSON.parse(Deno.readTextFileSync(join(this.#folder, "index.json"))));
+      this.index = index.parse(JSON.parse(text ?? ""));
     } catch {
       // A damaged index must not keep a node from starting, and the texts beside it stay usable.
       const generations = this.#stored().map((number) => ({ number, time: "", reason: "unknown" }));
@@ -98,7 +101,7 @@ export class Generations {
   }
 
   #stored(): number[] {
-    const names = existsSync(this.#folder) ? readdirSync(this.#folder) : [];
+    const names = isPresent(this.#folder) ? readdirSync(this.#folder) : [];
     return names.filter((name) => /^[1-9]\d{0,14}\.yaml$/.test(name)).map((name) => parseInt(name))
       .sort((a, b) => a - b);
   }

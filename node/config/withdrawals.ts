@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument, stringify, type YAMLMap } from "yaml";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
-import { errnoOf, exists, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, isPresent, NineError, reasonOf } from "../../os/mod.ts";
 import { configFileOf, readConfigText } from "./schema/config_file.ts";
 import { withSection } from "./edits/list.ts";
 
@@ -29,6 +29,7 @@ export class Withdrawals {
     try {
       return this.#edited(text);
     } catch {
+      // `save` makes the same edits, and reports the failure.
       return text;
     }
   }
@@ -80,7 +81,7 @@ export class Withdrawals {
 
   #versionFiles(): string[] {
     const folder = join(this.home, "versions");
-    const names = exists(folder) ? readdirSync(folder) : [];
+    const names = isPresent(folder) ? readdirSync(folder) : [];
     return names.filter((name) => /^\d.*\.yaml$/.test(name)).map((name) => join(folder, name));
   }
 }

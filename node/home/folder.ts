@@ -1,4 +1,4 @@
-import { exists, joinPath } from "../../os/mod.ts";
+import { exists, isPresent, joinPath } from "../../os/mod.ts";
 
 /** The names in a home that no service declares: the node's core writes them, or only commands do. */
 // deno-fmt-ignore
@@ -36,7 +36,9 @@ export function versionsFolder(home: string): string {
   return joinPath(home, "versions");
 }
 
-/** Whether a node with that home belongs to a mesh. */
+/** Whether a node with that home belongs to a mesh. Throws if that is unknown. */
 export function isInMesh(home: string): boolean {
-  return exists(joinPath(home, "mesh", "operations"));
+  // Nothing can run in or change a home that cannot be entered, and commands have better messages for that.
+  if (!exists(`${home}/.`)) return false;
+  return isPresent(joinPath(home, "mesh", "operations"));
 }

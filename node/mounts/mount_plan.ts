@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Call, FileServer } from "../../9p/mod.ts";
 import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, isPresent, reasonOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import {
   type Change,
@@ -101,7 +101,7 @@ export class MountPlan {
   dataPlace({ mounts }: Config): DataPlace | undefined {
     if (mounts.some(({ at, order }) => at === "/data" && order === "replace")) return undefined;
     const folder = join(this.#node.home, DATA);
-    return existsSync(folder) ? { folder } : { volume: DATA };
+    return isPresent(folder) ? { folder } : { volume: DATA };
   }
 
   /** Why folders and imports are not mounted yet. */
@@ -112,6 +112,7 @@ export class MountPlan {
   /** Tries the absent sources, and returns whether one is back. The next `apply` mounts it. */
   async probeAbsent(): Promise<boolean> {
     const { call, servers } = this.#node;
+    // A source that fails stays absent, which `absences` reports.
     await Promise.allSettled(this.#absent.all.map(async (absence) => {
       const { mount } = absence.entry;
       if (!("host" in mount || "import" in mount)) return;

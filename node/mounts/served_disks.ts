@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { exists, replaceFile, unless } from "../../os/mod.ts";
+import { isPresent, replaceFile, unless } from "../../os/mod.ts";
 import { dirname } from "node:path";
 import { unmountedDisk } from "../../servers/host/mounts/mount_table.ts";
 
@@ -10,7 +10,7 @@ export const SERVED_DISKS = "served-disks";
 export async function noteServedDisk(home: string, folder: string): Promise<void> {
   const mark = markOf(home, folder);
   const isDisk = await isMountPoint(folder);
-  if (isDisk === exists(mark)) return;
+  if (isDisk === isPresent(mark)) return;
   await unless(["ENOSPC", "EDQUOT", "EROFS"], isDisk ? replaceFile(mark, `${folder}\n`) : Deno.remove(mark));
 }
 
@@ -19,7 +19,7 @@ export async function noteServedDisk(home: string, folder: string): Promise<void
  * vanish beneath the disk when it is back.
  */
 export async function checkDiskIsMounted(home: string, folder: string): Promise<void> {
-  if (!exists(markOf(home, folder)) || await isMountPoint(folder)) return;
+  if (!isPresent(markOf(home, folder)) || await isMountPoint(folder)) return;
   for await (const _ of Deno.readDir(folder)) return;
   throw unmountedDisk(folder);
 }

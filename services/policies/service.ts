@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";
@@ -6,6 +5,7 @@ import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
 import type { VaultsHook } from "./sync_losses.ts";
+import { isPresent } from "../../os/mod.ts";
 
 const loadPolicies = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -43,7 +43,7 @@ export const policyFiles = declareService({
       for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
     });
 
-    if (existsSync(folder)) await load();
+    if (isPresent(folder)) await load();
     await mountOnDemand(node, "policies", 0o700, load);
     return { vaults };
   },

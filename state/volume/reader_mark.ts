@@ -1,6 +1,7 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Rights } from "./messages.ts";
+import { isPresent } from "../../os/mod.ts";
 
 /**
  * A marker file in the folder of a read-only replica. It keeps the replica read-only after a restart, until
@@ -12,7 +13,7 @@ const RECEIVE_ONLY_MARK = "receive-only";
 const READER: Rights = { isReader: true, members: new Map(), changers: new Set() };
 
 export function rightsAt(folder: string): Rights | undefined {
-  return existsSync(join(folder, MARK)) ? READER : undefined;
+  return isPresent(join(folder, MARK)) ? READER : undefined;
 }
 
 export function markReader(folder: string, isReader: boolean): void {
@@ -20,7 +21,7 @@ export function markReader(folder: string, isReader: boolean): void {
 }
 
 export function isReceiveOnlyAt(folder: string): boolean {
-  return existsSync(join(folder, RECEIVE_ONLY_MARK));
+  return isPresent(join(folder, RECEIVE_ONLY_MARK));
 }
 
 export function markReceiveOnly(folder: string, isReceiveOnly: boolean): void {
@@ -29,5 +30,5 @@ export function markReceiveOnly(folder: string, isReceiveOnly: boolean): void {
 
 function mark(path: string, isSet: boolean): void {
   if (!isSet) rmSync(path, { force: true });
-  else if (!existsSync(path)) writeFileSync(path, "");
+  else if (!isPresent(path)) writeFileSync(path, "");
 }

@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { Entry } from "../protocol/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
-import { NineError } from "../../../os/mod.ts";
+import { isPresent, NineError } from "../../../os/mod.ts";
 import { type Disk, type DiskFile, realDisk } from "../../../state/disk/mod.ts";
 import { JOURNAL_FORMAT, journalHeader } from "../../home/mod.ts";
 
@@ -47,7 +47,7 @@ export class Journal {
 
   /** Throws EINVAL for the file of a later version. */
   async read(): Promise<Found> {
-    if (!existsSync(this.path)) return { entries: [], isFresh: false };
+    if (!isPresent(this.path)) return { entries: [], isFresh: false };
     const bytes = await readFile(this.path);
     const start = bytes.indexOf("\n") + 1;
     const header = bytes.toString("latin1", 0, start);

@@ -13,6 +13,7 @@ import {
 import { type Action, isLog, isOnTheWay } from "../../../policies/mod.ts";
 import { AsOwner } from "./as_owner.ts";
 import { WayListing } from "./way_listing.ts";
+import { unless } from "../../../os/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -49,6 +50,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       check(node, action, call);
       return true;
     } catch {
+      // A check that fails, for whatever reason, allows nothing.
       return false;
     }
   }
@@ -100,12 +102,9 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     return shown;
   }
 
-  async function find(dir: object, name: string, call: Call): Promise<object | undefined> {
-    try {
-      return await walk(dir, name, call);
-    } catch {
-      return undefined;
-    }
+  /** Undefined if the name is missing or hidden. Other failures reject, or the other node would see a deletion. */
+  function find(dir: object, name: string, call: Call): Promise<object | undefined> {
+    return unless(["ENOENT", "ENOTDIR", "EACCES", "EPERM"], Promise.try(() => walk(dir, name, call)));
   }
 
   /** For a directory that is not exported itself but leads to exports: the listing of those names. */

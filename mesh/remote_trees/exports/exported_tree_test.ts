@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { served } from "../../../9p/client/testing/served.ts";
-import { type ErrorReport, O, S, Tree } from "../../../9p/mod.ts";
+import { type ErrorReport, type FileServer, NineError, O, S, Tree } from "../../../9p/mod.ts";
 import { skipUnless, WASMTIME } from "../../../tests/support/skip.ts";
 import { type ExportConfig, parseConfig } from "../../../node/config/mod.ts";
 import { buildTree } from "../../../services/tree.ts";
@@ -8,6 +8,8 @@ import { loadUsers } from "../../../node/users/mod.ts";
 import { Exports } from "./exports.ts";
 import { errno } from "../../../tests/support/errno.ts";
 import { names, text } from "../../../tests/support/read_tree.ts";
+import { mem } from "../../../servers/mem/mod.ts";
+import { exportedTree } from "./exported_tree.ts";
 
 const CONFIG = `
 mounts:
@@ -178,4 +180,26 @@ Deno.test("changed exports apply to files that are already open", async () => {
   await assert.rejects(beta.stat("/data"), errno("ENOENT"));
   both.allow({ write: true });
   assert.equal(await file.write(0, into), 10);
+});
+
+Deno.test("an export that cannot be looked up fails the listing, and does not look deleted", async () => {
+  const { owner, principals } = loadUsers({ users: {}, groups: {} });
+  const broken: FileServer<object> = {
+    ...mem() as FileServer<object>,
+    walk: () => Promise.reject(new NineError("EIO", "The disk fails")),
+  };
+  const tree = exportedTree(broken, {
+    stored: broken,
+    isComputed: () => false,
+    path: () => "/",
+    check() {},
+    maySwitch: () => false,
+    owner,
+    principals,
+  });
+  const user = new Exports([{ path: "/data", to: ["beta"], write: false, compute: false }]).user("beta");
+  const call = { user, signal: new AbortController().signal };
+  const root = await tree.attach("", call);
+  const handle = await tree.open!(root, O.RDONLY, call);
+  await assert.rejects(async () => await tree.list!(root, handle, 0, 10, false, call), errno("EIO"));
 });

@@ -93,7 +93,9 @@ export class Keeper {
     if (this.#starts.isCrashLoop) await this.#retreat(CRASH_LOOP);
     this.#countStart();
     // A power loss may have come between the state and the link.
-    await this.#options.versions.link(this.#state, this.#folderOf()).catch(() => {});
+    await this.#options.versions.link(this.#state, this.#folderOf()).catch((thrown) =>
+      this.#options.say(`Commands may run another version than the node: ${reasonOf(thrown)}`)
+    );
     const node = await this.#loadCurrent();
     node.send({ kind: "start", state: this.#state, isSuccessor: false });
     return node;
@@ -161,7 +163,7 @@ export class Keeper {
       end = { kind: "postponed", reason: reasonOf(thrown) };
     }
     if (end.kind !== "confirmed") return await this.#goBack(next, trial, end);
-    // Before the node migrates its volumes, so that commands can read them.
+    // Before the node migrates its volumes, so that commands can read them. `#tidy` reports a failure.
     await versions.link(this.#state, this.#folderOf()).catch(() => {});
     this.#countStart();
     next.send({ kind: "state", state: this.#state });

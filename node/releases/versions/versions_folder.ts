@@ -48,6 +48,7 @@ export class VersionsFolder {
 
   /** The version that the link `current` names. */
   async linked(): Promise<string | undefined> {
+    // The last resort after a damaged state, which the keeper reports. Without it the installed version runs.
     const name = await Deno.readLink(joinPath(this.path, "current")).catch(() => undefined);
     return VERSION_TEXT.safeParse(name).data;
   }
@@ -76,10 +77,15 @@ export class VersionsFolder {
     await replaceFile(this.replacedFile, await contentsOf(this.savedFile(version)) ?? "");
   }
 
-  /** The reasons by version. The next look at the releases replaces a damaged file. */
-  withdrawals(): Promise<Record<string, string>> {
-    return Deno.readTextFile(this.#withdrawnFile)
-      .then((text) => z.record(VERSION_TEXT, z.string()).parse(JSON.parse(text))).catch(() => ({}));
+  /** The reasons by version. Throws if the file is unreadable for another reason than damage. */
+  async withdrawals(): Promise<Record<string, string>> {
+    const text = await unless(["ENOENT", "ENOTDIR", "EIO"], Deno.readTextFile(this.#withdrawnFile));
+    try {
+      return z.record(VERSION_TEXT, z.string()).parse(JSON.parse(text ?? "{}"));
+    } catch {
+      // The next look at the releases replaces a damaged file.
+      return {};
+    }
   }
 
   async saveWithdrawals(reasons: Readonly<Record<string, string>>): Promise<void> {
@@ -159,7 +165,10 @@ function isSame(text: Uint8Array | undefined, saved: Uint8Array): boolean {
 async function runningCommandLines(): Promise<string> {
   let lines = "";
   for await (const { name } of Deno.readDir("/proc")) {
-    if (/^\d+$/.test(name)) lines += await Deno.readTextFile(`/proc/${name}/cmdline`).catch(() => "");
+    if (!/^\d+$/.test(name)) continue;
+    // The process may be hidden from this user, or have ended: `errnoOf` gives EIO for ESRCH.
+    const reading = Deno.readTextFile(`/proc/${name}/cmdline`);
+    lines += await unless(["ENOENT", "EIO", "EACCES", "EPERM"], reading) ?? "";
   }
   return lines;
 }

@@ -1,5 +1,5 @@
 /** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
-import { PROGRAM_ROOT, unless } from "../../../os/mod.ts";
+import { PROGRAM_ROOT, reasonOf, unless } from "../../../os/mod.ts";
 import { knownRuleSet, releaseFacts } from "../manifest/mod.ts";
 import { Starts } from "./starts.ts";
 import { afterRetreat, rollbackRefusal, type VersionsState } from "./state.ts";
@@ -13,7 +13,12 @@ export async function wayBack(
   const refusal = rollbackRefusal(state);
   if (refusal !== undefined) return { refusal };
   const { version, storageFormat, folder: installed = PROGRAM_ROOT } = state.previous!;
-  const withdrawal = (await versions.withdrawals())[version];
+  let withdrawal: string | undefined;
+  try {
+    withdrawal = (await versions.withdrawals())[version];
+  } catch (thrown) {
+    return { refusal: `${version} may have been withdrawn (${reasonOf(thrown)})` };
+  }
   if (withdrawal !== undefined) return { refusal: `${version} was withdrawn (${withdrawal})` };
   for (const folder of [versions.folderOf(version), installed, PROGRAM_ROOT]) {
     // An installed program may have been replaced since.

@@ -5,6 +5,7 @@ import { type Call, type Entry, O, type Principals, type U64 } from "../../../9p
 import { type Handle, host, type HostServer, type Place as HostPlace } from "../../../servers/host/mod.ts";
 import type { Place, VolumeServer } from "../../../servers/volume/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { isPresent } from "../../../os/mod.ts";
 
 const ROOT_INO = 1;
 const ENTRIES_AT_ONCE = 1024;
@@ -39,7 +40,7 @@ export class Annexes implements Disposable {
     const folder = annexes.#folder;
     const { index } = store;
     const isKnown = (ino: number) => index.node(ino) !== undefined || index.past.history(ino, 1).length > 0;
-    for (const found of existsSync(folder) ? await readdir(folder) : []) {
+    for (const found of isPresent(folder) ? await readdir(folder) : []) {
       // Where a loss of power took the directory, another one may get its number.
       const name = /^\d+$/.test(found) && !isKnown(Number(found)) ? `${found}-${Date.now()}` : found;
       if (name !== found) await rename(join(folder, found), join(folder, name));

@@ -1,5 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
-import { NineError, replaceFileSync } from "../../../os/mod.ts";
+import { readFileSync } from "node:fs";
+import { isPresent, NineError, replaceFileSync } from "../../../os/mod.ts";
 
 const FILE = "cache.json";
 
@@ -16,7 +16,7 @@ export interface CacheSettings {
 /** Throws EINVAL if the file is damaged. */
 export function readCacheSettings(folder: string): CacheSettings {
   const path = `${folder}/${FILE}`;
-  if (!existsSync(path)) return { pins: [] };
+  if (!isPresent(path)) return { pins: [] };
   try {
     const { bytesMax, vault, pins } = JSON.parse(readFileSync(path, "utf8"));
     const areTexts = [vault ?? "", ...pins].every((text) => typeof text === "string") && Array.isArray(pins);
