@@ -1,4 +1,4 @@
-import { FollowedChanges } from "../../mesh/remote_trees/mounts/mod.ts";
+import { FollowedChanges } from "../../mesh/remote_trees/events/mod.ts";
 import { log } from "../log/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 

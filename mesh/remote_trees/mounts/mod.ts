@@ -1,8 +1,7 @@
 /**
- * The trees of other nodes: mounted at `/n/NODE`, with their change events repeated here.
+ * The trees of other nodes, mounted at `/n/NODE`, and the leases by which those nodes cache this one's tree.
  *
  * @module
  */
-export { FollowedChanges } from "./followed_changes.ts";
 export { MountedPeers } from "./mounted_peers.ts";
 export type { PeerHost } from "./peer_trees.ts";

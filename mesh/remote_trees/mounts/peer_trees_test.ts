@@ -4,7 +4,7 @@ import { pause } from "../../../lib/async/pause.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { assertTook, until } from "../../../tests/support/slowness.ts";
 import { alpha, beta, call, owned, presence } from "./testing/nodes.ts";
-import { FollowedChanges } from "./followed_changes.ts";
+import { FollowedChanges } from "../events/followed_changes.ts";
 import { errno } from "../../../tests/support/errno.ts";
 import { names } from "../../../tests/support/read_tree.ts";
 

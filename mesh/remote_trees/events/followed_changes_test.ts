@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dial, Tree } from "../../../9p/mod.ts";
 import type { ChangeEvent } from "../../../namespace/mod.ts";
 import { until } from "../../../tests/support/slowness.ts";
-import { alpha, beta, call, presence } from "./testing/nodes.ts";
+import { alpha, beta, call, presence } from "../mounts/testing/nodes.ts";
 import { changesIn } from "./changes_in.ts";
 import { FollowedChanges } from "./followed_changes.ts";
 
