@@ -178,7 +178,12 @@ Deno.test("a node whose /data is a volume rests within its memory limit, also af
     await node.asOwner(async (client) => {
       assert.equal(await client.get(client.root, "data", "file 199"), "text 199");
     });
-    check(node, "read only");
+    assert.ok(await isAtRest(home), "a read starts no Worker");
+    await until(
+      "the garbage of the start is collected",
+      () => anonymousBytes(node.pid) < IDLE_BYTES_MAX,
+      40_000,
+    );
     assert.equal((await node.stop()).code, 0);
   });
 });
