@@ -25,14 +25,16 @@ export class LockedFiles {
     return change.finally(() => this.note(place, file));
   }
 
-  /** Throws if the file, which was opened and locked again, is not as its holder left it. */
+  /** Throws if the file, which was opened and locked again, may not be as its holder left it. */
   async check({ place, locks }: Handle, file: RemoteFile): Promise<void> {
     const noted = this.#stamps.get(place);
-    const stamp = locks.length > 0 ? await noted : undefined;
-    if (stamp === undefined || stamp === stampOf(await file.getattr())) return;
+    if (!noted || locks.length === 0) return;
+    const stamp = await noted;
+    if (stamp === stampOf(await file.getattr())) return;
+    const verb = stamp === undefined ? "may have" : "has";
     throw new NineError(
       "EIO",
-      `The connection to ${this.name} was lost, and somebody else has changed the locked file meanwhile: open it again`,
+      `The connection to ${this.name} was lost, and somebody else ${verb} changed the locked file meanwhile: open it again`,
     );
   }
 }

@@ -28,6 +28,15 @@ Deno.test("a lock returns with its connection, unless the file was changed in be
   await world.reconnected(tree);
   await assert.rejects(world.run(here.write(0, BYTE)), { code: "EIO" });
   assert.equal(await far.readText("/host/db"), "100xxx");
+
+  // The link breaks before this node has learnt how its own write left the file.
+  const again = await world.run(tree.open("/n/far/host/db", O.RDWR));
+  assert(await world.run(again.lock(LOCK)));
+  await world.run(again.write(6, BYTE));
+  world.cut();
+  await there.write(7, BYTE);
+  await world.reconnected(tree);
+  await assert.rejects(world.run(again.write(0, BYTE)), { code: "EIO" });
 });
 
 Deno.test("9pfuse cannot write into a replaced file, and mounts hear of a replaced directory", async () => {

@@ -261,9 +261,8 @@ export class MeshVolumes implements MeshPart {
     };
     // A first copy that is still arriving has no changes of its own.
     if (!how.ifKept || !this.#host.has(own.name)) return await drop();
-    if (
-      await this.#host.hasLocalFiles(own.name) || !await (await this.#opened(id))?.ifKeptElsewhere(drop)
-    ) {
+    const copy = await this.#opened(id);
+    if (await this.#host.hasLocalFiles(own.name) || !await copy?.ifKeptElsewhere(drop)) {
       throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
     }
   }

@@ -7,6 +7,9 @@ import { keyId, keyIdIn, rootText, signingTexts } from "./metadata.ts";
 import { readWhole, type RepositoryStore } from "./source.ts";
 import { firstRoot, followRoots, type Target, targetFile, verifyRepository } from "./verify.ts";
 
+/** How the verification of a damaged repository fails. After a mere read error, it may still hold a thief's signing. */
+const DAMAGED = ["ENOENT", "ENOTDIR", "EINVAL", "EFBIG", "EPERM", "ESTALE"] as const;
+
 const DAY_MS = 86_400_000;
 const VALID_MS = 90 * DAY_MS;
 const ROOT_VALID_MS = 3650 * DAY_MS;
@@ -109,7 +112,7 @@ export class Publisher implements Disposable {
           `This signing key was replaced: publish where ${command} rekey was run`,
         );
       }
-      const found = await verifyRepository({ source: store, nowMs: 0 }).catch(() => undefined);
+      const found = await unless(DAMAGED, verifyRepository({ source: store, nowMs: 0 }));
       const hasLastRoot =
         (await laterRoots(store, record.roots.slice(0, 1))).length === record.roots.length - 1;
       if (found && hasLastRoot && found.version > record.version) {
@@ -145,7 +148,7 @@ export class Publisher implements Disposable {
       }
       const reading = verifyRepository({ source: store, nowMs: 0 });
       let record = kept?.roots.length === roots.length ? kept : undefined;
-      const found = await (record ? reading.catch(() => undefined) : reading);
+      const found = await (record ? unless(DAMAGED, reading) : reading);
       if (!record) {
         const { targets, version } = found!;
         await adopt(targets);
