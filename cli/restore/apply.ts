@@ -1,6 +1,5 @@
-import { order } from "../../faces/client/control/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
-import { type Moment, type Past, restore } from "../../faces/restore/mod.ts";
+import { type Moment, type Past, restore, restoreAtomically } from "../../faces/restore/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
@@ -16,21 +15,13 @@ export async function applyChanges(
 ): Promise<void> {
   const { tree } = files;
   const [{ action, below, source }] = changes;
-  // The node restores atomically and copies no contents. It insists on a snapshot of its own each time.
-  const restoreInNode = async (moment: Moment, below: string, formerBelow = below) => {
-    const former = (moment.inside + formerBelow).slice(1);
-    const inside = (past.inside + below).slice(1);
-    await order(tree, [
-      "snapshot",
-      "restore",
-      past.volume,
-      moment.name,
-      `${before}.step`,
-      ...inside ? [inside] : [],
-      ...former === inside ? [] : [former],
-    ], "/ctl");
-    await order(tree, ["snapshot", "rm", past.volume, `${before}.step`], "/ctl");
-  };
+  const restoreInNode = (moment: Moment, below: string, formerBelow = below) =>
+    restoreAtomically(tree, {
+      volume: past.volume,
+      moment: moment.name,
+      inside: past.inside + below,
+      formerInside: moment.inside + formerBelow,
+    }, `${before}.step`);
   if (source.moment === undefined) {
     await files.mkdir(joinPath(past.path, ".."), { parents: true });
     await onPath(past.path, () => restore(files, { path: past.path, source: source.path }));

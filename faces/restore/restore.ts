@@ -13,7 +13,7 @@ export interface Restore {
   readonly base?: string;
 }
 
-interface Restored {
+export interface Restored {
   /** Absent where a removed file came back. */
   readonly undo?: Restore;
   readonly skipped: { path: string; reason: string }[];
@@ -23,7 +23,6 @@ interface Restored {
 
 /** Restores file by file. It replaces and removes only what the history has, so nothing is lost. ESTALE for a file that is not at `base`. */
 export async function restore(files: Files, { path, source, base: given }: Restore): Promise<Restored> {
-  const latest = async () => (await historyOf(files.tree, path)).versions.at(0)?.source;
   const present = await files.find(path, { follow: false });
   if (present?.type === "symlink") {
     throw new NineError("EINVAL", `${path} is a symbolic link: restore its target`);
@@ -33,13 +32,18 @@ export async function restore(files: Files, { path, source, base: given }: Resto
     await files.copy(source, path);
     return { skipped: [], separated: await hasLinks(files, await files.stat(source)) ? [path] : undefined };
   }
-  const before = await latest();
+  const before = await latestVersion(files, path);
   const base = given ?? before;
   if (base === undefined) throw new NineError("ENODATA", `No version of ${path} is kept yet`);
   const outcome = present?.type === "directory"
     ? await restoreFolder(files, path, source, base)
     : await restoreFile(files, path, await files.stat(source), await files.stat(base));
-  return { ...outcome, undo: { path, source: before ?? base, base: await latest() } };
+  return { ...outcome, undo: { path, source: before ?? base, base: await latestVersion(files, path) } };
+}
+
+/** The newest version of a path, below `/snap`. */
+export async function latestVersion({ tree }: Files, path: string): Promise<string | undefined> {
+  return (await historyOf(tree, path)).versions.at(0)?.source;
 }
 
 /** SQLite would apply the present journal or WAL to the restored database. */

@@ -111,7 +111,7 @@ Deno.test("API: history and restore", async (t) => {
   });
 
   await t.step(
-    "a renamed folder goes back to before the rename, and split hard links are named",
+    "a renamed folder goes back to before the rename, with its hard links for the owner",
     async () => {
       await put("/data/before/one", "linked");
       await tree.link("/data/before/one", "/data/before/two");
@@ -121,10 +121,81 @@ Deno.test("API: history and restore", async (t) => {
       assert.ok((await text("history?path=/data/after")).includes(source));
       const token = await rig.newToken({ scopes: ["/data/after:write"] });
       assert.doesNotMatch(await text("history?path=/data/after", { token }), /before/);
-      const { separated } = await json("restore", { json: { path: "/data/after", source } });
-      assert.deepEqual([separated, await text("files/data/after/two")], [["/data/after/two"], "linked"]);
+      const { separated, undo } = await json("restore", { json: { path: "/data/after", source } });
+      assert.deepEqual([separated, await text("files/data/after/two")], [undefined, "linked"]);
+      assert.equal((await tree.stat("/data/after/two")).nlink, 2);
+      await text("restore", { json: undo });
+      await text("stat?path=/data/after/two", {}, 404);
+      await text("restore", { json: { path: "/data/after/two", source: `${source}/two` } });
+      assert.equal((await tree.stat("/data/after/two")).nlink, 2);
     },
   );
+
+  await t.step(
+    "the owner's restore to another path makes a copy, and leaves the original alone",
+    async () => {
+      const source = `${await latest("/data/after")}/one`;
+      await tree.writeFile("/data/after/one", "edited");
+      await text("restore", { json: { path: "/data/copy", source } });
+      assert.equal(await text("files/data/copy"), "linked");
+      assert.equal(await text("files/data/after/one"), "edited");
+    },
+  );
+
+  await t.step(
+    "the owner's undo brings back hard links, and writes to a file that is still open",
+    async () => {
+      const path = "/data/it's open";
+      await put(`${path}/one`, "old");
+      const source = await latest(path);
+      await tree.link(`${path}/one`, `${path}/two`);
+      await using file = await tree.open(`${path}/one`, O.WRONLY);
+      await file.write(0, new TextEncoder().encode("new"));
+      const { undo } = await json("restore", { json: { path, source } });
+      assert.equal(await tree.readText(`${path}/one`), "old");
+      await text("restore", { json: undo });
+      assert.equal(await tree.readText(`${path}/two`), "new");
+      assert.equal((await tree.stat(`${path}/two`)).nlink, 2);
+    },
+  );
+
+  await t.step("the owner restores a whole volume, and a name with a line break", async () => {
+    await tree.writeFile("/data/a\nb", "old");
+    const source = await latest("/data");
+    for (const below of ["", "/a\nb"]) {
+      await tree.writeFile("/data/a\nb", "new");
+      await text("restore", { json: { path: `/data${below}`, source: source + below } });
+      assert.equal(await tree.readText("/data/a\nb"), "old");
+    }
+  });
+
+  for (const who of ["scoped", "alice"] as const) {
+    await t.step(`${who} cannot restore atomically, which would change a hard link elsewhere`, async () => {
+      const token = tokens[who];
+      const path = `/data/${who}`;
+      const outside = `/data/outside-${who}`;
+      await put(`${path}/linked`, "old", token);
+      await tree.link(`${path}/linked`, outside);
+      const source = await latest(path, token);
+      await tree.remove(`${path}/linked`);
+      await tree.writeFile(outside, "new");
+      const { separated } = await json("restore", { token, json: { path, source } });
+      assert.deepEqual(separated, [`${path}/linked`]);
+      const body = `snapshot restore data ${source.split("/")[3]} mine ${who}`;
+      await text("files/ctl", { token, method: "PUT", body }, 403);
+      assert.equal(await tree.readText(outside), "new");
+    });
+  }
+
+  await t.step("a user's restore skips the files that the user may not change", async () => {
+    const path = "/data/alice";
+    await put(`${path}/of-owner/file`, "old");
+    const source = await latest(path);
+    await put(`${path}/of-owner/file`, "new");
+    const { skipped } = await json("restore", { token: tokens.alice, json: { path, source } });
+    assert.deepEqual(skipped.map((one: { path: string }) => one.path), [`${path}/of-owner/file`]);
+    assert.equal(await tree.readText(`${path}/of-owner/file`), "new");
+  });
 
   await t.step("snapshots and status", async () => {
     const all = "volumes/data/snapshots";

@@ -89,7 +89,9 @@ export function historyRoutes(api: Api): void {
     return c.json({ differences }, 200);
   });
   api.openapi(RESTORE, async (c) => {
-    const { restore } = await load("restore");
-    return c.json(await restore(c.env.caller.files, c.req.valid("json")), 200);
+    const { files, isOwner } = c.env.caller;
+    const { restore, restoreAsOwner } = await load("restore");
+    const request = c.req.valid("json");
+    return c.json(await (isOwner ? restoreAsOwner(files, request) : restore(files, request)), 200);
   });
 }
