@@ -1,6 +1,6 @@
+import { retry } from "../../lib/async/poll.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { createInvitation } from "../../faces/client/invitation/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../mesh/order_mesh.ts";
@@ -188,15 +188,11 @@ function isPromotion(actual: string, declared: string | undefined, isRemoved: bo
 }
 
 async function awaitAnswer(tree: Tree, name: string): Promise<void> {
-  for (const untilMs = performance.now() + ANSWER_MS;; await pause(LOOK_MS)) {
-    try {
-      await readMesh(tree, `peers/${name}/latency`);
-      return;
-    } catch (thrown) {
-      if (performance.now() < untilMs) continue;
-      throw new Error(
-        `It runs, but does not answer in the mesh (${reasonOf(thrown)}): run lux9 mesh netcheck there`,
-      );
-    }
+  try {
+    await retry({ timeoutMs: ANSWER_MS, intervalMs: LOOK_MS }, () => readMesh(tree, `peers/${name}/latency`));
+  } catch (thrown) {
+    throw new Error(
+      `It runs, but does not answer in the mesh (${reasonOf(thrown)}): run lux9 mesh netcheck there`,
+    );
   }
 }

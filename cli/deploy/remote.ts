@@ -1,6 +1,6 @@
 /** The steps on a host, each a script in its ssh session. They need sh, head, tar and gzip there. */
 import { z } from "zod";
-import { pause } from "../../lib/async/pause.ts";
+import { pollUntil, retry } from "../../lib/async/poll.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import type { HomeFiles } from "../init/repeated_config.ts";
 import type { Architecture } from "../machine/architectures.ts";
@@ -143,29 +143,28 @@ async function statusOf(host: SshSession): Promise<z.output<typeof STATUS>> {
 
 /** A new folder is in trouble until its Worker runs and its subscribed volume has arrived. */
 async function settledStatus(host: SshSession): Promise<z.output<typeof STATUS>> {
-  for (const untilMs = performance.now() + FOLDER_START_MS;; await pause(LOOK_MS)) {
-    const status = await statusOf(host);
-    if (status.folderTrouble === undefined || performance.now() >= untilMs) return status;
-  }
+  return await pollUntil(
+    { timeoutMs: FOLDER_START_MS, intervalMs: LOOK_MS },
+    () => statusOf(host),
+    (status) => status.folderTrouble === undefined,
+  );
 }
 
 /** Waits for the first start of each server, which `lux9 apply` does not. */
 async function startedServers(host: SshSession): Promise<z.output<typeof SERVERS>> {
-  for (const untilMs = performance.now() + SERVER_START_MS;; await pause(LOOK_MS)) {
-    const servers = SERVERS.parse(await askNode(host, "server ls --json"));
-    const isStarting = servers.some(({ state, restarts }) => state === "starting" && restarts === 0);
-    if (!isStarting || performance.now() >= untilMs) return servers;
-  }
+  return await pollUntil(
+    { timeoutMs: SERVER_START_MS, intervalMs: LOOK_MS },
+    async () => SERVERS.parse(await askNode(host, "server ls --json")),
+    (servers) => !servers.some(({ state, restarts }) => state === "starting" && restarts === 0),
+  );
 }
 
 /** Repeats a command that only reads, since a first start can keep a slow host's node from answering in time. */
 async function askNode(host: SshSession, command: string): Promise<unknown> {
-  for (const untilMs = performance.now() + BUSY_MS;; await pause(LOOK_MS)) {
-    try {
-      return JSON.parse(await host.run([`${PROGRAM}/lux9 ${command}`]));
-    } catch (thrown) {
-      const isUnreachable = thrown instanceof HostFailure && thrown.isNodeUnreachable;
-      if (!isUnreachable || performance.now() >= untilMs) throw thrown;
-    }
-  }
+  const answer = await retry(
+    { timeoutMs: BUSY_MS, intervalMs: LOOK_MS },
+    () => host.run([`${PROGRAM}/lux9 ${command}`]),
+    (thrown) => thrown instanceof HostFailure && thrown.isNodeUnreachable,
+  );
+  return JSON.parse(answer);
 }

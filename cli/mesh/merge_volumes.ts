@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { type CopySide, copyTree, type Place, S, type Source } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
@@ -22,7 +23,6 @@ interface Repository {
 
 const PIECE_BYTES = 256 * 1024;
 const SQLITE_HEADER = "SQLite format 3\0";
-const SQLITE_ENDINGS = ["-wal", "-journal", "-shm"];
 const PACKED_REFS_BYTES_MAX = 64 * 1024 * 1024;
 const REF_BYTES_MAX = 1024;
 /** Names in a repository's folder whose mere presence changes what git does (gitrepository-layout(5)). */
@@ -58,9 +58,9 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
     const repository = await repositoryAt(target, names) ?? outer;
     const databases = new Map<string, string[]>();
     for (const name of names) {
-      if (!SQLITE_ENDINGS.some((ending) => names.has(name + ending))) continue;
+      if (!COMPANIONS.some((ending) => names.has(name + ending))) continue;
       if (await textOf(below(source, name), SQLITE_HEADER.length) !== SQLITE_HEADER) continue;
-      const endings = SQLITE_ENDINGS.filter((ending) => names.delete(name + ending));
+      const endings = COMPANIONS.filter((ending) => names.delete(name + ending));
       databases.set(name, await logsOf(below(source, name), endings));
     }
     for (const name of names) {

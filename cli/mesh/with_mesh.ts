@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { pollUntil } from "../../lib/async/poll.ts";
 import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
@@ -54,8 +54,7 @@ async function startTemporary(home: string, stack: AsyncDisposableStack): Promis
     await pingAll(tree).catch(() => {});
     note("The node ran only for this command. Others reach it while lux9 up runs");
   });
-  const untilMs = performance.now() + MEET_MS;
-  while (!await isReady(tree) && performance.now() < untilMs) await sleep(LOOK_MS);
+  await pollUntil({ timeoutMs: MEET_MS, intervalMs: LOOK_MS }, () => isReady(tree));
   // The first answer may come before the news that this node has asked for.
   await pingAll(tree);
   return tree;

@@ -1,3 +1,4 @@
+import { pollUntil } from "../../lib/async/poll.ts";
 import { joinPath, resolvePath } from "../../os/mod.ts";
 import { type Mounted, readMounts } from "../../servers/host/mounts/mount_table.ts";
 
@@ -31,10 +32,8 @@ export function isFuse({ type }: Pick<Mounted, "type">): boolean {
 
 /** Waits until the folder is mounted, or is not; false after `ms`. */
 export async function waitForMount(folder: string, wanted: boolean, ms: number): Promise<boolean> {
-  const until = performance.now() + ms;
-  while ((mountedAt(folder) !== undefined) !== wanted) {
-    if (performance.now() > until) return false;
-    await new Promise((done) => setTimeout(done, 20));
-  }
-  return true;
+  return await pollUntil(
+    { timeoutMs: ms, intervalMs: 20 },
+    () => (mountedAt(folder) !== undefined) === wanted,
+  );
 }

@@ -1,6 +1,6 @@
+import { pollUntil } from "../../lib/async/poll.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask, order } from "../../faces/client/control/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { awaitStage, STALL_MS } from "../../lib/stages/mod.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
 import { reasonOf } from "../../os/mod.ts";
@@ -46,10 +46,11 @@ export async function summary(
 }
 
 async function readSettled(tree: Tree, ms: number): Promise<Overview> {
-  for (const untilMs = performance.now() + ms;; await pause(LOOK_MS)) {
-    const overview = await readOverview(tree);
-    if (overview.level !== "working" || performance.now() >= untilMs) return overview;
-  }
+  return await pollUntil(
+    { timeoutMs: ms, intervalMs: LOOK_MS },
+    () => readOverview(tree),
+    (overview) => overview.level !== "working",
+  );
 }
 
 /** Points a command for this node at the home that was asked. */

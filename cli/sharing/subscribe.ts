@@ -1,4 +1,5 @@
 import { Option } from "commander";
+import { pollUntil } from "../../lib/async/poll.ts";
 import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
@@ -214,13 +215,13 @@ async function orderCopy(tree: Tree, words: readonly string[], namesFirst: boole
 
 /** The shared volume of that name; undefined if the node does not hear of one soon. */
 async function announced(tree: Tree, volume: string): Promise<VolumeStatus | undefined> {
-  const untilMs = performance.now() + ANNOUNCEMENT_MS;
-  for (;;) {
-    const { volumes, members, state } = await meshStatusOf(tree);
-    const shared = volumes.find(({ name }) => name === volume);
-    if (shared || state !== "running" || members.length === 1 || performance.now() > untilMs) return shared;
-    await sleep(LOOK_MS);
-  }
+  const { volumes } = await pollUntil(
+    { timeoutMs: ANNOUNCEMENT_MS, intervalMs: LOOK_MS },
+    () => meshStatusOf(tree),
+    ({ volumes, members, state }) =>
+      volumes.some(({ name }) => name === volume) || state !== "running" || members.length === 1,
+  );
+  return volumes.find(({ name }) => name === volume);
 }
 
 async function switchContents(tree: Tree, volume: string, contents: string, { yes }: Options): Promise<void> {

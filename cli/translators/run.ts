@@ -1,3 +1,4 @@
+import { writeAll } from "../../lib/io/write_all.ts";
 import type { Command } from "../command_line/command.ts";
 import { parseDuration } from "../../lib/amounts.ts";
 import type { Stdin, WasmEngine } from "../../translators/engine/mod.ts";
@@ -78,7 +79,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
       stdin: stdinOf(input ?? Deno.stdin),
       async write(bytes) {
         progress.end();
-        for (let done = 0; done < bytes.byteLength;) done += await standardOutput.write(bytes.subarray(done));
+        await writeAll(standardOutput, bytes);
       },
       folder: folder.path,
       timeMs,

@@ -1,5 +1,5 @@
 import type { Job } from "../../9p/mod.ts";
-import type { Rate } from "./rate.ts";
+import type { Rate } from "../../lib/time/rate.ts";
 import type { SessionQueue } from "./session_queue.ts";
 import type { Share } from "./share.ts";
 

@@ -1,7 +1,7 @@
 import type { Account } from "../../9p/mod.ts";
 import type { Priority } from "../../lib/async/precedence.ts";
 import type { Lane } from "./lane.ts";
-import { Rate } from "./rate.ts";
+import { Rate } from "../../lib/time/rate.ts";
 
 /** A user's class and limits. Leave out a limit that the user does not have. */
 export interface Terms {

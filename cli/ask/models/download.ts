@@ -1,6 +1,7 @@
 /** The process that fetches a model: its arguments are the model's name and a new folder. Only a new process can choose its certificates. */
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { webFetch } from "../../../lib/io/http_client.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
@@ -31,7 +32,7 @@ async function download(url: string, path: string, wanted: string): Promise<void
   for await (const piece of response.body!) {
     if ((size += piece.length) > FILE_BYTES_MAX) throw new Error(`it has more than ${FILE_BYTES_MAX} bytes`);
     hash.update(piece);
-    for (let done = 0; done < piece.length;) done += await file.write(piece.subarray(done));
+    await writeAll(file, piece);
   }
   const found = hash.digest("hex");
   if (found !== wanted) throw new Error(`its SHA-256 is ${found}, and must be ${wanted}`);

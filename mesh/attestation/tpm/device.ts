@@ -1,3 +1,4 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
@@ -62,7 +63,7 @@ export class Device implements Disposable {
 
   /** The response from its code on. */
   async #exchange(command: Uint8Array): Promise<Reader> {
-    for (let sent = 0; sent < command.length;) sent += await this.stream.write(command.subarray(sent));
+    await writeAll(this.stream, command);
     const bytes = new Uint8Array(RESPONSE_BYTES_MAX);
     const view = new DataView(bytes.buffer);
     let length = 0;

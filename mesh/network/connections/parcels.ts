@@ -1,6 +1,7 @@
 import type { z } from "zod";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, NineError } from "../../../9p/mod.ts";
-import { readExactly, writeAll } from "../tls/mod.ts";
+import { readExactly } from "../tls/mod.ts";
 
 /** Messages on the network's own streams are `length[4] bytes[length]`, the length little-endian. */
 const HEAD_BYTES = 4;

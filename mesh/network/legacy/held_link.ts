@@ -1,5 +1,6 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { jsonBytes } from "../../../lib/json.ts";
-import { type MemberStream, writeAll } from "../tls/mod.ts";
+import type { MemberStream } from "../tls/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import {

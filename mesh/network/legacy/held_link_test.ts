@@ -1,11 +1,11 @@
 /** Valid and invalid frames on a held link. */
 import assert from "node:assert/strict";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { NineError } from "../../../9p/mod.ts";
 import { jsonBytes } from "../../../lib/json.ts";
 import { amount } from "../../../tests/support/amount.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { PortStream } from "../libp2p/port_stream.ts";
-import { writeAll } from "../tls/mod.ts";
 import { Held, heldFrame, readHeldFrame } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 

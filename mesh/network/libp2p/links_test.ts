@@ -28,7 +28,10 @@ Deno.test("P2p's links", async (t) => {
     );
     isPlugged = false;
     await until("both have noticed", () => a.unlinks.length + b.unlinks.length === 2, 20_000);
-    assert.deepEqual(a.unlinks, [{ key: b.key, reason: "It was silent for 3000 ms", isSilent: true }]);
+    const [{ reason }] = a.unlinks;
+    assert.deepEqual(a.unlinks, [{ key: b.key, reason, isSilent: true }]);
+    // A Worker on a loaded machine allows more beats.
+    assert.ok(Number(/^It was silent for (\d+) ms$/.exec(reason)?.[1]) >= 3000, reason);
     near.port2.close();
     far.port2.close();
     assert.deepEqual(c.unlinks, []);

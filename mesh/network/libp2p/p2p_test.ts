@@ -1,11 +1,12 @@
 /** Three peers in a row, a – b – c. One test, as each Worker takes half a second to start. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, Errno, parseAddress } from "../../../9p/mod.ts";
 import { children } from "../../../lib/supervisor/mod.ts";
 import { assertBytes } from "../../../tests/support/assert_bytes.ts";
 import { until } from "../../../tests/support/slowness.ts";
-import { dialDirect, Listener, type TcpAddress, writeAll } from "../tls/mod.ts";
+import { dialDirect, Listener, type TcpAddress } from "../tls/mod.ts";
 import { allowAll, type TestPeer, testPeer } from "./testing/peers.ts";
 import { WINDOW_BYTES } from "./messages.ts";
 

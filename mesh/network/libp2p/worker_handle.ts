@@ -1,3 +1,4 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
@@ -12,7 +13,7 @@ import {
   WorkerThread,
 } from "../../../lib/supervisor/mod.ts";
 import type { Key } from "../../membership/mod.ts";
-import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";
+import { answer, type MemberStream, readKind, requestKind, splice } from "../tls/mod.ts";
 import type { Endpoint, FromWorker, MainCalls, StreamEnd, ToWorker, WorkerCalls } from "./messages.ts";
 import { Offences } from "./offences.ts";
 import { PortStream } from "./port_stream.ts";

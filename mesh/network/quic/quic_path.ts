@@ -1,17 +1,10 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { onAbort } from "../../../lib/async/or_aborted.ts";
 import { within } from "../../../lib/async/pause.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { Key } from "../../membership/mod.ts";
-import {
-  answer,
-  type Incoming,
-  type MemberStream,
-  readExactly,
-  readKind,
-  requestKind,
-  writeAll,
-} from "../tls/mod.ts";
+import { answer, type Incoming, type MemberStream, readExactly, readKind, requestKind } from "../tls/mod.ts";
 import { QuicStream } from "./quic_stream.ts";
 
 /** How long a new stream has to name its kind. */

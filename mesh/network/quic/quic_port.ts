@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { firstOf } from "../../../lib/async/first_of.ts";
 import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
@@ -18,7 +19,6 @@ import {
   readKind,
   readProofHead,
   SERVER_NAME,
-  writeAll,
 } from "../tls/mod.ts";
 import { QuicPath } from "./quic_path.ts";
 import { QuicStream } from "./quic_stream.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { setImmediate as turn } from "node:timers/promises";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import type { Duplex } from "../../../9p/mod.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import { Random } from "../../../tests/fuzz/random.ts";
-import { writeAll } from "../tls/mod.ts";
 import { FRAME_HEAD_BYTES, frameHead } from "./frames.ts";
 import { FRAME, ResumableStream, UNREAD_BYTES_MAX } from "./resumable_stream.ts";
 

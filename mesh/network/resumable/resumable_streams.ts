@@ -1,8 +1,9 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, Errno, errnoOf } from "../../../9p/mod.ts";
 import { within } from "../../../lib/async/pause.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
 import type { Key, Kind, PeerStream } from "../connections/mod.ts";
-import { type MemberStream, writeAll } from "../tls/mod.ts";
+import type { MemberStream } from "../tls/mod.ts";
 import { FRAME_HEAD_BYTES, frameHead } from "./frames.ts";
 import { FRAME, ResumableStream } from "./resumable_stream.ts";
 

@@ -1,3 +1,4 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
 import { type Address, type Duplex, formatAddress, NineError, reasonOf } from "../../../9p/mod.ts";
 import { onAbort } from "../../../lib/async/or_aborted.ts";
@@ -7,7 +8,7 @@ import { readAnswer } from "./kind_request.ts";
 import { GREETING_BYTES, proof, readGreeting, VERSION } from "./proof.ts";
 import { serverKey } from "./server_key.ts";
 import { tuneSocket } from "./sockets.ts";
-import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
+import { readExactly, TlsStream } from "./tls_stream.ts";
 import type { Key } from "../../membership/mod.ts";
 import { trustNoAuthority } from "../../../lib/io/http_client.ts";
 import { runningTimeout } from "../../../lib/time/running_timeout.ts";

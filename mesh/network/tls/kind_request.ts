@@ -1,6 +1,7 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { ANSWER_HEAD_BYTES, REFUSAL_ERRNO, REFUSALS } from "./proof.ts";
-import { readExactly, writeAll } from "./tls_stream.ts";
+import { readExactly } from "./tls_stream.ts";
 
 /**
  * Names the kind of a stream whose ends are already proven, `length[1] kind[length]`, and waits for the answer. Throws

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
 import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../../9p/mod.ts";
 import { onAbort } from "../../../lib/async/or_aborted.ts";
@@ -19,7 +20,7 @@ import {
   VERSION,
 } from "./proof.ts";
 import { tuneSocket } from "./sockets.ts";
-import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
+import { readExactly, TlsStream } from "./tls_stream.ts";
 import type { Key } from "../../membership/mod.ts";
 import type { MemberStream } from "./stream.ts";
 

@@ -20,4 +20,4 @@ export {
 } from "./proof.ts";
 export { splice } from "./splice.ts";
 export type { MemberStream } from "./stream.ts";
-export { readExactly, writeAll } from "./tls_stream.ts";
+export { readExactly } from "./tls_stream.ts";

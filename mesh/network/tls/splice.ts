@@ -1,5 +1,5 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import type { Duplex } from "../../../9p/mod.ts";
-import { writeAll } from "./tls_stream.ts";
 
 /** The size of the copy buffer. */
 const CHUNK_BYTES = 256 * 1024;

@@ -81,7 +81,3 @@ export async function readExactly(from: Duplex, count: number): Promise<Uint8Arr
   }
   return bytes;
 }
-
-export async function writeAll(to: Duplex, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length;) at += await to.write(bytes.subarray(at));
-}

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { NineError, removeQuietly, syncFile, unless } from "../../../os/mod.ts";
 import type { RepositoryStore } from "./source.ts";
 
@@ -51,7 +52,7 @@ export async function writeDurably(
 ): Promise<void> {
   using file = await Deno.open(path, { write: true, create: true, truncate: true, mode });
   for await (const piece of pieces) {
-    for (let done = 0; done < piece.length;) done += await file.write(piece.subarray(done));
+    await writeAll(file, piece);
   }
   await file.sync();
 }

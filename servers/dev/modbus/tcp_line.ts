@@ -1,5 +1,6 @@
 /** Modbus TCP: `transaction[2] protocol[2] length[2] id[1] pdu`. */
 import { NineError, reasonOf } from "lux9";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type FrameFormat, FrameReader } from "../../../lib/io/frame_reader.ts";
 import type { Line } from "./pdu.ts";
 
@@ -87,10 +88,6 @@ export class TcpLine implements Line {
     connection.close();
     this.#waiting?.reject(failure);
   }
-}
-
-async function writeAll(connection: Deno.TcpConn, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length;) at += await connection.write(bytes.subarray(at));
 }
 
 function closed(): NineError {

@@ -1,3 +1,4 @@
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 
 const LINE_BYTES_MAX = 16 * 1024;
@@ -12,7 +13,7 @@ export class JsonLines<In, Out> {
 
   async send(message: Out): Promise<void> {
     const bytes = new TextEncoder().encode(`${JSON.stringify(message)}\n`);
-    for (let done = 0; done < bytes.length;) done += await this.duplex.write(bytes.subarray(done));
+    await writeAll(this.duplex, bytes);
   }
 
   /** Undefined at the end of the stream. */

@@ -1,9 +1,9 @@
 /** A member with a real key and real connections that misbehaves towards a running node, while an honest one works with it. */
 import assert from "node:assert/strict";
+import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, Errno, Tree } from "../../../9p/mod.ts";
 import { jsonBytes } from "../../../lib/json.ts";
 import { type Kind, startNet } from "../../../mesh/network/connections/mod.ts";
-import { writeAll } from "../../../mesh/network/tls/tls_stream.ts";
 import { packPeerFrame, PEER } from "../../../mesh/replication/anti_entropy/wire/peer_frames.ts";
 import { MEMBER } from "../../../mesh/runtime/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../../mesh/runtime/mod.ts";

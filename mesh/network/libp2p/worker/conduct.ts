@@ -1,3 +1,4 @@
+import { Rate } from "../../../../lib/time/rate.ts";
 import { MUTE_MS } from "../messages.ts";
 
 /** The limits for one neighbour on one topic: a rate per second, and a burst. Duplicates count. */
@@ -12,9 +13,9 @@ const EXCESS = { rate: 10 * MESSAGES.rate, burst: 5 * MESSAGES.burst };
 
 /** The score of one neighbour's gossip, in token buckets. It outlasts connections. Times are in milliseconds. */
 export class Conduct {
-  readonly #topics = new Map<string | undefined, { messages: Bucket; bytes: Bucket }>();
-  readonly #invalid = new Bucket(INVALID);
-  readonly #excess = new Bucket(EXCESS);
+  readonly #topics = new Map<string | undefined, { messages: Rate; bytes: Rate }>();
+  readonly #invalid = Rate.perSecond(INVALID);
+  readonly #excess = Rate.perSecond(EXCESS);
   #mutedUntil = -Infinity;
 
   isMuted(now: number): boolean {
@@ -25,31 +26,16 @@ export class Conduct {
   admit(topic: string | undefined, bytes: number, now: number): boolean {
     const limits = this.#topics.getOrInsertComputed(
       topic,
-      () => ({ messages: new Bucket(MESSAGES), bytes: new Bucket(BYTES) }),
+      () => ({ messages: Rate.perSecond(MESSAGES), bytes: Rate.perSecond(BYTES) }),
     );
-    if (limits.messages.take(1, now) && limits.bytes.take(bytes, now)) return true;
+    if (limits.messages.tryTake(1, now) && limits.bytes.tryTake(bytes, now)) return true;
     // A large message weighs as much as its share of the limit.
     const weight = Math.max(1, bytes * MESSAGES.rate / BYTES.rate);
-    if (!this.#excess.take(weight, now)) this.#mutedUntil = now + MUTE_MS;
+    if (!this.#excess.tryTake(weight, now)) this.#mutedUntil = now + MUTE_MS;
     return false;
   }
 
   noteInvalid(now: number): void {
-    if (!this.#invalid.take(1, now)) this.#mutedUntil = now + MUTE_MS;
-  }
-}
-
-class Bucket {
-  #used = 0;
-  #at = 0;
-
-  constructor(readonly limit: { readonly rate: number; readonly burst: number }) {}
-
-  take(count: number, now: number): boolean {
-    this.#used = Math.max(0, this.#used - (now - this.#at) * this.limit.rate / 1000);
-    this.#at = now;
-    if (this.#used + count > this.limit.burst) return false;
-    this.#used += count;
-    return true;
+    if (!this.#invalid.tryTake(1, now)) this.#mutedUntil = now + MUTE_MS;
   }
 }
