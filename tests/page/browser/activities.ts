@@ -154,6 +154,33 @@ export async function time(me: Person): Promise<void> {
   assert.equal(await lab.read(path), latest);
 }
 
+/** The answer to the view's first request is held back until the event of a later change has arrived. */
+export async function changeWhileLoading(me: Person): Promise<void> {
+  const { page, lab } = me;
+  const path = "/data/notes/loading.txt";
+  await lab.put(path, "first");
+  await page.evaluate((path) => {
+    const realFetch = fetch;
+    globalThis.fetch = async (input, init) => {
+      const response = await realFetch(input, init);
+      if (!response.url.includes("history") || !response.url.includes("loading.txt")) return response;
+      globalThis.fetch = realFetch;
+      const { onChange } = await import(new URL("app/base/changes.ts", location.href).href);
+      await new Promise<void>((resolve) => {
+        onChange(path, new AbortController().signal, () => Promise.resolve(resolve()));
+        document.body.dataset.held = "";
+      });
+      return response;
+    };
+    location.hash = `#/time${path}`;
+  }, path);
+  await page.locator("body[data-held]").waitFor();
+  await lab.put(path, "second");
+  await me.sees("Version 2 of 2");
+  await me.open("time", "/data/notes");
+  await lab.lux9("rm", path);
+}
+
 export async function compute(me: Person): Promise<void> {
   const { page, lab } = me;
   await lab.put(

@@ -7,14 +7,19 @@ const ORIGIN = "http://localhost";
  * Follows every link of a static site from its index, also those of feeds, and decodes every picture. The browser's
  * requests are answered from the folder. Returns the paths that it asked for, and the width of each picture.
  */
-export async function followLinks(chromium: string, folder: string): Promise<{ paths: string[]; widths: number[] }> {
+export async function followLinks(
+  chromium: string,
+  folder: string,
+): Promise<{ paths: string[]; widths: number[] }> {
   await using stack = new AsyncDisposableStack();
   const [page] = (await launch(stack, chromium, "desktop")).pages();
   const paths = new Set<string>();
   await page.route("**", (route) => {
     const path = decodeURIComponent(new URL(route.request().url()).pathname);
     paths.add(path);
-    return route.fulfill({ path: folder + path }).catch(() => route.fulfill({ status: 404, body: "Not found" }));
+    return route.fulfill({ path: folder + path }).catch(() =>
+      route.fulfill({ status: 404, body: "Not found" })
+    );
   });
   const urls = new Set([`${ORIGIN}/index.html`]);
   const widths: number[] = [];

@@ -3,7 +3,16 @@ import { createRequire } from "node:module";
 import type { BrowserContext, BrowserType } from "playwright-core";
 import { slowness, within } from "../../support/slowness.ts";
 import type { Lab, Tour } from "../lab.ts";
-import { compute, conflicts, editing, files, inviting, revoking, time } from "./activities.ts";
+import {
+  changeWhileLoading,
+  compute,
+  conflicts,
+  editing,
+  files,
+  inviting,
+  revoking,
+  time,
+} from "./activities.ts";
 import { anotherSite, hostileFiles } from "./bad_input.ts";
 import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
 import { advice, asking, servers } from "./node_views.ts";
@@ -24,7 +33,7 @@ import { firstView, offline, openFirstView, scopedToken } from "./session.ts";
 // The suite runs with the product's import map, which has no packages for tests.
 const { chromium }: { chromium: BrowserType } = createRequire(import.meta.url)("playwright-core");
 
-const BASICS = [files, editing, time, compute, inviting, conflicts, revoking];
+const BASICS = [files, editing, time, changeWhileLoading, compute, inviting, conflicts, revoking];
 const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>)[]> = {
   basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : []],
   sessions: () => [offline, scopedToken],

@@ -16,25 +16,36 @@ export function announce(paths: string[]): void {
 }
 
 /** Follows the node's events for as long as the page is open. */
-export function followChanges(isRetry = false): void {
+export function followChanges(): void {
   const socket = new WebSocket(location.origin.replace("http", "ws") + apiUrl("events"));
   socket.onmessage = ({ data }) => {
-    const { event, path, from } = JSON.parse(data);
-    if (event !== "ready" || isRetry) announce([path, from].filter(Boolean));
+    const { path, from } = JSON.parse(data);
+    // The first message has no path, so every view that loaded before the socket was ready reads again.
+    announce([path, from].filter(Boolean));
   };
   socket.onclose = () => {
     probe();
-    setTimeout(followChanges, RETRY_MS, true);
+    setTimeout(followChanges, RETRY_MS);
   };
 }
 
-/** Calls `refresh` after changes at, below or above a path, one call at a time, until `signal` aborts. */
-export function onChange(path: string, signal: AbortSignal, refresh: () => Promise<void>): void {
+/**
+ * Calls `refresh` after changes at, below or above a path, one call at a time, until `signal` aborts.
+ *
+ * A view must call this before it awaits its first load, or it misses the changes that arrive meanwhile. If it
+ * passes that load as `firstLoad`, no refresh starts until the load has ended.
+ */
+export function onChange(
+  path: string,
+  signal: AbortSignal,
+  refresh: () => Promise<void>,
+  firstLoad?: Promise<unknown>,
+): void {
   if (signal.aborted) return;
   let isDue = false;
   /** A view that is slow to read, such as a large folder, must not keep the node busy all the time. */
   let restMs = 0;
-  let last = Promise.resolve();
+  let last: Promise<unknown> = Promise.allSettled([firstLoad]);
   function listener(paths: string[]): void {
     if (isDue || paths.length > 0 && !paths.some((one) => isWithin(one, path) || isWithin(path, one))) return;
     isDue = true;

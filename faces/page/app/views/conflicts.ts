@@ -40,9 +40,15 @@ export const view: View = async ({ path, signal }) => {
     );
     return conflicts;
   }
-  const chosen = (await load()).find((conflict) => conflict.path === path);
+  const firstLoad = load().then((conflicts) => conflicts.find((conflict) => conflict.path === path));
+  onChange("/", signal, async () => {
+    // The list is not shown beside a chosen conflict.
+    if (await firstLoad) return;
+    await load();
+    await new Promise((wake) => setTimeout(wake, REST_MS));
+  });
+  const chosen = await firstLoad;
   if (chosen) return await sideBySide(chosen, signal);
-  onChange("/", signal, () => load().then(() => new Promise((wake) => setTimeout(wake, REST_MS))));
   return [heading("Conflicts", "Changed on two copies at once"), body];
 };
 

@@ -120,7 +120,7 @@ export const view: View = async ({ path, signal }) => {
     await load(() => 0);
   }
 
-  await load(() => 1);
+  const firstLoad = load(() => 1);
   onChange(
     path,
     signal,
@@ -128,7 +128,9 @@ export const view: View = async ({ path, signal }) => {
       load((versions) =>
         back() && versions.findIndex(({ source }) => source === history.versions[back()].source)
       ),
+    firstLoad,
   );
+  await firstLoad;
   return [
     pathHeading("time", path, linkButton("files", "Open", link("files", path))),
     div("card padded timeline", div("row", about, restoreButton), slider, ticks, ends),
