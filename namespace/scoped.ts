@@ -1,4 +1,14 @@
-import { type Call, canWrite, type FileServer, NineError, O, Qt, type Scope, then } from "../9p/mod.ts";
+import {
+  type Call,
+  canWrite,
+  type FileServer,
+  IDENTITY_XATTR,
+  NineError,
+  O,
+  Qt,
+  type Scope,
+  then,
+} from "../9p/mod.ts";
 import { Access, accessAt } from "../policies/mod.ts";
 import { filteredPage } from "../lib/pages/filtered_page.ts";
 import { namesIn } from "./aliases.ts";
@@ -135,7 +145,8 @@ export function scoped(
       return server.link!(node, dir, name, call);
     },
     getxattr(node, name, call) {
-      need(Access.READ, node, call);
+      // A copy of a directory compares the identities of all directories above its target, also above the scope.
+      need(name === IDENTITY_XATTR ? toSee(node) : Access.READ, node, call);
       if (call.user.scopes && VERSIONS_XATTR.test(name)) {
         throw new NineError(
           "EACCES",

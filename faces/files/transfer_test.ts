@@ -22,3 +22,20 @@ Deno.test("repeating a move that failed halfway does not replace the copy with t
   await assert.rejects(attempt(), { code: "ENOENT" });
   assert.equal(await tree.readText("/mem/moved/precious"), "precious");
 });
+
+Deno.test("a session with scopes moves a folder between stores, but not into itself", async () => {
+  await using both = await folders();
+  await Deno.mkdir(`${both.folder}/sub/dir/inner`, { recursive: true });
+  await Deno.writeTextFile(`${both.folder}/sub/dir/file`, "text");
+  await using service = await served(both.ns.server as FileServer, {}, () => ({
+    name: "owner",
+    groups: new Set(),
+    standing: "owner",
+    scopes: ["/top/sub", "/sub/dir/inner", "/mem"].map((path) => ({ path, write: true })),
+  }));
+  await using tree = await Tree.dial(service.address);
+  await assert.rejects(move(tree, undefined, "/top/sub/dir", "/sub/dir/inner/moved", {}), { code: "EINVAL" });
+  await move(tree, undefined, "/top/sub/dir", "/mem/moved", {});
+  assert.equal(await tree.readText("/mem/moved/file"), "text");
+  await assert.rejects(tree.stat("/top/sub/dir"), { code: "ENOENT" });
+});

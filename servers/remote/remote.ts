@@ -178,7 +178,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       }
       const { root } = await link.first(signal);
       known ??= new Places(link, root.qid);
-      // A session with scopes may pass the root, and not read its attributes.
+      // An older node refuses this to a session with scopes, which may only pass the root.
       reportsIdentities ??= await unless(["EACCES"], identity(root, signal)) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;

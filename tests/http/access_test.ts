@@ -189,7 +189,7 @@ Deno.test("by HTTP the owner sees what other nodes export, and other users do no
   await ok("mesh", "init", "lab", "--name", "alpha", "--home", alpha.node.home);
   const [invitation] = /lux9a\w{20,}/.exec(await ok("invite", "--home", alpha.node.home))!;
   await ok("join", invitation, "--name", "beta", "--home", beta.node.home);
-  await ok("mesh", "allow", "beta", "/data", "--home", alpha.node.home);
+  await ok("mesh", "allow", "beta", "/data", "--write", "--home", alpha.node.home);
   const path = `${FILES}/n/alpha/data/a`;
   await until(
     "beta reaches alpha",
@@ -199,4 +199,12 @@ Deno.test("by HTTP the owner sees what other nodes export, and other users do no
   for (const grant of [{ user: "alice" }, { scopes: ["/data:write"] }]) {
     await expect(403, beta.fetch(path, { token: await beta.newToken(grant) }));
   }
+
+  // A token with scopes on both nodes moves a folder between them.
+  const token = await beta.newToken({ scopes: ["/data:write", "/n/alpha/data:write"] });
+  await expect(201, put(beta, "/data/folder/b", "from beta"));
+  const json = { from: "/data/folder", to: "/n/alpha/data/folder" };
+  const moved = await beta.fetch("/api/v1/move", { token, json });
+  assert.ok(moved.ok, await moved.text());
+  assert.equal(await (await alpha.fetch(`${FILES}/data/folder/b`)).text(), "from beta");
 });
