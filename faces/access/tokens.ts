@@ -1,5 +1,6 @@
 import { NineError, type Scope } from "../../9p/mod.ts";
-import { exists, syncFile } from "../../os/mod.ts";
+import { exists, syncFile, unlessSync } from "../../os/mod.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 /** Who a token stands for. */
 export interface Grant {
@@ -76,13 +77,8 @@ export class Tokens {
 
   /** All that are kept, oldest first. */
   list(): Token[] {
-    try {
-      return [...Deno.readDirSync(this.#folder)].flatMap(({ name }) => this.#read(name) ?? [])
-        .sort((a, b) => a.created < b.created ? -1 : 1);
-    } catch (thrown) {
-      if (thrown instanceof Deno.errors.NotFound) return [];
-      throw thrown;
-    }
+    const ids = unlessSync(["ENOENT"], () => listDirectory(this.#folder)) ?? [];
+    return ids.flatMap((id) => this.#read(id) ?? []).sort((a, b) => a.created < b.created ? -1 : 1);
   }
 
   /** Ends a token and its sessions, durably. ENOENT if there is none with that id. */

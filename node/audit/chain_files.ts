@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
-import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isPresent, syncFile } from "../../os/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 /** The log may use this part of the disk's reserve, so that it records the removals on a full disk. */
 const RESERVE_PART = 1 / 16;
@@ -21,7 +21,7 @@ export interface Rotation {
 
 /** The paths of a log's files, oldest first. */
 export function auditFiles(folder: string): string[] {
-  const names = isPresent(folder) ? readdirSync(folder) : [];
+  const names = isPresent(folder) ? listDirectory(folder) : [];
   return names.filter((name) => /^\d{8}\.jsonl$/.test(name)).sort().map((name) => join(folder, name));
 }
 

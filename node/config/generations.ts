@@ -1,8 +1,8 @@
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { isPresent, NineError, replaceFile, unlessSync } from "../../os/mod.ts";
 import { readConfigFile } from "./schema/config_file.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 /** How many generations are kept. */
 export const GENERATIONS_MAX = 50;
@@ -101,7 +101,7 @@ export class Generations {
   }
 
   #stored(): number[] {
-    const names = isPresent(this.#folder) ? readdirSync(this.#folder) : [];
+    const names = isPresent(this.#folder) ? listDirectory(this.#folder) : [];
     return names.filter((name) => /^[1-9]\d{0,14}\.yaml$/.test(name)).map((name) => parseInt(name))
       .sort((a, b) => a - b);
   }

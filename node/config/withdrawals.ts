@@ -1,10 +1,10 @@
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument, stringify, type YAMLMap } from "yaml";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { errnoOf, isPresent, NineError, reasonOf } from "../../os/mod.ts";
 import { configFileOf, readConfigText } from "./schema/config_file.ts";
 import { withSection } from "./edits/list.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 const RETRY_MS = 2000;
 
@@ -81,7 +81,7 @@ export class Withdrawals {
 
   #versionFiles(): string[] {
     const folder = join(this.home, "versions");
-    const names = isPresent(folder) ? readdirSync(folder) : [];
+    const names = isPresent(folder) ? listDirectory(folder) : [];
     return names.filter((name) => /^\d.*\.yaml$/.test(name)).map((name) => join(folder, name));
   }
 }

@@ -1,4 +1,3 @@
-import { readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
@@ -7,6 +6,7 @@ import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { isPolicyName, parsePolicy } from "../../policies/text/mod.ts";
 import type { Adviser } from "./adviser.ts";
 import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 const RULES_MAX = 10_000;
 
@@ -17,7 +17,7 @@ export class StoredPolicies {
   /** Puts the folder's files in force. EINVAL if one was spoilt by hand: serving without it would open what it closes. */
   constructor(readonly folder: string, readonly policies: NodePolicies, readonly adviser: Adviser) {
     try {
-      for (const name of isPresent(folder) ? readdirSync(folder).filter(isPolicyName) : []) {
+      for (const name of isPresent(folder) ? listDirectory(folder).filter(isPolicyName) : []) {
         this.texts.set(name, Deno.readFileSync(join(folder, name)));
       }
       policies.setLocal(

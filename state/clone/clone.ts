@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { CHUNK_MAX, chunkIds, ID_BYTES, type IdOf, PACK_BYTES } from "../chunks/mod.ts";
@@ -32,6 +32,7 @@ import {
 import { isKeyInUse, secretIn } from "../identity/mod.ts";
 import { RowsCheck } from "./rows_check.ts";
 import { type Holder, Swarm } from "./swarm.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 /** The connection to the source replica, on which an exchange is open. */
 export interface Source {
@@ -193,7 +194,7 @@ export class Clone implements Disposable {
 
   constructor(folder: string, readonly contents: ContentsChoice, keyFile?: string, checkPort?: MessagePort) {
     this.#folder = folder;
-    if (existsSync(folder) && readdirSync(folder).length > 0) {
+    if (existsSync(folder) && listDirectory(folder).length > 0) {
       throw new NineError("EEXIST", `${folder} is not empty: a clone needs a new folder`);
     }
     const work = this.#work = cloningFolder(folder);
@@ -204,7 +205,7 @@ export class Clone implements Disposable {
       const [packs, earlier] = [PACKS, EARLIER].map((name) => join(work, name));
       // The guard refuses a folder that has packs but no database, so move them aside.
       if (existsSync(packs)) renameSync(packs, earlier);
-      for (const each of readdirSync(work)) {
+      for (const each of listDirectory(work)) {
         if (![KEY_FILE, EARLIER, "lock"].includes(each)) rmSync(join(work, each), { recursive: true });
       }
       this.#guard = new DatabaseGuard(this.#disk);
@@ -441,7 +442,7 @@ export class Clone implements Disposable {
       throw new NineError("EINVAL", "The other copy did not add this one to the volume");
     }
     this.#checkChunks(db);
-    const isResumed = readdirSync(join(this.#work, PACKS)).length > 0;
+    const isResumed = listDirectory(join(this.#work, PACKS)).length > 0;
     this.#defersContents = this.mayDeferContents && !isResumed && isWorthDeferring(db);
     if (this.#defersContents) run(db, "DELETE FROM chunk");
     if (this.#getsPacks) this.#check.begin(this.#work);

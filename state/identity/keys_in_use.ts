@@ -1,9 +1,10 @@
 import { Buffer } from "node:buffer";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { DATABASE } from "../guard/mod.ts";
 import { metaOf } from "../store/mod.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 /** A replica's folder, its volume's id, and the 32 secret bytes of its key. */
 export interface Signing {
@@ -19,7 +20,7 @@ export interface Signing {
  */
 export function isKeyInUse({ folder, volume, secret }: Signing): boolean {
   const home = dirname(folder);
-  return readdirSync(home).some((name) => {
+  return listDirectory(home).some((name) => {
     const path = join(home, name, DATABASE);
     // Skip unfinished clones, whose key is not decided yet.
     if (name.startsWith(".") || name === basename(folder) || !existsSync(path)) return false;

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { dirname, resolve } from "node:path";
 import { isInMesh, keeperOf, prepareHome, takeHome } from "../../../node/home/mod.ts";
-import { AT, c, errno, failure, SYS } from "../../../os/libc/mod.ts";
+import { AT, c, errno, failure, listDirectory, SYS } from "../../../os/libc/mod.ts";
 import { exists, isWithin, reasonOf, syncFile, unless } from "../../../os/mod.ts";
 import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
 import { Exit } from "../../exit.ts";
@@ -38,7 +38,7 @@ export async function encryptHome(
   prepareHome(path);
   const home = Deno.realPathSync(path);
   // The plain files are erased in the end, so a mistyped --home must not get that far.
-  if (!Deno.readDirSync(home).next().done) checkHome(home);
+  if (listDirectory(home).length > 0) checkHome(home);
   const mount = readMounts().find((mount) => isWithin(mount.path, home));
   if (mount) {
     const advice = mount.path === home ? "move the home into a folder below it" : "unmount it first";
@@ -97,7 +97,7 @@ function chooseMethod(folder: string, name: MethodName | undefined): Method {
 /** Removes the container of a conversion that ended before its exchange. Any other may be the only copy of a home. */
 async function discardUnfinished(home: string, container: string): Promise<void> {
   if (!exists(container)) return;
-  const isUnfinished = Deno.readDirSync(container).next().done ||
+  const isUnfinished = listDirectory(container).length === 0 ||
     (await unless(["ENOENT"], Deno.lstat(`${container}/plain`)))?.isSymlink;
   if (!isUnfinished) {
     throw new Exit(
