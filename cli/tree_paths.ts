@@ -45,6 +45,7 @@ async function removeAtOnce(tree: Tree, path: string): Promise<boolean> {
   const name = names.pop();
   if (name === undefined || !((await tree.stat(path)).qid.type & Qt.DIR)) return false;
   await using bulk = await bulkOn(tree, pathOf(names));
+  // The removal of each file takes over, and reports those that stay.
   return await bulk?.removeTree(name).catch(() => false) ?? false;
 }
 

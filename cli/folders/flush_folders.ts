@@ -5,12 +5,16 @@ import { isWithin, reasonOf, unless } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import { foldersOf, orderFolder } from "./folder_files.ts";
 
-/** Brings the changes of a volume's synced folders into it, before a state of it is kept. Warns of those that may be missing. */
-export async function flushFolders(tree: Tree, volume: string): Promise<void> {
+/**
+ * Brings the changes of a volume's synced folders into it, before a state of it is kept. Warns of those that may be
+ * missing. Returns false if an error is the cause, and not a state such as a pause.
+ */
+export async function flushFolders(tree: Tree, volume: string): Promise<boolean> {
   const sending = (await unless(["EACCES"], foldersOf(tree)) ?? []).filter(({ direction }) =>
     direction !== "receive-only"
   );
-  if (sending.length === 0) return;
+  if (sending.length === 0) return true;
+  let hasFailed = false;
   const places = (await volumesOf(tree)).find(({ name }) => name === volume)?.at ?? [];
   for (const { folder, path } of sending) {
     if (!places.some((place) => isWithin(path, place))) continue;
@@ -20,5 +24,7 @@ export async function flushFolders(tree: Tree, volume: string): Promise<void> {
     // A folder that is behind after a scan has only changed again since.
     const reason = gap && gap.state !== "behind" ? gapText(gap) : failure;
     if (reason) warn(visible(`The latest changes in ${folder} may be missing: ${reason}`));
+    if (gap?.state === "failing" || gap?.state === "incomplete") hasFailed = true;
   }
+  return !hasFailed;
 }

@@ -1,5 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
+import { Exit } from "../exit.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
 import { print } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -14,7 +15,8 @@ export function defineCreate(command: Command): void {
 
 async function create(volume: string, name: string, where: Where): Promise<void> {
   await using tree = await reach(where);
-  await flushFolders(tree, volume);
+  const isFlushed = await flushFolders(tree, volume);
   await order(tree, ["snapshot", "create", volume, name], "/ctl");
   print(`The snapshot is at /snap/${volume}/${name}`);
+  if (!isFlushed) throw new Exit("failed", "");
 }

@@ -229,7 +229,9 @@ async function journalsDiffer(files: Files, source: Source, base: string): Promi
   for (const suffix of COMPANIONS) {
     // The name may be too long, and a version without a moment has no neighbours.
     const [then, now] = await Promise.all(
-      [source.path, base].map((path) => lstat(files, path + suffix).catch(() => undefined)),
+      [source.path, base].map((path) =>
+        unless(["ENAMETOOLONG", "EINVAL", "EACCES"], lstat(files, path + suffix))
+      ),
     );
     const journal = now ?? then;
     if (!journal || then && now && await isEqual(files, then, now)) continue;

@@ -186,7 +186,10 @@ async function asCopy(
   const suffixes = [""];
   for (const suffix of source.moment === undefined ? [] : COMPANIONS) {
     const journal = source.path + suffix;
-    if (await files.find(journal).catch(() => undefined) && await databaseOf(files, "", journal)) {
+    if (
+      await unless(["ENAMETOOLONG", "EINVAL", "EACCES", "ELOOP"], files.find(journal)) &&
+      await databaseOf(files, "", journal)
+    ) {
       suffixes.push(suffix);
     }
   }

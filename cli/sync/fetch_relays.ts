@@ -43,6 +43,7 @@ export class FetchRelays implements AsyncDisposable {
   /** Opens the relay for a pair, unless it is open. */
   open(pair: Pair): void {
     if (this.#open.has(pair.here)) return;
+    // A failed fetch fails the read that asked for it, and the next round opens the relay again.
     const over = relayFetches(pair, this.mine, this.theirs, this.#aborter.signal).catch(() => {});
     this.#open.set(pair.here, over.finally(() => this.#open.delete(pair.here)));
   }

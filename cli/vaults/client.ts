@@ -40,6 +40,7 @@ export async function askVaults<Answer>(tree: Tree, command: object): Promise<An
   const pace = new Pace();
   let isOver = false;
   const timer = Deno.stderr.isTerminal() && setInterval(async () => {
+    // Only the progress line depends on this.
     const { vaults, restoredBytes, restoreWaiting } = await vaultsOf(tree).catch((): Vaults => ({
       vaults: [],
     }));

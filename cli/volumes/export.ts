@@ -40,7 +40,7 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, name);
   if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
-  else await flushFolders(tree, name);
+  const isFlushed = snapshot !== undefined || await flushFolders(tree, name);
   const moment = snapshot ?? `export-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   if (snapshot === undefined) await order(tree, ["snapshot", "create", name, moment], "/ctl");
   let failed = 0;
@@ -66,5 +66,5 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
       );
     }
   });
-  if (failed > 0) throw new Exit("failed", "");
+  if (failed > 0 || !isFlushed) throw new Exit("failed", "");
 }

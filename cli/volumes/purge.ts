@@ -11,7 +11,7 @@ import { inVolume } from "../paths/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { joinPath, unless } from "../../os/mod.ts";
+import { joinPath, reasonOf, unless } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
 import { vaultsOf } from "../vaults/client.ts";
 
@@ -111,7 +111,12 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
 /** The paths in the volume that this one was renamed from. History shows their versions, but a purge goes by one path. */
 async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
   // Whatever keeps history from being listed must not prevent the purge.
-  const past = await pastOf(new Files(tree), path).catch(() => undefined);
+  const past = await unless(["ENOENT", "ENOTDIR", "EOPNOTSUPP"], pastOf(new Files(tree), path)).catch(
+    (thrown) => {
+      warn(visible(`Versions under earlier names of ${path} may remain: ${reasonOf(thrown)}`));
+      return undefined;
+    },
+  );
   return [...new Set(past?.moments.map(({ inside }) => inside))].filter((inside) => inside !== past?.inside);
 }
 

@@ -80,6 +80,7 @@ export async function volumeAt(
   path: string,
 ): Promise<string | undefined> {
   for (let at = path; at !== ""; at = at.slice(0, at.lastIndexOf("/"))) {
+    // A directory above, or the path's form, still names the volume.
     const node = await namespace.walkPath(at, call).catch(() => undefined);
     const name = node && volumeNameOf(volumes, node);
     if (name !== undefined) return name;

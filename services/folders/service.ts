@@ -80,6 +80,7 @@ export const folders = declareService({
     declared = node.config.folders ?? [];
     // Not before quotas, policies and the mesh's rights are in force.
     const starting = node.services.started.then(() => apply({ folders: declared }));
+    // Each request for the folders waits for this, and gets its error.
     starting.catch(() => {});
     needs.mesh.folders.facts = facts;
     return {

@@ -36,7 +36,7 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
   async function hasJournal(below: string): Promise<boolean> {
     const { database } = splitCompanion(file + below);
     const found = await Promise.all(
-      COMPANIONS.map((suffix) => MACHINE.find(database + suffix).catch(() => undefined)),
+      COMPANIONS.map((suffix) => unless(["ENAMETOOLONG"], MACHINE.find(database + suffix))),
     );
     return found.some(Boolean);
   }

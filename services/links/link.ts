@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import type { FolderSpec, FolderStatus, IncomingChange, RunningFolder } from "../folders/sync/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { backOffMs, exists, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { backOffMs, isPresent, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
 import { describeChange } from "./describe_change.ts";
 import { filesInTheWay, moveIntoHistory } from "./in_the_way.ts";
 import { type LinkPaths, pathsOf } from "./link_paths.ts";
@@ -119,7 +119,8 @@ export class Link {
       ...this.config,
       source: this.paths.source,
       state,
-      reason: this.trouble ?? folder?.reason ?? await this.#conflict(),
+      reason: this.trouble ?? folder?.reason ??
+        await this.#conflict().catch((thrown) => `cannot look for conflicts: ${reasonOf(thrown)}`),
       pending,
       ...this.#replaced > 0 && { replaced: { files: this.#replaced, at: this.paths.kept } },
     };
@@ -181,12 +182,11 @@ export class Link {
   /** The losing side of a conflict lies beside the link, on the machine or in the volume, so it is not synced. */
   async #conflict(): Promise<string | undefined> {
     const { file, stored } = this.paths;
-    const entries = await Array.fromAsync(Deno.readDir(dirname(file))).catch(() => []);
+    const entries = await unless(["ENOENT", "ENOTDIR"], Array.fromAsync(Deno.readDir(dirname(file)))) ?? [];
     const aside = entries.find(({ name }) => name.startsWith(`${basename(file)}.conflict-`));
     if (aside) return `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
-    const names = await this.#host.tree().then((tree) => treeSide(tree).list(dirname(stored))).catch(
-      () => [],
-    );
+    const side = treeSide(await this.#host.tree());
+    const names = await unless(["ENOENT", "ENOTDIR"], side.list(dirname(stored))) ?? [];
     const lost = names.find((name) => name.startsWith(`${basename(stored)}.conflict-`));
     return lost && `an edit was set aside as ${join(dirname(stored), lost)}: see lux9 conflicts`;
   }
@@ -197,7 +197,7 @@ export class Link {
 
   async #start(): Promise<void> {
     const { name, file, stored, kept } = this.paths;
-    const isFirst = !exists(this.#marker);
+    const isFirst = !isPresent(this.#marker);
     if (isFirst) {
       // A first sync that was interrupted begins again.
       await this.#host.folders.forget(name);
@@ -262,7 +262,9 @@ export class Link {
       await this.#steps.run(async () => {
         const { unsynced } = await this.#folder?.status() ?? {};
         if (unsynced && unsynced.count < this.#waiting.size) await this.#scan();
-      }).catch(() => {});
+      }).catch(() => {
+        // The folder's status has the failure, and the check is repeated.
+      });
       this.#recheck = undefined;
       this.#recheckLater();
     }, RECHECK_MS);

@@ -62,6 +62,7 @@ function realPlace(path: string): string {
   try {
     return join(Deno.realPathSync(parent), basename(path));
   } catch {
+    // The link's status reports a parent that exists but cannot be entered.
     return parent === path ? path : join(realPlace(parent), basename(path));
   }
 }

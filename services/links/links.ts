@@ -112,6 +112,7 @@ export class Links {
       const isChanged = !running || !running.config.trusted !== !config.trusted;
       link.config = config;
       this.#all.set(name, link);
+      // A link keeps its failure for its status, and tries again.
       if (isChanged) this.#host.started.then(() => running ? link.refresh() : link.advance()).catch(() => {});
     }
     this.#unwatch?.();

@@ -1,5 +1,5 @@
 import { Serial } from "../../lib/async/serial.ts";
-import { NineError, replaceFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
@@ -13,6 +13,7 @@ export class Backups {
   /** Backups are made and removed one at a time. */
   readonly turn: Serial = new Serial();
   readonly #backups = new Map<string, Backup>();
+  readonly #unread = new Set<string>();
   #secret: Promise<Uint8Array> | undefined;
 
   /** `onStored` is called when more of a bounded volume may be safe in a vault. */
@@ -22,9 +23,25 @@ export class Backups {
   async load(): Promise<void> {
     const links = `${this.host.folder}/links`;
     for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
-      await unless(["ENOENT"], readBackup(`${links}/${name}`))
-        .then((file) => file && this.enter(file), this.host.onTrouble);
+      this.#unread.add(name);
     }
+    for (const failure of await this.loadUnread()) this.host.onTrouble(failure);
+  }
+
+  /** Starts the backups whose settings have not been read yet. Returns the errors of those that still cannot be read. */
+  async loadUnread(): Promise<unknown[]> {
+    const failures: unknown[] = [];
+    for (const name of this.#unread) {
+      try {
+        const file = await unless(["ENOENT", "ENOTDIR"], readBackup(`${this.host.folder}/links/${name}`));
+        if (this.#unread.delete(name) && file && !this.get(file)) this.enter(file);
+      } catch (thrown) {
+        // Reading damaged settings again would not help.
+        if (errnoOf(thrown) === Errno.EINVAL) this.#unread.delete(name);
+        failures.push(thrown);
+      }
+    }
+    return failures;
   }
 
   /** Includes the removed ones. */

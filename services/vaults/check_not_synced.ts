@@ -37,6 +37,7 @@ async function isLeftOut(top: string, path: string): Promise<boolean> {
   let rules: IgnoreRules | undefined;
   let dir = "";
   for (const name of path.split("/")) {
+    // Unreadable rules leave nothing out, so the vault is refused.
     rules = new IgnoreRules(await Deno.readTextFile(join(top, dir, IGNORE_FILE)).catch(() => ""), dir, rules);
     dir = join(dir, name);
     if (rules.ignores(dir, true) || (await deviceOf(dir) ?? device) !== device) return true;

@@ -64,7 +64,13 @@ export class NodeVaults implements VaultParts {
   static async open(host: VaultsHost): Promise<NodeVaults> {
     const vaults = new NodeVaults(host);
     await vaults.backups.load();
-    if (host.isLasting) vaults.#timer = setInterval(() => vaults.discovery.soon(), DISCOVER_MS);
+    if (host.isLasting) {
+      vaults.#timer = setInterval(() => {
+        // The first attempt has reported the errors.
+        void vaults.backups.loadUnread();
+        vaults.discovery.soon();
+      }, DISCOVER_MS);
+    }
     vaults.meshChanged();
     return vaults;
   }

@@ -1,5 +1,5 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import { Errno, errnoOf, exists, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, exists, isPresent, reasonOf } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
@@ -90,7 +90,11 @@ export const vaults = declareService({
     };
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
-    if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
+    try {
+      if (isPresent(`${folder}/links`) || isPresent(`${folder}/restoring`)) await load();
+    } catch (thrown) {
+      onTrouble(thrown);
+    }
 
     volumes.vaults = {
       fetch: async (volume, attempt) =>

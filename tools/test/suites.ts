@@ -117,6 +117,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/borrows/": ["namespace/", "cli/held_command/", "faces/fuse/"],
   "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/", "services/hosting/"],
   "tests/damage/": ["state/"],
+  "tests/io_errors/": ["os/", "services/folders/", "services/vaults/"],
   "tests/devices/": ["servers/dev/", "services/hosting/", "cli/devices"],
   "tests/docs/": ["README.md", "CONTRIBUTING.md", "cli/"],
   "tests/swaps/": ["services/hosting/", "sdk/", "servers/remote/", "lib/supervisor/"],

@@ -1,5 +1,5 @@
 import { isSameFile } from "../../identity.ts";
-import { Errno, errnoOf, isWithin, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
@@ -297,6 +297,7 @@ class Copy {
       const first = this.#links.get(attr.id);
       if (!first || !await this.#link(below, attr, await first)) {
         const copying = this.#copy(below, attr);
+        // The next line throws the error. Further names of the file then make a copy of their own.
         if (!first) this.#links.set(attr.id, copying.then(() => this.#to(below), () => undefined));
         await copying;
       }
@@ -387,7 +388,10 @@ class Copy {
     const { onChanged, contentsOnly, signal } = this.options;
     if (!onChanged) return;
     const path = this.#from(below);
-    const now = await this.source.side.stat(path, contentsOnly, signal).catch(() => undefined);
+    const now = await unless(
+      ["ENOTDIR", "ELOOP", "ESTALE"],
+      this.source.side.stat(path, contentsOnly, signal),
+    );
     // A rename over the source leaves the open file as it was.
     if (!now || now.id !== id) return;
     if (now.size !== size || now.mtime.sec !== mtime.sec || now.mtime.nsec !== mtime.nsec) onChanged(path);
@@ -419,6 +423,7 @@ class Copy {
 
   /** Removes a new file that is not whole, and throws the reason. */
   async #discard(path: string, thrown: unknown): Promise<never> {
+    // The first error is the one to report.
     await this.target.side.remove(path).catch(() => {});
     throw thrown;
   }

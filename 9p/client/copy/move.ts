@@ -94,6 +94,7 @@ async function removeCopies(
   copied: readonly Copied[],
 ): Promise<void> {
   const copyOf = (path: string) => top + path.slice(source.path.length);
+  // The move has reported its failure, and the source is whole. A copy that stays loses nothing.
   const remove = (path: string) => side.remove(copyOf(path)).catch(() => {});
   const unlock = async ({ path }: Copied) => {
     await using dir = await side.file(copyOf(path));

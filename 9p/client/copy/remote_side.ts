@@ -59,6 +59,7 @@ export function remoteSide(tree: Tree): CopySide {
     readlink: (path, signal) => tree.readlink(path, signal),
     file: async (path, follow, signal) => new File(await tree.walk(path, { follow }, signal)),
     async freeBytes(path, signal) {
+      // This and the next two are hints that many servers lack. The copy itself reports real errors.
       const space = await tree.statfs(path, signal).catch(() => undefined);
       return space?.blocks ? space.bavail * space.bsize : undefined;
     },

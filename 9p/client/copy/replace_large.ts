@@ -15,6 +15,7 @@ export async function replaceLarge(target: Place, old: CopyAttr, overwriting: Ov
   if (old.size <= SAVED_BYTES_MAX || old.isView || size <= FIRST_BYTES || !overwriting.isRemote) return false;
   if (size > (await (side.freeBytes ?? side.diskFreeBytes)?.(path, signal) ?? Infinity)) return false;
   const staged = besidePath(path);
+  // Without a file beside it, the caller writes in place, and reports a lasting error.
   const made = await side.create(staged, 0o600, signal).catch(() => undefined);
   if (!made) return false;
   await using stack = new AsyncDisposableStack();

@@ -93,6 +93,7 @@ export function serverSide(server: Server, call: Call): CopySide {
     readlink: async (path) => await server.readlink!(await walk(path), call),
     file: held,
     async diskFreeBytes(path) {
+      // Only a hint: the write itself reports a full disk.
       const space = await walk(path).then((node) => server.statfs?.(node, call)).catch(() => undefined);
       return space && space.bavail * space.bsize;
     },
@@ -155,6 +156,7 @@ function serverFolder(server: Server, dir: object, call: Call): Folder {
       try {
         made = await server.create!(dir, name, { mode: S.IFREG | mode, uid: call.user.name }, O.WRONLY, call);
       } catch {
+        // The ordinary copy takes over, and reports a lasting error.
         return false;
       }
       const { node, handle } = made;

@@ -79,6 +79,7 @@ export class FolderPair implements AsyncDisposable {
   ): Promise<{ attr: CopyAttr; isCopied: boolean } | undefined> {
     const buffer = this.buffers.pop() ?? new Uint8Array(BUFFER_BYTES);
     try {
+      // The ordinary copy takes over, and reports a lasting error.
       const found = await this.from.read(name, buffer, this.signal).catch(nothing);
       if (!found) return undefined;
       const { attr, count } = found;

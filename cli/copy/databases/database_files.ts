@@ -3,8 +3,8 @@ import { besidePath } from "../../../9p/client/copy/mod.ts";
 import { O, S } from "../../../9p/client_only.ts";
 import type { CopyAttr, Place, Tree } from "../../../9p/mod.ts";
 import { useOf } from "../../../os/libc/file_use.ts";
-import { c, OPEN } from "../../../os/libc/mod.ts";
-import { joinPath, NineError, unless } from "../../../os/mod.ts";
+import { c, errno, failure, OPEN } from "../../../os/libc/mod.ts";
+import { Errno, joinPath, NineError, unless } from "../../../os/mod.ts";
 import { WRITING_XATTR } from "../../../state/store/file_use.ts";
 import { COMPANIONS, HEAD_BYTES, isHot, journalModeOf } from "../../../state/store/sqlite_files.ts";
 
@@ -137,7 +137,11 @@ async function isOpenInTree(tree: Tree, path: string): Promise<boolean> {
 
 function isOpenHere(path: string): boolean {
   const fd = c.open(new TextEncoder().encode(`${path}\0`), OPEN.RDONLY | OPEN.CLOEXEC, 0);
-  if (fd < 0) return false;
+  if (fd < 0) {
+    // A file that is gone or write-only can still be replaced.
+    if (errno() === Errno.ENOENT || errno() === Errno.EACCES) return false;
+    throw failure(errno(), `Open ${path}`);
+  }
   const use = useOf(fd);
   c.close(fd);
   return use === "open";

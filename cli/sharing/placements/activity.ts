@@ -48,7 +48,7 @@ function processesThat(matches: (process: string) => boolean): string[] {
   );
 }
 
-/** Processes and descriptors go at any time. */
+/** Processes and descriptors go at any time. A missed write still shows in the stamps, or stays in the original folder. */
 function orFalse<T>(look: () => T): T | false {
   try {
     return look();

@@ -76,6 +76,7 @@ async function copyOut(tree: Tree, placement: Placement): Promise<void> {
     // The kernel replaces only an empty folder.
     renameDurably(path, folder);
   } catch (thrown) {
+    // The volume still has all files, and the first error is the one to report.
     await Deno.remove(path, { recursive: true }).catch(() => {});
     throw thrown;
   }

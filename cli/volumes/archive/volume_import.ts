@@ -130,6 +130,7 @@ class Importing {
     const { signal } = this.#options;
     const { mode, mtime, atime } = entry;
     const isPlain = mode <= 0o777 && [...entry.xattrs].length === 0;
+    // After a failure the file is made the ordinary way, which reports a lasting error.
     const isMade = isPlain &&
       await this.bulk?.create(names.join("/"), { mode: S.IFREG | mode, mtime, atime, bytes }).then(
         () => true,

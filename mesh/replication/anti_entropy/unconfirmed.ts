@@ -1,7 +1,7 @@
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { replaceFileSync } from "../../../os/mod.ts";
+import { isPresent, replaceFileSync } from "../../../os/mod.ts";
 
 /** Lies in the folder of a replica whose state came from a member that is no authority. */
 const FILE = "unconfirmed.json";
@@ -20,11 +20,11 @@ export type Unconfirmed = z.infer<typeof schema>;
 
 export function readUnconfirmed(folder: string): Unconfirmed | undefined {
   const path = join(folder, FILE);
-  if (!existsSync(path)) return undefined;
   try {
+    if (!isPresent(path)) return undefined;
     return schema.parse(JSON.parse(readFileSync(path, "utf8")));
   } catch {
-    // A damaged file still means that the state is unconfirmed.
+    // A damaged or unreadable file still means that the state is unconfirmed.
     return { from: "another member", sinceMs: 0 };
   }
 }
@@ -33,5 +33,5 @@ export function writeUnconfirmed(folder: string, value: Unconfirmed | undefined)
   const path = join(folder, FILE);
   if (value === undefined) return rmSync(path, { force: true });
   // The folder of a volume that was removed meanwhile must not be made again.
-  if (existsSync(folder)) replaceFileSync(path, JSON.stringify(value));
+  if (isPresent(folder)) replaceFileSync(path, JSON.stringify(value));
 }

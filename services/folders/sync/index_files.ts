@@ -1,5 +1,5 @@
 /** The files of the folders' indexes. Those of removed folders are kept for a while, in case the folder was only moved. */
-import { exists, removeQuietly, statIfThere } from "../../../os/mod.ts";
+import { isPresent, removeQuietly, statIfThere } from "../../../os/mod.ts";
 
 const RETIRED = ".retired";
 const OPENINGS = "-openings";
@@ -34,7 +34,7 @@ export function retireIndexFile(file: string): void {
   removeQuietly(sendNotesFile(file));
   try {
     for (const suffix of [OPENINGS, "-wal", ""]) {
-      if (exists(file + suffix)) Deno.renameSync(file + suffix, retired + suffix);
+      if (isPresent(file + suffix)) Deno.renameSync(file + suffix, retired + suffix);
     }
     Deno.utimeSync(retired, new Date(), new Date());
   } catch {
@@ -46,7 +46,7 @@ export function retireIndexFile(file: string): void {
 /** The indexes in a directory, the newest first. Removes the retired ones whose time is over. */
 export function indexFilesIn(dir: string): string[] {
   const found: { file: string; ageMs: number }[] = [];
-  for (const { name } of exists(dir) ? Deno.readDirSync(dir) : []) {
+  for (const { name } of isPresent(dir) ? Deno.readDirSync(dir) : []) {
     const file = `${dir}/${name}`;
     const ageMs = Date.now() - Number(statIfThere(file)?.mtime);
     if (isRetired(file) && ageMs > RETIRED_MS_MAX) removeIndexFile(file);

@@ -227,6 +227,7 @@ export class Backup {
       flushes && this.host.isLasting && this.#trouble === undefined && this.access.mayWrite() &&
       this.#hasChanges()
     ) {
+      // The run reports its own failure, and the next start stores the changes.
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));

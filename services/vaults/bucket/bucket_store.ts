@@ -116,6 +116,7 @@ export class BucketStore implements VaultStore {
 
   async remove(name: string): Promise<void> {
     if (!this.#unnamed.delete(name)) return;
+    // The object is not wanted any more, so its upload only has to end.
     await this.#uploads.get(name)?.catch(() => {});
     await this.#delete([keyOf(name)]);
   }
@@ -182,6 +183,7 @@ export class BucketStore implements VaultStore {
       this.#uploads.delete(name);
       freeNow(bytes);
     });
+    // A failed upload stays in `#uploads`, and so fails the next head.
     upload.catch(() => {});
     this.#uploads.set(name, upload);
     this.#unnamed.add(name);

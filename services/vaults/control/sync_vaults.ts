@@ -1,4 +1,4 @@
-import { NineError } from "../../../os/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
 import type { Command } from "./commands.ts";
@@ -10,9 +10,10 @@ export async function syncVaults(
   { volume, heals, onlyLists }: Command<"sync">,
   signal: AbortSignal,
 ): Promise<(VaultRow & { incidents: string[] })[]> {
+  const [unread] = await vaults.backups.loadUnread();
   await vaults.discovery.now();
   const backups = vaults.backups.active.filter(({ file }) => volume === undefined || file.volume === volume);
-  if (backups.length === 0) {
+  if (backups.length === 0 && !unread) {
     throw new NineError(
       "ENOENT",
       `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
@@ -30,6 +31,12 @@ export async function syncVaults(
       .catch(() => ({ incidents: [], gaps: [] }));
     return { backup, incidents, gaps: [...before, ...gaps] };
   }));
+  if (unread) {
+    throw new NineError(
+      errnoOf(unread),
+      `A vault was left out, since its settings cannot be read: ${reasonOf(unread)}`,
+    );
+  }
   await vaults.aliases.survey({ again: true });
   return results.map(({ backup, incidents, gaps }) =>
     withGaps({ ...vaults.aliases.rowOf(backup), incidents }, gaps)

@@ -117,6 +117,7 @@ export class CheckpointChunks {
   async #list(id: Uint8Array): Promise<Uint8Array | undefined> {
     const { live, chunks, idOf, pass } = this.#options;
     const { index } = chunks.catalog;
+    // The index only caches lists, so the vault answers if it fails.
     const near = this.#local(live.find(id)) ?? await Promise.try(() => index.list(id)).catch(() => undefined);
     if (near && isSameId(idOf(near), id)) return near;
     const far = await this.#stored(id) ?? (await pass?.([id]))?.[0];
@@ -220,6 +221,7 @@ export class CheckpointChunks {
     try {
       packs.read(chunk.pack, chunk.offset!, bytes);
     } catch {
+      // An unreadable chunk is treated like one that this replica lacks.
       return undefined;
     } finally {
       // An open pack would keep its space after an eviction.

@@ -142,6 +142,7 @@ function scratchIn(work: string): string | undefined {
     rmSync(path, { force: true });
     return roomAt(work).free >= FREE_BYTES_MIN ? path : undefined;
   } catch {
+    // The table is then kept in memory.
     return undefined;
   }
 }

@@ -1,4 +1,4 @@
-import { exists, NineError, unless } from "../../../os/mod.ts";
+import { isPresent, NineError, unless } from "../../../os/mod.ts";
 import { restoreClone } from "../../../state/clone/mod.ts";
 import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
 import { cloningFolder, DATABASE, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
@@ -32,7 +32,7 @@ export async function materialize(
   options: MaterializeOptions,
 ): Promise<Materialized> {
   const { head } = vault;
-  if (!exists(`${folder}/${DATABASE}`)) await cloneCheckpoint(vault, folder, options);
+  if (!isPresent(`${folder}/${DATABASE}`)) await cloneCheckpoint(vault, folder, options);
   // Read-only for now: a record of its own would need a session to be known in the vault.
   const store = await VolumeStore.open(folder, {
     rights: { isReader: true, members: new Map(), changers: new Set() },

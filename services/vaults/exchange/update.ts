@@ -419,7 +419,10 @@ class Update implements AsyncDisposable {
     this.#passedOver = { head, isForeign: true };
     await using vault = new OpenVault(new Objects(this.host.store), head);
     if (this.job.members) {
-      await runSession(vault, head, this.host.replica, { stores: false, peer: by }).catch(() => {});
+      await runSession(vault, head, this.host.replica, { stores: false, peer: by }).catch((thrown) =>
+        // A made-up log must not stop the backup for good.
+        this.host.notice(`Not all changes of the vault's untrusted state could be read: ${reasonOf(thrown)}`)
+      );
     }
     this.#isRebuilt = true;
     // Other nodes may have seen this head, so the next one follows it. But a made-up serial must not use up the numbers.

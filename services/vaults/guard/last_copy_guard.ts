@@ -100,6 +100,7 @@ export class LastCopyGuard {
         ? "node" in one.file.place && ["unshare", "role", "share"].includes(change.words[0])
         : change.kind === "new-key" && isTarget(one)
     );
+    // A vault that fails is judged by its row and its last known head.
     await within(REFRESH_MS, Promise.allSettled(mayHaveNews.map((one) => one.send())));
     return {
       volume: local ?? share!.name,
@@ -113,7 +114,10 @@ export class LastCopyGuard {
 
   async #vaultHolder(backup: Backup, dropped: Backup | undefined): Promise<VaultHolder> {
     const store = await backup.replica();
-    const hasEvicted = store !== undefined && backup.hasContentsOf(store);
+    // A volume that does not open just now may still depend on the vault. Its claim there tells.
+    const hasEvicted = store === undefined
+      ? backup.isClaimed && await this.#failsToOpen(backup.file.volume)
+      : backup.hasContentsOf(store);
     let relation: VaultHolder["relation"];
     if (dropped && dropped !== backup) {
       const result = await compareStores(dropped, backup, this.stop);
@@ -135,6 +139,11 @@ export class LastCopyGuard {
       claims: head?.claims?.filter(({ by }) => by !== incarnation).map(shortClaim) ?? [],
       relation,
     };
+  }
+
+  async #failsToOpen(volume: string): Promise<boolean> {
+    const { volumes } = this.host;
+    return volumes.has(volume) && await volumes.store(volume).then(() => false, () => true);
   }
 }
 

@@ -104,6 +104,7 @@ export class Catalog implements Disposable {
         (thrown as { code?: string }).code === "ERR_SQLITE_ERROR" && this.index.folder !== undefined;
       if (!isOfIndex) throw thrown;
       this[Symbol.dispose]();
+      // The index in memory works whether or not the file can be removed.
       await Promise.try(() => CatalogIndex.remove(work!)).catch(() => {});
       this.index = new CatalogIndex();
       this.#use([]);

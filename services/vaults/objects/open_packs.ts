@@ -40,6 +40,7 @@ export class OpenPacks {
     if (bytes === undefined) {
       const beganMs = performance.now();
       bytes = this.catalog.objects.read(pack.ref);
+      // The reader of the pack gets the error.
       bytes.catch(() => undefined).then((read) => {
         if (read === undefined) this.#open.delete(name);
         this.#ahead = performance.now() - beganMs > SLOW_MS

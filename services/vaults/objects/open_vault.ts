@@ -78,6 +78,7 @@ export class OpenVault implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // A catalog that failed to load has closed itself, and its user got the error.
     (await this.#chunks?.catch(() => undefined))?.catalog[Symbol.dispose]();
   }
 

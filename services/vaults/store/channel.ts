@@ -52,6 +52,7 @@ export class Channel {
       this.close();
       const failure = thrown ?? new NineError("ECONNRESET", "The connection has ended");
       if (this.#isAnswered) this.#message = Promise.withResolvers();
+      // The next `receive` throws the failure, if there is one.
       this.#message.promise.catch(() => {});
       this.#message.reject(failure);
     });

@@ -83,6 +83,7 @@ export async function firstCopy(
   };
   using _listener = onAbort(signal, () => stop(signal!.reason));
   const alive = setInterval(() => {
+    // Here and below, the loop that reads the link reports a broken connection.
     link.send({ kind: PEER.alive, channel: CHANNEL, payload: new Uint8Array() }).catch(() => {});
     const stillMs = performance.now() - movedMs;
     if (stillMs < stallMs + checkMs) return;

@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { replaceFileSync } from "../../../../os/mod.ts";
+import { isPresent, replaceFileSync } from "../../../../os/mod.ts";
 import type { ContentsChoice } from "../../../../state/worker/mod.ts";
 
 const schema = z.record(z.string(), z.enum(["whole", "on-demand"]));
@@ -31,7 +31,7 @@ export class PeerChoices {
     this.#choices[member] = contents;
     try {
       // The folder of a volume that was removed meanwhile must not be made again.
-      if (existsSync(this.#folder)) replaceFileSync(this.#file, JSON.stringify(this.#choices));
+      if (isPresent(this.#folder)) replaceFileSync(this.#file, JSON.stringify(this.#choices));
       this.#isSaved = true;
     } catch {
       // As on a full disk. The next news tries again.

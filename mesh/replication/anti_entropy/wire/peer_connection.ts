@@ -314,6 +314,7 @@ export class PeerConnection {
       }
       if (wish.do === "fetch" || nowMs - saidMs < ALIVE_MS) return;
       saidMs = nowMs;
+      // The loop that reads the link notices a broken connection.
       link.send({ kind: PEER.alive, channel, payload: new Uint8Array() }).catch(() => {});
     }, WATCH_MS);
     // After the peer has failed, this side would wait for messages that never come.

@@ -1,4 +1,4 @@
-import { removeQuietly } from "../../../../os/mod.ts";
+import { removeQuietly, unlessSync } from "../../../../os/mod.ts";
 import { sendNotesFile } from "../index_files.ts";
 import type { Base, BaseIndex } from "./base_index.ts";
 
@@ -21,13 +21,10 @@ export function appendSendNotes(index: BaseIndex, notes: readonly SendNote[]): v
 }
 
 export function readSendNotes(index: BaseIndex): SendNote[] {
-  try {
-    const prefix = prefixOf(index);
-    const lines = Deno.readTextFileSync(sendNotesFile(index.file)).split("\n");
-    return lines.flatMap((line) => line.startsWith(prefix) ? parsed(line.slice(prefix.length)) : []);
-  } catch {
-    return [];
-  }
+  const text = unlessSync(["ENOENT"], () => Deno.readTextFileSync(sendNotesFile(index.file)));
+  if (text === undefined) return [];
+  const prefix = prefixOf(index);
+  return text.split("\n").flatMap((line) => line.startsWith(prefix) ? parsed(line.slice(prefix.length)) : []);
 }
 
 export function removeSendNotes(index: BaseIndex): void {

@@ -1,5 +1,5 @@
 import { S } from "../../../../9p/qid.ts";
-import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import { Errno, errnoOf, NineError, unlessSync } from "../../../../os/mod.ts";
 import {
   AT,
   c,
@@ -42,6 +42,9 @@ const RESERVE_BYTES_MAX = 64 << 20;
 const FSYNCS_MAX = 64;
 const FSYNCS_AT_ONCE = 8;
 const DIRECTORY = OPEN.RDONLY | OPEN.DIRECTORY | OPEN.CLOEXEC;
+
+/** The errors for a name that was removed, or that is now a symlink or a socket. */
+export const GONE = ["ENOENT", "ESTALE", "ELOOP", "ENXIO"] as const;
 
 const statfs = new BigUint64Array(new ArrayBuffer(120));
 const target = new Uint8Array(new ArrayBuffer(PATH_MAX));
@@ -115,7 +118,12 @@ export class Disk implements Disposable {
         throw changedMeanwhile(path);
       }
       opened(fd, `Open ${path}`);
-      if (!statFd(fd) || this.#isMount() || this.#mounts?.isOnOtherMount(fd)) {
+      if (!statFd(fd)) {
+        const error = failure(errno(), `Look at ${path}`);
+        closeFd(fd);
+        throw error;
+      }
+      if (this.#isMount() || this.#mounts?.isOnOtherMount(fd)) {
         closeFd(fd);
         throw changedMeanwhile(path);
       }
@@ -300,16 +308,27 @@ export class Disk implements Disposable {
     }
     // Syncs that run together share the commits of the file system's journal.
     for (let rest = [...paths]; rest.length > 0; rest = rest.slice(FSYNCS_AT_ONCE)) {
-      const areSynced = await Promise.all(
+      // All must have ended before a failure lets the caller close the root.
+      const results = await Promise.allSettled(
         rest.slice(0, FSYNCS_AT_ONCE).map(async (path) => {
           // A program has moved or removed it, or it is not readable.
-          using file = path === "" ? undefined : attempt(() => this.open(path));
-          // Some file systems cannot sync a directory.
-          return await c.fsyncInThread(file?.fd ?? root) === 0 || file?.entry.kind !== "file";
+          using file = path === "" ? undefined : unlessSync([...GONE, "EACCES"], () => this.open(path));
+          const fd = file?.fd ?? root;
+          if (await c.fsyncInThread(fd) === 0) return;
+          if (file?.entry.kind === "file" || this.#canSyncDirectory(fd)) throw failed();
         }),
       );
-      if (areSynced.includes(false)) throw failed();
+      for (const result of results) {
+        if (result.status === "rejected") throw result.reason;
+      }
     }
+  }
+
+  /** Tells a failed sync from an unsupported one. The errno of another thread is lost, so this repeats the call. */
+  #canSyncDirectory(fd: number): boolean {
+    // Servers and FUSE drivers refuse with errors of their own choice.
+    if (this.isShared) return false;
+    return c.fsync(fd) === 0 || errno() !== Errno.EINVAL && errno() !== Errno.EROFS;
   }
 
   /** Makes a system call on a name. A read-only directory is writable for just that long. */
@@ -353,7 +372,7 @@ export class Disk implements Disposable {
   }
 }
 
-/** Undefined if the step fails on the disk. */
+/** Undefined if the step fails on the disk, for any reason. Only for steps that have a safe fallback. */
 export function attempt<T>(step: () => T): T | undefined {
   try {
     return step();

@@ -1,4 +1,5 @@
 /** Finds the programs that have a file open in /proc, where a lease cannot. The fields are those of proc_pid_fdinfo(5). */
+import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
 import { cachedInodeNumber } from "../../../../os/libc/cached_inode.ts";
 
 const ACCESS_MODE = 3;
@@ -46,7 +47,8 @@ function accessTo(fd: number): Access | undefined {
 function namesIn(dir: string): string[] {
   try {
     return Array.from(Deno.readDirSync(dir), ({ name }) => name);
-  } catch {
+  } catch (thrown) {
+    throwIfOutOfDescriptors(thrown);
     // The process has ended, or is another user's.
     return [];
   }
@@ -66,7 +68,14 @@ function infoOf(
       writes: (parseInt(flags, 8) & ACCESS_MODE) !== 0,
       inode: () => inode ?? cachedInodeNumber(`/proc/${pid}/fd/${fd}`)?.toString(),
     };
-  } catch {
+  } catch (thrown) {
+    throwIfOutOfDescriptors(thrown);
     return undefined;
   }
+}
+
+/** Without a descriptor to read /proc with, every file would look closed. */
+function throwIfOutOfDescriptors(thrown: unknown): void {
+  const errno = errnoOf(thrown);
+  if (errno === Errno.EMFILE || errno === Errno.ENFILE) throw new NineError(errno, reasonOf(thrown));
 }

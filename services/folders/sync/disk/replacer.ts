@@ -1,10 +1,10 @@
-import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import { Errno, errnoOf, NineError, unlessSync } from "../../../../os/mod.ts";
 import { RENAME_EXCHANGE, RENAME_NOREPLACE } from "../../../../os/libc/mod.ts";
 import { type Author, conflictName } from "../../../../state/entries/mod.ts";
 import { COMPANION_BYTES_MAX } from "../../../../state/store/sqlite_files.ts";
 import { blockCount, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
-import { attempt, Disk } from "./disk.ts";
+import { attempt, Disk, GONE } from "./disk.ts";
 import { type LocalFile, openForWriting } from "./local_file.ts";
 
 /** The temporary names of all folders, on both sides. They are never copied. */
@@ -58,6 +58,7 @@ export class Replacer {
   }
 
   discard(disk: Disk, staged: string): void {
+    // `recover` removes a file that stays.
     if (this.#staged.delete(staged)) attempt(() => disk.remove(staged));
   }
 
@@ -71,11 +72,13 @@ export class Replacer {
       try {
         swap(disk, aside, path, this.#asideOf(path, old, entry));
         // A program that has just opened a database would write its journal beside the new one.
-        if (old.kind === "file" && attempt(() => disk.isOpenForWriting(aside))) {
+        // A file that cannot be checked counts as open.
+        if (old.kind === "file" && (attempt(() => disk.isOpenForWriting(aside)) ?? true)) {
           swap(disk, aside, path, this.#asideOf(path, old, entry));
           throw openForWriting();
         }
       } catch (thrown) {
+        // The first error is the one to report, and `recover` tries this again.
         attempt(() => this.#settle(disk, aside, path));
         throw thrown;
       }
@@ -146,7 +149,9 @@ export class Replacer {
     const entry = disk.stat(at);
     if (entry === undefined) return true;
     using stack = new DisposableStack();
-    const file = entry.kind === "file" ? stack.use(attempt(() => disk.open(at))) : undefined;
+    const file = entry.kind === "file"
+      ? stack.use(unlessSync([...GONE, "EACCES"], () => disk.open(at)))
+      : undefined;
     // In this order: a writer that closes between the two steps has changed the time.
     if (file?.isOpenForWriting() || entry.kind === "directory") return false;
     // NFS and FUSE keep an open file under a hidden name, and its directory could not be removed.

@@ -132,7 +132,11 @@ async function databasesInUse(
   const inUse = new Set<string>();
   const groups = Map.groupBy(listed?.keys() ?? disk.list(dir), (name) => splitCompanion(name).database);
   for (const [database, names] of groups) {
-    if (side === "folder" && attempt(() => mayBeOpenDatabase(disk, childOf(dir, database)))) {
+    // An unreadable database keeps its journals. The removal of a single file reports the error itself.
+    if (
+      side === "folder" &&
+      (attempt(() => mayBeOpenDatabase(disk, childOf(dir, database))) ?? names.length > 1)
+    ) {
       inUse.add(database);
     }
     if (names.length === 1) continue;

@@ -85,6 +85,8 @@ export class FolderSync implements Watcher {
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
   #steps = 0;
+  /** The paths that a failed pass has changed but not made durable. With a base, a name that a power cut undoes would count as deleted. */
+  #notDurable: ReadonlySet<string> = new Set();
 
   constructor(
     options: SyncOptions,
@@ -432,6 +434,7 @@ export class FolderSync implements Watcher {
       watch: (dir) =>
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });
+    for (const path of this.#notDurable) pass.touched.add(path);
     try {
       // The first pass after a start or a failure looks at everything.
       if (marks.look === Look.ALL) await recoverSends(pass);
@@ -444,6 +447,7 @@ export class FolderSync implements Watcher {
       }
       await pass.commit();
     } finally {
+      this.#notDurable = pass.touched;
       await pass.abandon();
       this.#backlog.end();
     }
@@ -512,6 +516,7 @@ function realPath(path: string): string {
   try {
     return Deno.realPathSync(path);
   } catch {
+    // The pass reports a folder that cannot be opened.
     return path;
   }
 }

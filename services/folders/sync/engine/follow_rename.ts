@@ -1,7 +1,6 @@
-import { Errno } from "../../../../os/mod.ts";
+import { Errno, unlessSync } from "../../../../os/mod.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { COMPANIONS } from "../../../../state/store/sqlite_files.ts";
-import { attempt } from "../disk/disk.ts";
 import { move } from "../disk/replacer.ts";
 import { BLOCK_BYTES, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
@@ -28,7 +27,11 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
       if (backlog.filling.size > 0 || await pass.options.tree.isArriving()) return false;
     }
     // A database must not leave its journal behind, so both are copied and deleted instead.
-    if (COMPANIONS.some((suffix) => index.stamps(from + suffix) ?? attempt(() => disk.find(from + suffix)))) {
+    if (
+      COMPANIONS.some((suffix) =>
+        index.stamps(from + suffix) ?? unlessSync(["ENAMETOOLONG", "EINVAL"], () => disk.find(from + suffix))
+      )
+    ) {
       continue;
     }
     await pass.drainSends();
@@ -46,6 +49,7 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
       try {
         move(disk, from, path);
       } catch {
+        // The file is copied instead, and that reports a lasting error.
         return false;
       }
       disk.release();

@@ -8,7 +8,8 @@ import type { IgnoreRules } from "../ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "../ignore/rule_files.ts";
 import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
 import { Unconfirmed } from "../pending/backlog.ts";
-import type { BaseIndex } from "../bases/base_index.ts";
+import type { BaseIndex, Hold } from "../bases/base_index.ts";
+import { Errno, errnoOf } from "../../../../os/mod.ts";
 import { isIgnoredByChance } from "./git.ts";
 import type { Pass } from "./pass.ts";
 
@@ -45,12 +46,24 @@ export function checkNotHeld(
 export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promise<void> {
   const { disk, index, only } = pass.options;
   let hasHeld = false;
+  function keep(path: string, hold: Hold): void {
+    index.setHold(movedTo + path.slice(top.length), hold);
+    hasHeld = true;
+  }
   async function visit(
     dir: string,
     rules: IgnoreRules | undefined,
     syncthing: readonly SyncthingRules[],
   ): Promise<void> {
-    const names = attempt(() => disk.list(dir)) ?? new Set<string>();
+    let names = new Set<string>();
+    try {
+      names = disk.list(dir);
+    } catch (thrown) {
+      if (errnoOf(thrown) === Errno.EACCES && dir.length > top.length && !index.stamps(dir)) {
+        // A directory that was never readable must not block the change for good, so it is held as a whole.
+        if (rules !== undefined) keep(dir, "was ignored");
+      } else if (errnoOf(thrown) !== Errno.ESTALE) throw thrown;
+    }
     // The neighbours of a single linked name have no say.
     if (dir !== "" || only === undefined) {
       rules = rulesIn(disk, dir, names, rules);
@@ -63,15 +76,13 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
     for (const name of names) {
       await pass.breathe();
       const path = childOf(dir, name);
-      const isDirectory = attempt(() => disk.stat(path))?.kind === "directory";
+      const isDirectory = disk.find(path)?.kind === "directory";
       const isIgnored = rules?.ignores(path, isDirectory) &&
         !isIgnoredByChance(pass, rules, path, isDirectory);
       let hold = isIgnored ? "was ignored" as const : index.holds.get(path);
       if (!hold && excludingRules(index, path, syncthing) && !index.stamps(path)) hold = "syncthing";
-      if (hold !== undefined && hold !== "released") {
-        index.setHold(movedTo + path.slice(top.length), hold);
-        hasHeld = true;
-      } else if (isDirectory) await visit(path, rules, syncthing);
+      if (hold !== undefined && hold !== "released") keep(path, hold);
+      else if (isDirectory) await visit(path, rules, syncthing);
     }
   }
   await visit("", undefined, []);

@@ -71,6 +71,7 @@ async function bySpools(
     writer[Symbol.dispose]();
     // The disk syncs this spool while the next one is filled.
     appending = tree.appendToPart(part, writer.take(), isMore);
+    // The next wait for it throws the error.
     appending.catch(() => {});
   };
   try {
@@ -92,6 +93,7 @@ async function bySpools(
     await appending;
     return hashes.joined;
   } finally {
+    // Its error, or an earlier one, is being thrown already.
     await appending?.catch(() => {});
     writer[Symbol.dispose]();
     await tree.releaseSpool(writer.spool);

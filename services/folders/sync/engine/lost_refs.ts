@@ -1,11 +1,11 @@
 import { Buffer } from "node:buffer";
 import { isName, lostName } from "../../../../state/entries/mod.ts";
-import { attempt, type Disk } from "../disk/disk.ts";
+import type { Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, seeTree, withBytes } from "./seen.ts";
-import { NineError } from "../../../../os/mod.ts";
+import { NineError, unlessSync } from "../../../../os/mod.ts";
 import type { Entry } from "../types.ts";
 import { gitPathOf } from "./git.ts";
 
@@ -49,7 +49,10 @@ export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
   for (const [ref, id] of refsIn(lost)) {
     if (kept.get(ref) === id || !ref.split("/").every(isName)) continue;
     // A loose ref that is in the way is the newer one.
-    attempt(() => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED.length) : ref), id));
+    unlessSync(
+      ["EEXIST", "ESTALE", "ENAMETOOLONG", "EINVAL"],
+      () => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED.length) : ref), id),
+    );
     await pass.breathe();
   }
 }
@@ -85,7 +88,9 @@ export function keepLoggedCommits(pass: Pass, { dir, ref, path }: LostLog): void
     return;
   }
   const [parent, branch] = split(refPath);
-  const conflicts = [...attempt(() => disk.list(parent)) ?? []].filter((name) => lostName(name) === branch);
+  const conflicts = [...unlessSync(["ESTALE"], () => disk.list(parent)) ?? []].filter((name) =>
+    lostName(name) === branch
+  );
   const visible = new Set([current, ...conflicts.map((name) => idAt(childOf(parent, name)))]);
   for (const id of new Set([...tipsOf(kept, lost), ...tipsOf(lost, kept)]).difference(visible)) {
     writeRef(pass, replacer.conflictPath(refPath), id);

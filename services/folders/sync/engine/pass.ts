@@ -130,6 +130,7 @@ export class Pass {
     const lending = tree.lendSpool(bytes, maySplit, this.options.longPath);
     // A bounded volume may have no room for days.
     const lent = await orAborted(lending, signal).catch((thrown) => {
+      // A spool that is lent after the stop is only given back. The caller gets the first error.
       lending.then((late) => late && tree.releaseSpool(late.spool)).catch(() => {});
       throw thrown;
     });

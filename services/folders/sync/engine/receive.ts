@@ -184,6 +184,7 @@ async function writeBlocks(
 
   const fetch = (block: number) => {
     const bytes = treeBlock(pass, name, remote, block, spareBuffers.pop());
+    // The error is thrown when it is this block's turn.
     bytes.catch(() => {});
     return { block, bytes };
   };

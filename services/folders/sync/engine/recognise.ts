@@ -24,6 +24,7 @@ export function recognise(disk: Disk, index: BaseIndex, isSingle = false): Verdi
   if (isSameDisk !== false && looksSame && disk.hasBirthTime && !disk.isLikeFat) return "same";
 
   const sample = index.sample();
+  // An unreadable file is no sign of the same folder. The other verdicts delete nothing.
   const present = sample.flatMap((path) => {
     const found = attempt(() => disk.find(path));
     return found?.kind === "file" ? [{ path, found, base: index.get(path)! }] : [];
@@ -75,6 +76,7 @@ export async function fitToCopy(
       const path = childOf(dir, name);
       const found = attempt(() => disk.find(path));
       const base = index.get(path)!;
+      // Also for an unreadable file: without a base, both versions are kept.
       if (found?.kind !== base.kind) {
         index.forget(path);
         continue;

@@ -113,6 +113,7 @@ async function otherName(pass: Pass, path: string, { entry, hashes }: Seen): Pro
       !(mayBeEqual && (await hashBlocks(pass, path, entry, base.hashes)).hashes === base.hashes)
     ) continue;
     const [dir, name] = split(other);
+    // Without the other name, the contents are sent as a file of their own.
     const [found] = await tree.stat(dir, [name]).catch(() => []);
     if (found?.id === base.tree.id && found.version === base.tree.version) {
       return { link: other, stamp: found.stamp };

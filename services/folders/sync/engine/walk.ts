@@ -144,6 +144,7 @@ class Visit {
     for (const name of names) {
       if (!isTemporary(name)) continue;
       names.delete(name);
+      // After a failure the file stays, and the next scan tries again.
       if (this.#local.has(name)) attempt(() => replacer.recover(disk, childOf(path, name)));
     }
     if (single !== undefined) {

@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { textOf } from "../../../../lib/text/saved_text.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
+import { unlessSync } from "../../../../os/mod.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
 
@@ -37,13 +38,16 @@ export function syncthingRulesIn(disk: Disk, dir: string, names: ReadonlySet<str
     const mayBeRenamed = names.has(SYNCTHING_MARKER) && files.length === 0 && !/^!/m.test(text);
     if (mayBeRenamed || hasSyncthingSyntax(text)) files.push(IGNORE_FILE);
   }
-  return files.map((name) => new SyncthingRules(childOf(dir, name), (path) => readText(disk, path)));
+  // Rules that cannot be read hold back all new files, and say so.
+  return files.map((name) =>
+    new SyncthingRules(childOf(dir, name), (path) => attempt(() => readText(disk, path)))
+  );
 }
 
-/** Follows one symlink. Undefined unless that leads to a readable file of at most one block inside the folder. */
+/** Follows one symlink. Undefined unless that leads to a file of at most one block inside the folder. */
 function readText(disk: Disk, path: string, followsLink = true): string | undefined {
   if (path.split("/").includes("..")) return undefined;
-  return attempt(() => {
+  return unlessSync(["ENOENT", "ESTALE", "ENAMETOOLONG", "EILSEQ", "EINVAL"], () => {
     const entry = disk.stat(path);
     if (entry?.kind === "symlink" && followsLink) {
       const target = posix.resolve(disk.root, posix.dirname(path), disk.readlink(path));

@@ -280,6 +280,7 @@ export class TreeWriter {
     for (
       const step of [() => this.#act(() => server.remove!(part.node, call)), () => this.#closePart(part)]
     ) {
+      // The part is given up already, and a later listing removes one that stays.
       await Promise.try(step).catch(() => {});
     }
   }
