@@ -6,8 +6,8 @@
 export type { Port, Replica } from "./conversation.ts";
 export type { LockedStore } from "../objects/mod.ts";
 export { describe, type Described, type Opener, restore, type Restored, type RestoreJob } from "./restore.ts";
-export { update } from "./update.ts";
-export type { UpdateHost, UpdateJob } from "./update_job.ts";
+export { update } from "./update/update.ts";
+export type { UpdateHost, UpdateJob } from "./update/update_job.ts";
 
 export { type Known, type ReadHost, type ReadJob, serveReads } from "./serve_reads.ts";
 export { recoverPoints } from "./recover_points.ts";

@@ -17,8 +17,8 @@ import { volumeFacts } from "../../job/mod.ts";
 import { folderName, FolderStore, type LockMode, type VaultStore } from "../../store/mod.ts";
 import { replicaOf } from "../conversation.ts";
 import { restore, type Restored } from "../restore.ts";
-import { update } from "../update.ts";
-import type { UpdateJob } from "../update_job.ts";
+import { update } from "../update/update.ts";
+import type { UpdateJob } from "../update/update_job.ts";
 
 export const FOLDER: string = folderName("0".repeat(32));
 

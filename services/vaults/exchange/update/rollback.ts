@@ -1,8 +1,8 @@
 /** Tells when a home has gone back to a snapshot, so that the vault has records which the replica wrote and lost. */
-import { NineError } from "../../../os/mod.ts";
-import { unpackMessage } from "../../../state/sync/mod.ts";
-import type { Head, Memory, Vector } from "../head/mod.ts";
-import { Conversation, type Replica } from "./conversation.ts";
+import { NineError } from "../../../../os/mod.ts";
+import { unpackMessage } from "../../../../state/sync/mod.ts";
+import type { Head, Memory, Vector } from "../../head/mod.ts";
+import { Conversation, type Replica } from "../conversation.ts";
 
 export type Unmerged = NonNullable<Memory["unmerged"]>;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { decodeDescriptor } from "../../../state/chunks/mod.ts";
-import { ROOT_INO } from "../../../state/store/mod.ts";
-import { until } from "../../../tests/support/slowness.ts";
-import { type Copy, World } from "./testing/vaults.ts";
+import { decodeDescriptor } from "../../../../state/chunks/mod.ts";
+import { ROOT_INO } from "../../../../state/store/mod.ts";
+import { until } from "../../../../tests/support/slowness.ts";
+import { type Copy, World } from "../testing/vaults.ts";
 
 const nowSec = () => Math.floor(Date.now() / 1000);
 

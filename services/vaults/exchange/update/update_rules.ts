@@ -1,5 +1,5 @@
 /** The decisions of an update that need neither the vault nor the replica. */
-import { claimOf, type Head, LACKING_MAX, type Memory } from "../head/mod.ts";
+import { claimOf, type Head, LACKING_MAX, type Memory } from "../../head/mod.ts";
 import type { UpdateJob } from "./update_job.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */

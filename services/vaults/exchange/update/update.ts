@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { NineError, reasonOf } from "../../../os/mod.ts";
-import { signingKey } from "../../../lib/signing/mod.ts";
-import { identityOf } from "../format/mod.ts";
+import { NineError, reasonOf } from "../../../../os/mod.ts";
+import { signingKey } from "../../../../lib/signing/mod.ts";
+import { identityOf } from "../../format/mod.ts";
 import {
   type Claim,
   claimOf,
@@ -10,13 +10,13 @@ import {
   type Memory,
   regression,
   unreadyNodes,
-} from "../head/mod.ts";
-import { writeCheckpoint } from "./checkpoint.ts";
-import { admit } from "./conversation.ts";
+} from "../../head/mod.ts";
+import { writeCheckpoint } from "../checkpoint.ts";
+import { admit } from "../conversation.ts";
 import { mergeState } from "./merge_state.ts";
 import { mayHaveForked, unmergedAt } from "./rollback.ts";
-import { type Outcome, runSession } from "./session.ts";
-import { sweep } from "../store/mod.ts";
+import { type Outcome, runSession } from "../session.ts";
+import { sweep } from "../../store/mod.ts";
 import {
   checkNoOlderWriter,
   olderWriters,
@@ -24,10 +24,10 @@ import {
   withClaim,
   withClaimsOf,
   without,
-} from "./claims.ts";
-import { CatalogIndex, Damaged, findHead, type FoundHead, Objects, OpenVault } from "../objects/mod.ts";
-import { ArchiveTable } from "../archive/mod.ts";
-import { Archiver } from "./archiver.ts";
+} from "../claims.ts";
+import { CatalogIndex, Damaged, findHead, type FoundHead, Objects, OpenVault } from "../../objects/mod.ts";
+import { ArchiveTable } from "../../archive/mod.ts";
+import { Archiver } from "../archiver.ts";
 import type { UpdateHost, UpdateJob } from "./update_job.ts";
 import { continued, hasPaperKeyOf, isCheckpointDue, isTrusted, newHead } from "./update_rules.ts";
 

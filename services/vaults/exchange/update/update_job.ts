@@ -1,8 +1,8 @@
 /** What an update of a vault is told, and what it can call. */
-import type { Memory, Numbers, Readiness, RetentionDays } from "../head/mod.ts";
-import type { LockedStore } from "../objects/mod.ts";
-import type { Replica } from "./conversation.ts";
-import type { Pass } from "./uploads.ts";
+import type { Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
+import type { LockedStore } from "../../objects/mod.ts";
+import type { Replica } from "../conversation.ts";
+import type { Pass } from "../uploads.ts";
 
 export interface UpdateJob {
   readonly volume: {

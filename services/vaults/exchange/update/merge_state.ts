@@ -1,10 +1,10 @@
-import { NineError, reasonOf } from "../../../os/mod.ts";
-import { UNMERGEABLE_ROLLBACK } from "../../../state/copies/mod.ts";
-import { copyKey } from "../../../state/record/mod.ts";
-import type { Told, Wish } from "../../../state/worker/mod.ts";
-import { admit, Conversation, type Replica, replicaOf } from "./conversation.ts";
-import { materialize, removeReplica } from "./materialize.ts";
-import type { OpenVault } from "../objects/mod.ts";
+import { NineError, reasonOf } from "../../../../os/mod.ts";
+import { UNMERGEABLE_ROLLBACK } from "../../../../state/copies/mod.ts";
+import { copyKey } from "../../../../state/record/mod.ts";
+import type { Told, Wish } from "../../../../state/worker/mod.ts";
+import { admit, Conversation, type Replica, replicaOf } from "../conversation.ts";
+import { materialize, removeReplica } from "../materialize.ts";
+import type { OpenVault } from "../../objects/mod.ts";
 import { ownChain, type Unmerged } from "./rollback.ts";
 
 /** The most forks that one merge resolves. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { FolderStore } from "../store/mod.ts";
-import { type Copy, World } from "./testing/vaults.ts";
+import { FolderStore } from "../../store/mod.ts";
+import { type Copy, World } from "../testing/vaults.ts";
 
 const SHORT = { journal: { records: 4, bytes: 1 << 20 } };
 const LOST = 8;
