@@ -66,9 +66,10 @@ export async function withFault<T>(fault: Fault, act: () => T | Promise<T>): Pro
 
 /** Like `withFault`, for a fault that `act` may not reach. */
 export async function tryFault<T>(
-  { call, error, paths = [], nth }: Fault,
+  { call, error, paths, nth }: Fault,
   act: () => T | Promise<T>,
 ): Promise<{ result: T; hasFired: boolean }> {
+  assert.notEqual(paths?.length, 0, "With an empty list of paths, strace would make every call fail");
   await using stack = new AsyncDisposableStack();
   const log = stack.adopt(await Deno.makeTempFile({ prefix: "lux9-strace-" }), Deno.remove);
   const strace = spawn("strace", [
@@ -77,7 +78,7 @@ export async function tryFault<T>(
     `--output=${log}`,
     `--trace=${SYSTEM_CALLS[call]}`,
     `--inject=${SYSTEM_CALLS[call]}:error=${error}:when=${nth ?? "1+"}`,
-    ...paths.map((path) => `--trace-path=${path}`),
+    ...(paths ?? []).map((path) => `--trace-path=${path}`),
   ], { stdio: ["ignore", "ignore", "pipe"] });
   const ended = once(strace, "close");
   const attached = Promise.withResolvers<void>();
