@@ -1,3 +1,4 @@
+import { Rate } from "../../../../lib/time/rate.ts";
 import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { TimeBudget } from "../../../../lib/time/time_budget.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
@@ -109,8 +110,7 @@ export class PeerConnection {
   #last: number;
   #heard = 0;
   #isNew = false;
-  /** The rate limit's clock: the time up to which the peer has used its allowance of opens. */
-  #opensMs = -Infinity;
+  readonly #opens = Rate.perSecond({ rate: OPENS_PER_SEC, burst: OPENS_AT_ONCE });
   /** Channels that the peer has closed must end here too before its next `open` is handled. */
   #ending: Promise<unknown> = Promise.resolve();
   #questions: HoldingQuestions | undefined;
@@ -252,11 +252,7 @@ export class PeerConnection {
 
   /** Opens are rate-limited because an exchange costs this side more than it costs the peer to ask. */
   #isTooOften(): boolean {
-    const nowMs = performance.now();
-    const freeMs = Math.max(this.#opensMs, nowMs - OPENS_AT_ONCE / OPENS_PER_SEC * 1000);
-    if (freeMs + 1000 / OPENS_PER_SEC > nowMs) return true;
-    this.#opensMs = freeMs + 1000 / OPENS_PER_SEC;
-    return false;
+    return !this.#opens.tryTake(1, performance.now());
   }
 
   /** Runs this side of an exchange until both sides have ended. */
