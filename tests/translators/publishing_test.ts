@@ -56,6 +56,18 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
     assert.deepEqual(["a", "latin"].map((name) => existsSync(`${copies}/out/${name}.txt`)), [true, false]);
   });
 
+  await t.step("a project without any output keeps its copies", async () => {
+    const publish = () => lux9(...home, "compute", "/data/lost", "--to", `${copies}-lost`);
+    await tree.mkdir("/data/lost");
+    await tree.writeFile("/data/lost/page.fn", "from: ../in/b\npipe: grep:.\n");
+    await publish();
+    await tree.remove("/data/lost/page.fn");
+    assert.equal((await publish()).code, 1);
+    assert.equal(await Deno.readTextFile(`${copies}-lost/page`), "b\n");
+    await Deno.remove(`${copies}-lost/page`);
+    assert.equal((await publish()).code, 0);
+  });
+
   await t.step("a mistyped exclude is reported, and --strict publishes nothing of its recipe", async () => {
     await tree.mkdir("/data/typo");
     for (const key of ["each", "from"]) {

@@ -107,7 +107,10 @@ export async function computeAll(
     if (!addNotes(dir, lines)) members = members.filter((path) => !isWithin(path, dir));
   }
   report.outputs = members.length + singles.length + report.failed.length;
+  // The project may have been lost, or not be restored yet, and then the copies are all that is left of it.
+  const isEmpty = report.outputs === 0;
   report.mirror = mirror?.begin([...members, ...singles], [
+    ...isEmpty ? [top] : [],
     ...absent,
     ...report.failed.map(({ path }) => path),
   ]);
@@ -125,6 +128,12 @@ export async function computeAll(
     });
   }
   mirror?.end();
+  if (isEmpty && mirror?.hasOwnCopies()) {
+    fail(
+      top,
+      `It has no outputs at all, so its copies in ${mirror.folder} were kept: restore its recipes and inputs, or remove the copies yourself`,
+    );
+  }
   for (const path of absent) {
     const reason =
       "Its .fn file is empty, is no recipe, or is still being copied: complete or remove that file";

@@ -100,6 +100,13 @@ export class Mirror {
     this.#save();
   }
 
+  /** Whether any copy of this project's outputs is still in the folder. */
+  hasOwnCopies(): boolean {
+    return this.#copies.entries().some(([name, { source }]) =>
+      source === this.#source && stampOf(join(this.folder, name)) !== undefined
+    );
+  }
+
   /** Whether the folder has copies of this output, or of outputs below it. */
   hasCopies(path: string): boolean {
     return this.#copies.keys().some((name) => isWithin(name, this.#nameOf(path)));
