@@ -13,7 +13,7 @@ import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { cancelInvitation, listInvitations } from "./open_invitations.ts";
-import { warnAfterRevocation, warnOfLostQuorum } from "./revocation_warnings.ts";
+import { warnAfterRevocation, warnBeforeRevocation } from "./revocation_warnings.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";
@@ -78,14 +78,14 @@ async function invite(
   if (cancel !== undefined) return await withMesh(where, (tree) => cancelInvitation(tree, cancel, json));
   if (where.dryRun) {
     await checkAdmin(where, [replace!], false, true);
-    await withMesh(where, (tree) => warnOfLostQuorum(tree, replace!));
+    await withMesh(where, (tree) => warnBeforeRevocation(tree, replace!));
     await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", replace!] }));
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
   const line = await withMesh(where, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);
-    if (replace !== undefined) await warnOfLostQuorum(tree, replace);
+    if (replace !== undefined) await warnBeforeRevocation(tree, replace);
     const line = await withVaultWarnings(
       tree,
       replace === undefined ? undefined : ["revoke", replace],

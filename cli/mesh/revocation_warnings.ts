@@ -1,12 +1,26 @@
 /** What `mesh revoke` and `invite --replace` tell the owner about a removal. */
 import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
-import { plural, warn } from "../output.ts";
+import { plural, visible, warn } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
 import { meshStatusOf, readMesh } from "./order_mesh.ts";
+import { askPublishers } from "../../faces/client/modules/mod.ts";
+
+/** Says what will stop working. The removal of a stolen machine is urgent, so a check that fails is left out. */
+export async function warnBeforeRevocation(tree: Tree, node: string): Promise<void> {
+  await warnOfLostQuorum(tree, node);
+  const isDryRun = true;
+  const translators = await askPublishers(tree, "untrust", node, isDryRun).catch(() => []);
+  if (translators.length === 0) return;
+  const names = translators.map(({ name }) => visible(name)).join(", ");
+  warn(
+    `Each node removes the translators that came from ${node}, here: ${names}. ` +
+      "Their outputs fail until you install them again from their source, with lux9 translator install",
+  );
+}
 
 /** Warns before a removal that would leave /agreed without a quorum. If this check fails, the removal still goes ahead. */
-export async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> {
+async function warnOfLostQuorum(tree: Tree, node: string): Promise<void> {
   const text = await readMesh(tree, "voters.json").catch(() => undefined);
   if (text === undefined) return;
   const { voters, quorum }: VotersStatus = JSON.parse(text);

@@ -64,7 +64,7 @@ export const publishers = declareService({
           async answer(line, call) {
             requireUnscopedOwner(call, "publish translators, or trust a publisher");
             const answer = await (await loaded.get()).command(line);
-            if (!line.startsWith("compare ")) {
+            if (!/^(compare |check-)/.test(line)) {
               node.audit.recordCommand(call.user.name, line, "/publishers.ctl");
             }
             return jsonText(answer);

@@ -79,7 +79,10 @@ interopTest("translators reach the nodes that trust their publisher", await netw
 
   await t.step("a revocation ends the trust, and keeps a module that the owner wrote over", async () => {
     cpSync(`${wc}/module.wasm`, moduleOn(beta, "late"));
-    await beta.run("mesh", "revoke", "alpha");
+    assert.match(
+      (await beta.try("mesh", "revoke", "alpha")).err,
+      /removes the translators that came from alpha/,
+    );
     await until(
       "the edit",
       () => !Deno.readTextFileSync(`${beta.home}/lux9.yaml`).includes("translatorsFrom"),

@@ -4,7 +4,7 @@ import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
-import { warnAfterRevocation, warnOfLostQuorum } from "../revocation_warnings.ts";
+import { warnAfterRevocation, warnBeforeRevocation } from "../revocation_warnings.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
@@ -40,14 +40,14 @@ async function revoke(node: string, { recovery, ...where }: Options): Promise<vo
   if (where.dryRun) {
     await checkAdmin(where, [node], recovery);
     await withMesh(where, async (tree) => {
-      await warnOfLostQuorum(tree, node);
+      await warnBeforeRevocation(tree, node);
       await announceLosses(tree, { kind: "mesh", words: ["revoke", node] });
     });
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);
   await withMesh(where, async (tree) => {
-    await warnOfLostQuorum(tree, node);
+    await warnBeforeRevocation(tree, node);
     await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
     print(`${visible(node)} is removed from the mesh`);
     await warnAfterRevocation(tree, node);
