@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, unlessSync } from "../../os/mod.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
 
 export const VOLUME_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const VOLUME_NAME_PROBLEM =
@@ -8,15 +9,12 @@ export const VOLUME_NAME_PROBLEM =
 
 /** The volumes of a home, by name. */
 export function volumesIn(home: string): string[] {
-  try {
-    return [...Deno.readDirSync(join(home, "volumes"))]
-      // Other names, such as the remains of a removed volume, are no volumes.
-      .filter(({ isDirectory, name }) => isDirectory && VOLUME_NAME.test(name)).map(({ name }) => name)
-      .sort();
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return [];
-    throw thrown;
-  }
+  const folder = join(home, "volumes");
+  const isDirectory = (name: string) =>
+    unlessSync(["ENOENT"], () => Deno.lstatSync(join(folder, name)).isDirectory);
+  const names = unlessSync(["ENOENT"], () => listDirectory(folder)) ?? [];
+  // Other names, such as the remains of a removed volume, are no volumes.
+  return names.filter((name) => VOLUME_NAME.test(name) && isDirectory(name)).sort();
 }
 
 /** Where a home has a volume. */
