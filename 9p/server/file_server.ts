@@ -66,6 +66,8 @@ export interface Call {
   readonly dropped?: boolean;
   /** In `getattr`: the client takes the size for the truth, so a length that is not known yet is worth waiting for. */
   readonly needsLength?: boolean;
+  /** An open must fail with ESTALE rather than give a file that has replaced this one: the client has cached its length. */
+  readonly needsSameFile?: boolean;
 }
 
 /** The result of stat(2). Always a fresh object, which the caller may modify. */

@@ -18,6 +18,7 @@ export class Request implements ForwardingCall {
   /** Set when its client has sent a Tflush for it. */
   flushed = false;
   needsLength = false;
+  needsSameFile = false;
   forwarding: Forwarding | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;

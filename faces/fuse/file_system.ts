@@ -17,7 +17,7 @@ import { type Reply, type Request, UNINTERRUPTED } from "./kernel/request.ts";
 import type { Packet } from "./kernel/struct.ts";
 import { Lengths } from "./lengths.ts";
 import { Locks } from "./locks.ts";
-import { Moves } from "./moves.ts";
+import { Moves } from "./moves/moves.ts";
 import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
 import { AttributeNames } from "./attribute_names.ts";

@@ -238,3 +238,10 @@ export function isSameFile(a: Attr, b: Attr): boolean {
   // Only the nanoseconds: computed files have none, and are born anew with each result.
   return type === S.IFDIR || a.btimeNsec === b.btimeNsec;
 }
+
+/** A directory and those above it, by the names that they have or had. */
+export function lineOf(dir: Inode | undefined): Inode[] {
+  const line: Inode[] = [];
+  for (let at: Inode | undefined = dir; at && !line.includes(at); at = at.place?.dir) line.push(at);
+  return line;
+}

@@ -18,6 +18,19 @@ import { nameOperations } from "./operations/names.ts";
 import type { Owners } from "./owners.ts";
 import { featuresOf } from "./kernel/features.ts";
 
+/** The requests of system calls that take a path. A rename has two, which it checks itself. */
+const BY_PATH = new Set<number>([
+  Opcode.OPEN,
+  Opcode.OPENDIR,
+  Opcode.CREATE,
+  Opcode.MKDIR,
+  Opcode.MKNOD,
+  Opcode.SYMLINK,
+  Opcode.LINK,
+  Opcode.UNLINK,
+  Opcode.RMDIR,
+]);
+
 export interface SessionOptions {
   /** The tree, with every operation. A remote one, which waits for its server and reconnects, or a direct session. */
   readonly server: FileServer<object>;
@@ -219,6 +232,12 @@ export class FuseSession implements Receiver {
     try {
       const inode = inodes.get(nodeid);
       this.#fs.lengths.heardFrom(request.header.pid, inode, opcode === Opcode.READ);
+      // Without an open file, a SETATTR cannot come from a descriptor.
+      if (
+        BY_PATH.has(opcode) || opcode === Opcode.SETATTR && inode.opens.length === 0 && !inode.isDirectory
+      ) {
+        this.#fs.moves.outdatedPaths.check(request.header.pid, inode);
+      }
       const later = operation(request, inode);
       const reply = later instanceof Promise ? await later : later;
       if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();

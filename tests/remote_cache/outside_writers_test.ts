@@ -68,6 +68,7 @@ for (const top of ["mem", "host"]) {
       remove: (_: RemoteFile, file: RemoteFile) => file.remove(),
       overwrite: (_: RemoteFile, file: RemoteFile) => file.open(O.WRONLY | O.TRUNC),
       truncate: (_: RemoteFile, file: RemoteFile) => file.setattr({ size: 0 }),
+      readToMove: (_: RemoteFile, file: RemoteFile) => file.open(O.RDONLY),
       listToRemove: (dir: RemoteFile) => dir.open(O.RDONLY),
     };
     for (const [name, change] of Object.entries(changes)) {
@@ -88,3 +89,22 @@ for (const top of ["mem", "host"]) {
     }
   });
 }
+
+Deno.test("9pfuse reads the file that has the path now, and learns its length", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near, "9P2000");
+  await far.mkdir("/mem/d");
+  for (const moved of ["/mem/d/f", "/mem/d"]) {
+    await far.writeFile("/mem/d/f", "old");
+    const inode = await world.run(tree.walk("/n/far/mem/d/f"));
+    const reader = await world.run(tree.walk("/n/far/mem/d/f"));
+    await world.pass(600);
+    await far.rename(moved, `${moved}.bak`);
+    if (moved === "/mem/d") await far.mkdir(moved);
+    await far.writeFile("/mem/d/f", "newer");
+    await world.run(reader.open(O.RDONLY));
+    assert.equal(new TextDecoder().decode(await world.run(reader.readBytes(0, 9))), "newer", moved);
+    assert.equal((await world.run(inode.getattr())).size, 5, moved);
+  }
+});

@@ -17,7 +17,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/later.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { checkNotReplaced, orReplacement } from "./replaced_files.ts";
+import { checkNotReplaced, openOrReplacement, statOrReplacement } from "./replaced_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -43,7 +43,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
     };
     const opened = mode === Open.READ || mode === Open.EXEC
-      ? orReplacement(fid, request, open, openOther)
+      ? openOrReplacement(fid, request, open, openOther)
       : then(allowed, () => then(checkNotReplaced(fid, request), open));
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
@@ -115,12 +115,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       fid,
       request,
       then(
-        orReplacement(
-          fid,
-          request,
-          () => statAsWritten(session, fid, request),
-          (node) => session.server.getattr(node, undefined, request),
-        ),
+        statOrReplacement(fid, request, () => statAsWritten(session, fid, request)),
         (attr) =>
           then(targetOf(session, fid, attr, request), (target) => {
             const name = fid.node === fid.root ? "/" : session.server.name(fid.node);

@@ -99,6 +99,7 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
       // The kernel moves the inode that it has cached.
       const moved = source.children?.get(oldName);
       if (moved?.attr.qid.path !== server.qid(node).path) throw stale();
+      fs.moves.outdatedPaths.check(request.header.pid, source, dir);
       await server.rename(node, dir.node, name, flags === RENAME_NOREPLACE, request);
       inodes.unlink(source, oldName);
       removed(dir, name);

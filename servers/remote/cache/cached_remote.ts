@@ -112,13 +112,16 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     const canLook = lookups.canLookAt(place);
     if (!canLook && canWrite(flags)) await lookups.verifyDirectories(directories, "asking", call);
     const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
-    if (!(place.qid.type & Qt.DIR) || handle.place !== place) return handle;
-    // `rm -r` goes on in an open directory for longer than the kernel remembers its name. The open has brought the news.
+    const isReplaced = handle.place !== place;
+    if (canWrite(flags) || isReplaced && !call.needsSameFile) return handle;
+    // A reader is checked too, since `mv` may copy a file and then remove its name. The open has brought the news.
     try {
+      if (isReplaced) throw new NineError("ESTALE", "The other node has just replaced the file");
       await lookups.verifyDirectories(directories, "leases", call);
       return handle;
     } catch (thrown) {
       pages.delete(handle);
+      readAheads.get(handle)?.close();
       await plain.close!(place, handle, call);
       throw thrown;
     }
@@ -202,7 +205,8 @@ function changes(lookups: Lookups): Partial<Server> {
       return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(place, call, write);
     },
     async setattr(place, wanted, handle, call) {
-      if (!handle) await verify(place, wanted.size === undefined ? "leases" : "asking", call);
+      const isHarmless = wanted.size === undefined && (wanted.mode === undefined || place.qid.type & Qt.DIR);
+      if (!handle) await verify(place, isHarmless ? "leases" : "asking", call);
       await change(place, call, () => plain.setattr!(place, wanted, handle, call));
     },
     async create(dir, name, what, flags, call) {

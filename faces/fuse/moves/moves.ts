@@ -8,11 +8,12 @@ import {
   O,
   Qt,
   type U64,
-} from "../../9p/mod.ts";
-import { type FileSystem, isGone } from "./file_system.ts";
-import { orAborted } from "../../lib/async/or_aborted.ts";
-import type { Dentry, Inode } from "./inodes.ts";
-import { UNINTERRUPTED } from "./kernel/request.ts";
+} from "../../../9p/mod.ts";
+import { type FileSystem, isGone } from "../file_system.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { type Dentry, type Inode, lineOf } from "../inodes.ts";
+import { UNINTERRUPTED } from "../kernel/request.ts";
+import { OutdatedPaths } from "./outdated_paths.ts";
 
 /** The bounds of one search. */
 const SEARCH_MS_MAX = 5000;
@@ -39,6 +40,7 @@ interface Place {
 export class Moves {
   /** The path of the mount, once it is there. */
   mountPoint: string | undefined;
+  readonly outdatedPaths = new OutdatedPaths();
   readonly #lost = new Set<Inode>();
   readonly #searches = new WeakMap<Inode, Promise<boolean>>();
   #hints: Inode[] = [];
@@ -111,6 +113,7 @@ export class Moves {
   #rebind(inode: Inode, node: object): void {
     const { server, inodes } = this.fs;
     if (inode.node === node || !inodes.has(inode)) return;
+    if (this.fs.isDistant(inode.place?.dir)) this.outdatedPaths.moved(inode);
     server.moved?.(inode.node, node);
     inodes.bind(inode, node);
   }
@@ -210,11 +213,4 @@ export class Moves {
     const words = paths.map((path) => Uint8Array.of(...bytesOfPath(this.mountPoint + path), 0));
     await Promise.all([ReadableStream.from(words).pipeTo(stdin), status]);
   }
-}
-
-/** A directory and those above it, by the names that they have or had. */
-function lineOf(dir: Inode): Inode[] {
-  const line: Inode[] = [];
-  for (let at: Inode | undefined = dir; at && !line.includes(at); at = at.place?.dir) line.push(at);
-  return line;
 }
