@@ -1,4 +1,5 @@
 /** Runs tests with Deno's coverage, and prints the lines of source that they did not reach. */
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -24,8 +25,19 @@ if (values.help || sources.length === 0) {
   console.log(USAGE);
   Deno.exit(values.help ? 0 : 2);
 }
+// Check before `runTests` deletes the profiles of the last run.
+for (const path of [...tests, ...sources]) {
+  const isGlob = /[*?]/.test(path);
+  if (!isGlob && !existsSync(path)) {
+    refuse(`${path} does not exist. Paths start at the root of the repository.`);
+  }
+}
+if (tests.length === 0 && !existsSync(PROFILES)) {
+  refuse("There is no earlier run to report on. Name the tests to run: ./lux9 task coverage PATH");
+}
 const testCode = tests.length > 0 ? await runTests(tests, values.filter) : 0;
 const reportCode = await report(sources);
+if (reportCode === 0) console.log("Files that no test loaded are not listed.");
 Deno.exit(testCode || reportCode);
 
 function readArguments() {
@@ -40,9 +52,13 @@ function readArguments() {
       },
     });
   } catch (thrown) {
-    console.error(`${(thrown as Error).message.split(". ")[0]}\n\n${USAGE}`);
-    Deno.exit(2);
+    refuse(`${(thrown as Error).message.split(". ")[0]}\n\n${USAGE}`);
   }
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  Deno.exit(2);
 }
 
 function sourcesOf(test: string): readonly string[] {
