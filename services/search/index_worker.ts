@@ -92,7 +92,9 @@ export class IndexWorker {
       this.#channel = undefined;
       thread.kill(reason || undefined);
     };
-    const channel: CallChannel = new CallChannel({ post: (message) => thread.post(message) });
+    const channel: CallChannel = new CallChannel({
+      post: (message, transfer) => thread.post(message, transfer),
+    });
     const thread = new WorkerThread<Start | CallMessage, Report>(new URL("./worker.ts", import.meta.url), {
       name: "search",
       onMessage: (report) => {

@@ -10,7 +10,7 @@ import { excerptOf } from "./terms.ts";
 
 const port = self as unknown as {
   onmessage: (event: MessageEvent) => void;
-  postMessage(report: Report): void;
+  postMessage(report: Report, transfer?: Transferable[]): void;
 };
 
 const SQLITE_CORRUPT = 11;
@@ -39,7 +39,7 @@ async function serve({ socket, folder, isFirst }: Start): Promise<void> {
     status: () => ({ ...indexer.progress, ...index.counts() }),
   };
   const channel = new CallChannel({
-    post: (message) => port.postMessage(message),
+    post: (message, transfer) => port.postMessage(message, transfer),
     async serve(call) {
       try {
         return await invoke(calls, call);

@@ -61,7 +61,7 @@ const calls: StateCalls = {
   runEvictionStep: (step) => runEvictionStep(step, currentKeeper(), exclusiveWork),
 };
 const channel = new CallChannel({
-  post: (message) => scope.postMessage(message),
+  post: (message, transfer) => scope.postMessage(message, transfer),
   async serve(call) {
     try {
       return await invoke(calls, call);
