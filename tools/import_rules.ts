@@ -70,5 +70,7 @@ export const SIDE_DOORS: readonly string[] = `
   9p/client/copy/keep.ts 9p/client/copy/side.ts services/vaults/archive/entry.ts services/vaults/archive/parts.ts services/vaults/buckets.ts
   services/vaults/other_keys.ts state/store/edge_row.ts state/store/noted_purges.ts
   translators/sdk/script/places.ts servers/volume/absent_contents.ts state/volume/cache/cache_settings.ts
-  servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts`
+  servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
+  servers/computed/lengths.ts servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
+  translators/recipe/exclusion.ts translators/recipe/glob.ts translators/recipe/naming.ts`
   .trim().split(/\s+/);

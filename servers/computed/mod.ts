@@ -12,17 +12,8 @@ export {
   type Resolvable,
   STDIN_NAME,
 } from "./computed.ts";
-export {
-  EXPLAIN_XATTR,
-  HIDING_XATTR,
-  MAKE_XATTR,
-  NOTES_XATTR,
-  RESULT_XATTR,
-  SOURCES_XATTR,
-  STAT_XATTR,
-} from "./xattrs.ts";
+export { EXPLAIN_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
 export { memberNames, pathComputed, paths, type PathsOptions, pathTarget } from "./paths.ts";
 export { looksLikeRecipe, RECIPE_HEAD_BYTES } from "./recipe_text.ts";
-export { type StatMode, withLengths } from "./lengths.ts";

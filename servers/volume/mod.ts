@@ -5,7 +5,7 @@
  * @module
  */
 export { type FileVersion, type FileVersions, HISTORY_XATTR } from "./history/history.ts";
-export { type Moments, MOMENTS_XATTR, momentsNamed, momentsOfRemoved } from "./history/moments.ts";
+export { type Moments, MOMENTS_XATTR } from "./history/moments.ts";
 export { withDifferences } from "./history/differences.ts";
 export { Place } from "./tree/place.ts";
 export { presentPaths } from "./history/present_paths.ts";

@@ -5,8 +5,8 @@ import type { Volumes } from "./volumes.ts";
 import { retentionBounds } from "./retention_bounds.ts";
 
 /** An idle node has not loaded the server of volumes. */
-const loadServer = (): Promise<typeof import("../../servers/volume/mod.ts")> =>
-  import(import.meta.resolve("../../servers/volume/mod.ts"));
+const loadMoments = (): Promise<typeof import("../../servers/volume/history/moments.ts")> =>
+  import(import.meta.resolve("../../servers/volume/history/moments.ts"));
 
 export const VOLUME_USAGE =
   "volume create|serve|gc|rm NAME, volume purge NAME PATH, volume retention NAME reset|KEY=VALUE…, " +
@@ -111,11 +111,11 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
 export async function answerQuery(volumes: Volumes, line: string): Promise<unknown> {
   const [about, name, path, ...more] = splitWords(line);
   if (about === "moments" && path !== undefined) {
-    const { momentsNamed } = await loadServer();
+    const { momentsNamed } = await loadMoments();
     return await momentsNamed(await volumes.store(name), namesIn(path), more);
   }
   if (about === "removed" && path !== undefined && more.length === 0) {
-    const { momentsOfRemoved } = await loadServer();
+    const { momentsOfRemoved } = await loadMoments();
     return await momentsOfRemoved(await volumes.store(name), namesIn(path));
   }
   if (about !== "usage" && about !== "purge" || path === undefined || more.length > 0) {

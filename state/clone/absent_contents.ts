@@ -1,7 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { mergedContents } from "../collect/mod.ts";
-import { AbsentRows, ARRIVING_BYTES, fileContents, PURGED } from "../store/mod.ts";
+import { AbsentRows, fileContents, PURGED } from "../store/mod.ts";
+import { ARRIVING_BYTES } from "../store/absent_rows.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
 
 const DEFERRED_BYTES_MIN = 4 * 1024 * 1024;

@@ -1,5 +1,6 @@
 import { type ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
-import { type AbsentRows, ARRIVING_BYTES, type IndexWriter } from "../store/mod.ts";
+import type { AbsentRows, IndexWriter } from "../store/mod.ts";
+import { ARRIVING_BYTES } from "../store/absent_rows.ts";
 import type { Piece } from "../sync/mod.ts";
 
 /**

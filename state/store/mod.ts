@@ -5,7 +5,7 @@
  */
 export { ChangeReader, type Named, type Span } from "./history/change_reader.ts";
 export { type ChunkRow, ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
-export { type AbsentRow, AbsentRows, ARRIVING_BYTES, type FoundRow, PURGED } from "./absent_rows.ts";
+export { type AbsentRow, AbsentRows, type FoundRow, PURGED } from "./absent_rows.ts";
 export {
   type CopyRow,
   ReplicaRows,

@@ -4,7 +4,8 @@
  */
 import { z } from "zod";
 import { ABOUT } from "../cache/mod.ts";
-import { KEY, NAME, USING_MAX } from "../manifest/mod.ts";
+import { KEY, USING_MAX } from "../manifest/manifest.ts";
+import { NAME } from "../manifest/mod.ts";
 import { type Stage, STAGES_MAX } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
 import type { Labels } from "./inputs/input.ts";

@@ -1,16 +1,8 @@
 import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "../../9p/mod.ts";
 import { errnoOf, unless } from "../../os/mod.ts";
-import {
-  ANY_DEPTH,
-  type Exclusion,
-  FILES_MAX,
-  fits,
-  isGlob,
-  literal,
-  noMatchText,
-  partsOf,
-  readings,
-} from "../recipe/mod.ts";
+import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
+import type { Exclusion } from "../recipe/exclusion.ts";
+import { noMatchText, partsOf } from "../recipe/glob.ts";
 
 type Server = FileServer<object, unknown>;
 

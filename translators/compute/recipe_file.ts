@@ -2,7 +2,8 @@ import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p
 import { always, recover } from "../../lib/async/later.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { Exclusion, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { Exclusion } from "../recipe/exclusion.ts";
+import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";

@@ -1,6 +1,7 @@
 import { type Call, type Later, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { FILES_MAX, noMatchText, partsOf } from "../recipe/mod.ts";
+import { FILES_MAX } from "../recipe/mod.ts";
+import { noMatchText, partsOf } from "../recipe/glob.ts";
 import { cachedLook, readsEverything } from "./cached_look.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { stepsOf } from "./runs/steps.ts";

@@ -7,7 +7,6 @@ export { millisecondsOf } from "./amounts.ts";
 export {
   type Capability,
   defaultManifest,
-  KEY,
   type Limits,
   LIMITS_DEFAULT,
   type Manifest,
@@ -15,7 +14,6 @@ export {
   type Parameter,
   parseManifest,
   readsText,
-  USING_MAX,
 } from "./manifest.ts";
 export { NAME } from "./name.ts";
 export { runLimits } from "./run_limits.ts";

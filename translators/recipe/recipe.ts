@@ -2,7 +2,7 @@ import { z } from "zod";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { parsePipeline, type Stage, STAGES_MAX } from "../pipeline/mod.ts";
-import { KEY, USING_MAX } from "../manifest/mod.ts";
+import { KEY, USING_MAX } from "../manifest/manifest.ts";
 import { namingMistake } from "./naming.ts";
 
 /** The longest text of a recipe. It is parsed on the main isolate, where what is wrong with it takes 0.1 s. */

@@ -18,6 +18,3 @@ export type { GuestMemory } from "./memory.ts";
 export { type Preopen, type Randomness, type WasiOptions, WasiProcess } from "./process.ts";
 export { ChaCha20, SEED_BYTES } from "./random.ts";
 export { WasiExit, WasiStop } from "./stop.ts";
-export { type HostFunction, INTERFACE_OF_RESOURCE, interfaceOf, INTERFACES } from "./preview2/interfaces.ts";
-export { ComponentProcess, WasiMisuse } from "./preview2/process.ts";
-export { type CallArguments, type Resource, RESOURCES, type Value } from "./preview2/value.ts";

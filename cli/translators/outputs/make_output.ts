@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { errnoName, errnoOf, reasonOf, unless } from "../../../os/mod.ts";
-import { MAKE_XATTR, RESULT_XATTR } from "../../../servers/computed/mod.ts";
+import { MAKE_XATTR, RESULT_XATTR } from "../../../servers/computed/xattrs.ts";
 import { explanationOf } from "../../text/explanation.ts";
 
 /** The queue may be full, and an input may change while it is read. */

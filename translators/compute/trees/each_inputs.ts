@@ -1,5 +1,6 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
-import { Naming, noMatchText } from "../../recipe/mod.ts";
+import { Naming } from "../../recipe/naming.ts";
+import { noMatchText } from "../../recipe/glob.ts";
 import type { Request } from "../output.ts";
 import { findPlaces, type NamedPlace, nameIn, type Search } from "../places.ts";
 import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";

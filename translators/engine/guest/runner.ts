@@ -1,5 +1,6 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { RunClock, WasiExit, WasiMisuse, type WasiOptions } from "../../wasi/mod.ts";
+import { RunClock, WasiExit, type WasiOptions } from "../../wasi/mod.ts";
+import { WasiMisuse } from "../../wasi/preview2/mod.ts";
 import { ChaCha20, type Preopen } from "../../wasi/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
 import {

@@ -1,4 +1,4 @@
-import { interfaceOf } from "../../wasi/mod.ts";
+import { interfaceOf } from "../../wasi/preview2/mod.ts";
 import { created, refuse } from "../module.ts";
 import { Owned, type Pointer } from "../owned.ts";
 import type { Native } from "../symbols.ts";

@@ -6,7 +6,7 @@ import {
   INTERFACES,
   type Resource,
   RESOURCES,
-} from "../../wasi/mod.ts";
+} from "../../wasi/preview2/mod.ts";
 import { created, refuse } from "../module.ts";
 import { Owned } from "../owned.ts";
 import type { Native } from "../symbols.ts";

@@ -1,4 +1,5 @@
-import { ComponentProcess, WasiExit, type WasiOptions } from "../../wasi/mod.ts";
+import { ComponentProcess } from "../../wasi/preview2/mod.ts";
+import { WasiExit, type WasiOptions } from "../../wasi/mod.ts";
 import { enter, type Left } from "../enter.ts";
 import type { Guest, GuestEnd } from "../guest.ts";
 import type { Owned, Pointer } from "../owned.ts";

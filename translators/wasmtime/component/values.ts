@@ -2,7 +2,7 @@
  * Converts between JavaScript and `wasmtime_component_val_t` (wasmtime/component/val.h): kind[1] pad[7] payload[24].
  * A string or list has the payload size[8] data[8], a result is_ok[1] pad[7] value[8], and a variant name[16] value[8].
  */
-import { type CallArguments, RESOURCES, type Value, WasiMisuse } from "../../wasi/mod.ts";
+import { type CallArguments, RESOURCES, type Value, WasiMisuse } from "../../wasi/preview2/mod.ts";
 import { created } from "../module.ts";
 import { Owned, type Pointer } from "../owned.ts";
 import type { Native } from "../symbols.ts";
