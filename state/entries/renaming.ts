@@ -25,7 +25,7 @@ export interface Branch {
   readonly made: Map<NodeId, boolean>;
 }
 
-type Changes = readonly (readonly [DocId, readonly Put[]])[];
+type Changes = Iterable<readonly [DocId, readonly Put[]]>;
 
 /** The operations of one record are assumed to lie within this time. */
 const RECORD_SEC_MAX = 60;
@@ -41,7 +41,7 @@ export class Renaming {
    * `earlier` has the author's records before the branch, which tell where its clock stood. If some were pruned,
    * they give only a lower bound, and the branch's first record decides.
    */
-  branch(author: Author, to: Author, earlier: Iterable<Changes>, isPruned: boolean): void {
+  branch(author: Author, to: Author, earlier: Iterable<Changes> = [], isPruned = true): void {
     let clockMin = 0;
     for (const changes of earlier) {
       for (const at of timesIn(changes, author)) clockMin = Math.max(clockMin, at);
@@ -57,9 +57,10 @@ export class Renaming {
   learn(author: Author, changes: Changes): void {
     const branch = this.#branches.get(author);
     if (branch === undefined) return;
-    const all = changes.flatMap(([doc, puts]) => puts.map((put) => ({ doc, ...put })));
+    const byDocument = [...changes];
+    const all = byDocument.flatMap(([doc, puts]) => puts.map((put) => ({ doc, ...put })));
     if (branch.clock === undefined) {
-      const own = [...timesIn(changes, author)].filter((at) => at > branch.clockMin);
+      const own = [...timesIn(byDocument, author)].filter((at) => at > branch.clockMin);
       if (own.length > 0) branch.clock = own.reduce((a, b) => Math.min(a, b)) - 1;
     }
     const mentioned = new Map<NodeId, boolean>();

@@ -13,8 +13,11 @@ Deno.test("Renaming: without earlier records, a node that was created and rename
   copy.commit();
 
   const renaming = new Renaming();
-  renaming.branch(copy.author, authorOf(new Uint8Array(8).fill(9)), [], true);
-  renaming.learn(copy.author, Array.from(copy.log.at(-1)!.changes, ([doc, puts]) => [doc, unpackPuts(puts)]));
+  renaming.branch(copy.author, authorOf(new Uint8Array(8).fill(9)));
+  renaming.learn(
+    copy.author,
+    new Map(Array.from(copy.log.at(-1)!.changes, ([doc, puts]) => [doc, unpackPuts(puts)])),
+  );
   assert.notEqual(renaming.node(node), node);
   assert.equal(renaming.node(old), old);
 });
