@@ -58,8 +58,8 @@ export interface Recipe {
   /** Paths and globs, in order; relative ones start at the recipe's folder. Undefined with `text` or `each`. */
   readonly from: readonly string[] | undefined;
   readonly text: string | undefined;
-  /** Globs: the output is a directory, with one file for each match. */
-  readonly each?: readonly string[];
+  /** A glob, or a list of them: the output is a directory, with one file for each match. */
+  readonly each?: string | readonly string[];
   /** The template for the paths of those files. */
   readonly as?: string;
   /** Globs for the files that `from` and `each` leave out. */
@@ -91,7 +91,7 @@ export function parseRecipe(source: string | Uint8Array, file: string): Recipe {
     from: typeof from === "string" ? [from] : from,
     text,
     stages,
-    ...each !== undefined && { each: [each].flat() },
+    ...each !== undefined && { each },
     ...value.as !== undefined && { as: value.as },
     ...exclude !== undefined && { exclude: [exclude].flat() },
     ...using && { using },

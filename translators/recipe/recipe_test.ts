@@ -11,6 +11,7 @@ Deno.test("parseRecipe reads a path, a list, a glob and inline text", () => {
   });
   deepStrictEqual(parseRecipe("from: [a, /data/b]\npipe: 'gunzip,wc'", "a.fn").stages.length, 2);
   strictEqual(parseRecipe("text: |\n  hello\npipe: wc", "a.fn").text, "hello\n");
+  strictEqual(parseRecipe("each: a/*\npipe: wc", "a.fn").each, "a/*");
 });
 
 for (

@@ -45,7 +45,7 @@ export class EachInputs {
     if (recipe.each === undefined) throw new NineError("ENOENT", `${recipe.path} no longer has the key each`);
     const { search, depends } = file.searchFor(recipe, request);
     const bases: InputFolder[] = [];
-    for (const glob of recipe.each) {
+    for (const glob of [recipe.each].flat()) {
       const pattern = new EachPattern(file.inputPath(recipe.path, glob));
       const [{ node, name, path }] = await findPlaces(search, file.folder, pattern.base);
       if (!(search.server.qid(node).type & Qt.DIR)) {
