@@ -14,7 +14,8 @@ import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResu
 import { type Capacity, capacityOf } from "./capacity.ts";
 import type { CompilerOptions } from "./modules/compiler.ts";
 
-export interface WasmEngineOptions extends Pick<CompilerOptions, "compileSecondsMax" | "onCompile"> {
+export interface WasmEngineOptions
+  extends Pick<CompilerOptions, "compileMsMax" | "compileSecondsMax" | "onCompile"> {
   /** Where compiled modules are kept. Made if missing, mode 0700. */
   readonly folder: string;
   readonly folderBytesMax?: number;
@@ -86,6 +87,7 @@ export class WasmEngine {
       folderBytesMax: options.folderBytesMax ?? 1024 ** 3,
       moduleBytesMax,
       landlockAbiMax: options.landlockAbiMax,
+      compileMsMax: options.compileMsMax,
       compileSecondsMax: options.compileSecondsMax,
       onCompile: options.onCompile,
       processesMax: this.#capacity.compilersMax,

@@ -393,6 +393,15 @@ engineTest({
 });
 
 engineTest({
+  name: "WasmEngine ends a compilation after compileMsMax",
+  async fn() {
+    await using test = testEngine({ compileMsMax: 1 });
+    const { failure } = await test.engine.run(test.request(slowToCompile()));
+    assert.match(String(failure?.error.message), /timed out after 1 ms/);
+  },
+});
+
+engineTest({
   name: "WasmEngine says what is missing where the library is not, or is another one",
   async fn() {
     const former = Deno.env.get("LUX9_WASMTIME");

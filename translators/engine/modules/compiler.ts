@@ -19,6 +19,8 @@ const BUDGET_SECONDS_PER_MIB = 120;
 
 export interface CompilerOptions {
   readonly moduleBytesMax: number;
+  /** A limit on the elapsed time, beside the budget of processor time. By default there is none. */
+  readonly compileMsMax?: number | undefined;
   /** Replaces the budget of processor time. For tests. */
   readonly compileSecondsMax?: number | undefined;
   /** Called when the compiling of a file of that size starts. Its result is disposed of at the end. */
@@ -112,7 +114,7 @@ export class Compiler {
 
   async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
     if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
-    const { landlockAbiMax } = this.#options;
+    const { compileMsMax, landlockAbiMax } = this.#options;
     await Deno.writeFile(order.into, new Uint8Array(0), { createNew: true, mode: 0o600 });
     const process = await startProcess({
       program: PROGRAM,
@@ -124,12 +126,20 @@ export class Compiler {
     });
     this.#running.add(process);
     if (this.#isClosed) process.kill();
+    let isLate = false;
+    using _timer = compileMsMax === undefined ? undefined : setTimeout(() => {
+      isLate = true;
+      process.kill();
+    }, compileMsMax);
     try {
       // The process may have exited already; then its answer explains the failure.
       if (bytes) process.stream.write(bytes).catch(() => {});
       const printed = await printedBy(process);
       const end = await process.exited;
       if (this.#isClosed) throw new EngineError("aborted", "The engine was closed");
+      if (isLate) {
+        throw new EngineError("slow compile", `Compiling the module timed out after ${compileMsMax} ms`);
+      }
       if (end.startsWith("killed by SIGXCPU")) {
         throw new EngineError(
           "slow compile",
