@@ -30,7 +30,10 @@ export function projectMissing(): string | undefined {
 
 export async function guestProject(): Promise<GuestProject> {
   const files: Record<string, Uint8Array> = {};
-  for (const part of PARTS) addAll(files, `${PROJECT_ROOT}/${part}`, `${GUEST_PROJECT}/${part}`);
+  // Only a package has bundled modules.
+  for (const part of PARTS.filter((part) => part !== "dist")) {
+    addAll(files, `${PROJECT_ROOT}/${part}`, `${GUEST_PROJECT}/${part}`);
+  }
   const cache = `${GUEST_PROJECT}/.lux9/deno-dir`;
   addAll(files, PACKAGES, `${cache}/npm`);
   // What was translated from TypeScript before, so that an emulated processor need not. It may be missing.
