@@ -15,7 +15,7 @@ export interface MeshPart {
   neighboursChanged?(): void;
   /** Offers a member's incoming stream. Returns whether this part took it. */
   take?(stream: PeerStream, member: Member): boolean;
-  /** A promise delays the offer of that stream to all parts. It must not reject. */
+  /** Holds back an incoming stream: no part gets it until the returned promise resolves. It must not reject. */
   delay?(stream: PeerStream): Promise<unknown> | undefined;
   /** Further addresses of this node, which are announced. */
   mapped?(): readonly string[];
