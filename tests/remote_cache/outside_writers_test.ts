@@ -58,9 +58,10 @@ Deno.test("9pfuse cannot write into a replaced file, and mounts hear of a replac
   assert(world.doubted.includes(qid.path));
 });
 
-for (const top of ["mem", "host"]) {
-  Deno.test(`a kernel that remembers a directory's old name cannot change its files (${top})`, async () => {
-    await using world = await World.start();
+for (const [top, grantsLeases] of [["mem", true], ["host", true], ["mem", false]] as const) {
+  const server = grantsLeases ? top : "an older node";
+  Deno.test(`a kernel that remembers a directory's old name cannot change its files (${server})`, async () => {
+    await using world = await World.start({ grantsLeases });
     const far = await world.client(world.far);
     const tree = await world.client(world.near);
     await far.mkdir(`/${top}/d`);
@@ -106,5 +107,27 @@ Deno.test("9pfuse reads the file that has the path now, and learns its length", 
     await world.run(reader.open(O.RDONLY));
     assert.equal(new TextDecoder().decode(await world.run(reader.readBytes(0, 9))), "newer", moved);
     assert.equal((await world.run(inode.getattr())).size, 5, moved);
+  }
+});
+
+Deno.test("after a log is rotated, changes by its remembered name are refused", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const ninepfuse = await world.client(world.near, "9P2000");
+  const linux = await world.client(world.near);
+  const dir = await world.run(linux.walk("/n/far/mem"));
+  const changes = [
+    ["append", ninepfuse, (file: RemoteFile) => file.open(O.WRONLY)],
+    ["chmod", linux, (file: RemoteFile) => file.setattr({ mode: 0o600 })],
+    ["link", linux, (file: RemoteFile) => dir.link(file, "copy")],
+  ] as const;
+  for (const [name, tree, change] of changes) {
+    await far.writeFile(`/mem/${name}`, "old");
+    const file = await world.run(tree.walk(`/n/far/mem/${name}`));
+    await world.pass(300);
+    await far.rename(`/mem/${name}`, `/mem/${name}.1`);
+    await far.writeFile(`/mem/${name}`, "newer and longer");
+    await assert.rejects(world.run<unknown>(change(file)), { code: /ESTALE|ENOENT/ }, name);
+    await world.pass(3000);
   }
 });

@@ -44,8 +44,9 @@ export class World implements Clock, AsyncDisposable {
   readonly #stack = new AsyncDisposableStack();
   readonly #connections = new Map<Connection, NodeTree>();
 
-  static async start(): Promise<World> {
+  static async start({ grantsLeases = true } = {}): Promise<World> {
     const world = new World();
+    world.grantsLeases = grantsLeases;
     await world.#start();
     return world;
   }

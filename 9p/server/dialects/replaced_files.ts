@@ -89,6 +89,8 @@ function orReplacement<T>(
 export function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
   const { server } = request.session;
   if (!is9pfuse(request.session) || node === root || !looksStored(server.qid(node))) return;
+  // The walk may be answered from a cache, and an append would then go to the old file's length in the new file.
+  request.needsSameFile = true;
   return then(server.walk(server.parent(node), server.name(node), request), (found) => {
     if (server.qid(found).path === server.qid(node).path) return;
     throw new NineError("ESTALE", "Another client has just replaced the file: try again in a second");

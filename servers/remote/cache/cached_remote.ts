@@ -7,6 +7,7 @@ import {
   IDENTITY_XATTR,
   type Later,
   NineError,
+  O,
   Qt,
   type U64,
 } from "../../../9p/mod.ts";
@@ -19,7 +20,7 @@ import type { Place } from "../place.ts";
 import { openFilesOf, type Remote, remote, type RemoteOptions } from "../remote.ts";
 import { type Clock, WALL_CLOCK } from "./leases.ts";
 import { ListingPage } from "./listing_page.ts";
-import { Lookups } from "./lookups.ts";
+import { isDirectory, Lookups } from "./lookups.ts";
 import { type Allowance, ReadAhead } from "./read_ahead.ts";
 import { LockedFiles } from "../locked_files.ts";
 
@@ -108,16 +109,23 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
   }
 
   async function openVerified(place: Place, flags: number, call: Call): Promise<Handle> {
-    const directories = lookups.remembered.leadingTo(place);
+    const directories = lookups.remembered.leadingTo(place).filter(isDirectory);
     const canLook = lookups.canLookAt(place);
-    if (!canLook && canWrite(flags)) await lookups.verifyDirectories(directories, "asking", call);
+    const isReader = !canWrite(flags);
+    if (!canLook && !isReader) await lookups.verifyNames(directories, "asking", call);
+    // A reader is checked too, since `mv` may copy a file and then remove its name. With leases, the open brings the
+    // news. Without them, the question travels beside the open.
+    const asks = isReader && !directories.every((dir) => lookups.remembered.wasLeased(dir));
+    const asked = Promise.allSettled([asks && lookups.verifyNames(directories, "asking", call)]);
     const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
-    const isReplaced = handle.place !== place;
-    if (canWrite(flags) || isReplaced && !call.needsSameFile) return handle;
-    // A reader is checked too, since `mv` may copy a file and then remove its name. The open has brought the news.
     try {
-      if (isReplaced) throw new NineError("ESTALE", "The other node has just replaced the file");
-      await lookups.verifyDirectories(directories, "leases", call);
+      if (handle.place !== place) {
+        if (!call.needsSameFile || flags & O.TRUNC) return handle;
+        throw new NineError("ESTALE", "The other node has just replaced the file");
+      }
+      const [answer] = await asked;
+      if (answer.status === "rejected") throw answer.reason;
+      if (isReader && !asks) await lookups.verifyNames(directories, "leases", call);
       return handle;
     } catch (thrown) {
       pages.delete(handle);
@@ -194,7 +202,7 @@ function changes(lookups: Lookups): Partial<Server> {
   function verify(place: Place, by: "asking" | "leases", call: Call): Promise<unknown> {
     return Promise.all([
       lookups.verify(place, call),
-      lookups.verifyDirectories(lookups.uncheckedDirectories(place, call), by, call),
+      lookups.verifyNames(lookups.uncheckedNames(place, call), by, call),
     ]);
   }
 
@@ -223,7 +231,7 @@ function changes(lookups: Lookups): Partial<Server> {
       return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
     },
     async link(place, dir, name, call) {
-      await Promise.all([verify(place, "leases", call), verify(dir, "leases", call)]);
+      await Promise.all([verify(place, "asking", call), verify(dir, "asking", call)]);
       await change(dir, call, () => plain.link!(place, dir, name, call));
     },
     async remove(place, call) {

@@ -115,10 +115,15 @@ export class Lookups {
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();
     const file = this.#cachedChild(dir, name, call);
-    if (!file) return this.#walkThere(dir, name, call);
+    if (!file) {
+      return this.#walkThere(dir, name, call).then((place) => {
+        this.remembered.add(place, this.#isLeased(place));
+        return place;
+      });
+    }
     const place = this.reach.places().named(dir, name, { ...file.qid });
     this.#walks.add(place);
-    this.remembered.add(place);
+    this.remembered.add(place, true);
     // With a fid, a working directory survives a rename on the other node.
     if (place.qid.type & Qt.DIR) this.bind(place, call);
     return place;
@@ -132,11 +137,7 @@ export class Lookups {
     const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
     if (!looked) return await this.plain.walk(dir, name, call);
     const { file, life, reply } = looked;
-    if (file) {
-      const place = places.arrived(dir, name, file, { life, file });
-      if (this.#isLeased(place)) this.remembered.add(place);
-      return place;
-    }
+    if (file) return places.arrived(dir, name, file, { life, file });
     // The directory itself may be missing, since it can have been moved with a program inside it.
     if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
       return await this.plain.walk(dir, name, call);
@@ -180,7 +181,7 @@ export class Lookups {
     try {
       // The route was chosen first, because news that arrive meanwhile could confirm a walk that inotify has yet to refute.
       if (canWrite(fields.flags ?? 0)) {
-        await this.verifyDirectories(this.uncheckedDirectories(place, call), "asking", call);
+        await this.verifyNames(this.uncheckedNames(place, call).filter(isDirectory), "asking", call);
       }
       const looked = await this.#look(route, fields, call);
       const file = looked?.file;
@@ -221,29 +222,39 @@ export class Lookups {
   }
 
   /**
-   * Throws ESTALE if a kernel may have reached the place by a name that a directory no longer has. The kernel then resolves
+   * Throws ESTALE if a kernel may have reached one of the places by a name that it no longer has. The kernel then resolves
    * the path again. With "leases", the other node is asked only if a lease is gone, which misses news that are on their way.
    */
-  async verifyDirectories(directories: readonly Place[], by: "asking" | "leases", call: Call): Promise<void> {
-    const isCurrent = (dir: Place) => by === "leases" && !dir.isDetached && this.#isLeased(dir);
-    if (directories.every(isCurrent)) return;
-    const detached = directories.find((dir) => dir.isDetached);
+  async verifyNames(places: readonly Place[], by: "asking" | "leases", call: Call): Promise<void> {
+    const detached = places.find((place) => place.isDetached);
     if (detached) throw moved(detached);
-    const [deepest] = directories;
-    const above = directories.at(-1)!.parent!;
+    const needsAsking = (place: Place) =>
+      by === "asking" || this.remembered.wasLeased(place) && !this.#isLeased(place);
+    if (!places.some(needsAsking)) return;
+    const [deepest] = places;
+    const above = places.at(-1)!.parent!;
     const below: string[] = [];
     for (let at = deepest; at !== above && at.parent; at = at.parent) below.unshift(at.name);
     const { from, wname } = this.#routeTo(above);
-    const looked = await this.#look({ from, wname: [...wname, ...below] }, {}, call);
-    looked?.file?.letGo();
-    if (looked && looked.file?.qid.path !== deepest.qid.path) throw moved(deepest);
+    const found = await unless(
+      ["ENOENT", "ENOTDIR"],
+      this.#fileAt({ from, wname: [...wname, ...below] }, call),
+    );
+    found?.letGo();
+    if (!found || !this.reach.places().identify(deepest, { ...found.qid })) throw moved(deepest);
   }
 
-  /** The remembered directories on the way to a place, without those that `open` and `verify` walk again themselves. */
-  uncheckedDirectories(place: Place, { user }: Call): Place[] {
-    const directories = this.remembered.leadingTo(place);
-    if (user.standing !== "owner" || !this.canLookAt(place) || !place.path()) return directories;
-    return directories.slice(directories.findLastIndex((dir) => this.#walks.isDoubtful(dir)) + 1);
+  async #fileAt(route: Route, call: Call): Promise<RemoteFile | undefined> {
+    const looked = await this.#look(route, {}, call);
+    if (looked) return looked.file;
+    return await this.reach.by(route.from, call, ({ file }) => file.walk(route.wname, call.signal));
+  }
+
+  /** The remembered places on the way to a place, without those that `open` and `verify` walk again themselves. */
+  uncheckedNames(place: Place, { user }: Call): Place[] {
+    const places = this.remembered.leadingTo(place);
+    if (user.standing !== "owner" || !this.canLookAt(place) || !place.path()) return places;
+    return places.slice(places.findLastIndex((each) => this.#walks.isDoubtful(each)) + 1);
   }
 
   /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
@@ -301,6 +312,10 @@ export class Lookups {
   #isUnsteady(dir: Place): boolean {
     return isRecent(this.clock, this.#unsteadyMs.get(dir), UNSTEADY_MS);
   }
+}
+
+export function isDirectory({ qid }: Place): boolean {
+  return (qid.type & Qt.DIR) !== 0;
 }
 
 function missing(): NineError {
