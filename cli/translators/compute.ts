@@ -11,13 +11,12 @@ import { print, printJson, printJsonLine, warn } from "../output.ts";
 import { locate } from "../paths/locate.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
-import { computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
+import { CACHE_BYTES, computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
 import { Mirror } from "./outputs/mirror.ts";
+import { untilSettled } from "./outputs/settle.ts";
 import { watchChanges } from "./outputs/watch_changes.ts";
 import type { FoundOutputs } from "./outputs/find_outputs.ts";
 
-/** The size of a node's cache of results. */
-const CACHE_BYTES = 1024 ** 3;
 const REDIAL_MS = 1000;
 
 interface Options extends WhereAndJson {
@@ -71,7 +70,14 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     await onPath(path, () => tree.stat(top));
     return await keepComputing(tree, where, top, pass, json);
   }
-  const { report } = await computeAll(tree, top, pass);
+  const printed = new Set<string>();
+  const onMessage = (line: string) => {
+    if (!printed.has(line)) pass.onMessage(line);
+    printed.add(line);
+  };
+  const { report, isSettled } = await untilSettled(
+    async () => (await computeAll(tree, top, { ...pass, onMessage })).report,
+  );
   if (json) printJson(report);
   else print(summaryOf(report));
   if (report.bytes > CACHE_BYTES && to === undefined) {
@@ -83,6 +89,12 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     throw new Exit("failed", `${escapeLines(report.stopped)}. The same command resumes the work`);
   }
   if (report.failed.length > 0) throw new Exit("failed", "");
+  if (!isSettled) {
+    throw new Exit(
+      "failed",
+      "The inputs kept changing, so the copies may be of different versions: run the command again, or add --watch",
+    );
+  }
 }
 
 /** Prints only the passes that bring news, and outlasts failures and restarts of the node. */

@@ -10,6 +10,9 @@ import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
 import { UpstreamNotes } from "./upstream_notes.ts";
 
+/** The size of a node's cache of results. */
+export const CACHE_BYTES = 1024 ** 3;
+
 export interface Report {
   outputs: number;
   computed: number;

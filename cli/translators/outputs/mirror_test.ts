@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { readdirSync } from "node:fs";
 import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { Mirror, type MirrorReport } from "./mirror.ts";
+import { untilSettled } from "./settle.ts";
 import { addToJournal } from "./mirror_record.ts";
 
 /** An output whose text is null fails. */
@@ -90,3 +91,21 @@ Deno.test("Mirror reports what a renamed project has left, until it is removed",
     Deno.removeSync(`${folder}/deleted`);
     assert.deepEqual(mirror.leftovers(), []);
   }));
+
+Deno.test("a long pass is repeated until it changes no copy", async () => {
+  async function run(passMs: number, writes: number[]) {
+    let passes = 0;
+    const pass = () => {
+      const written = writes[passes++];
+      const counts = { outputs: 9, computed: written, cached: 9 - written, bytes: 0 };
+      return Promise.resolve(
+        { ...counts, nodes: {}, failed: [], notes: [], mirror: { written, removed: 0 } } as never,
+      );
+    };
+    const { report, isSettled } = await untilSettled(pass, () => passes * passMs);
+    return { passes, written: report.mirror!.written, isSettled };
+  }
+  assert.deepEqual(await run(100, [9]), { passes: 1, written: 9, isSettled: true });
+  assert.deepEqual(await run(5000, [9, 4, 0]), { passes: 3, written: 13, isSettled: true });
+  assert.deepEqual(await run(5000, [9, 4, 1]), { passes: 3, written: 14, isSettled: false });
+});
