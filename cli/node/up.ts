@@ -64,6 +64,11 @@ export async function up(options: UpOptions): Promise<void> {
     return await link.promise;
   };
   const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
+  const signalled = Promise.withResolvers<void>();
+  // Once a client may have written something, a signal must lead to an orderly stop.
+  const onServing = () => {
+    for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(signal, signalled.resolve);
+  };
   const node = await startNode({
     home,
     listen,
@@ -73,10 +78,10 @@ export async function up(options: UpOptions): Promise<void> {
     version: VERSION,
     keeper: kept ? () => link.promise : keeper,
     isKept: kept !== undefined,
+    onServing,
     onRested: returnMemory,
     restMs,
   });
-  // Handle signals before announcing readiness: a signal may follow at once.
   let stopping: Promise<void> | undefined;
   let placing: Promise<void> | undefined;
   let hasSuccessor = false;
@@ -91,17 +96,17 @@ export async function up(options: UpOptions): Promise<void> {
   };
   // A second call is ignored: pending writes are synced first.
   const end = () => void (stopping ??= stop()).then(stopped.resolve, stopped.reject);
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    Deno.addSignalListener(signal, () => {
-      link.promise.then((link) => link.say({ kind: "stopping" }));
-      end();
-    });
-  }
+  signalled.promise.then(() => {
+    link.promise.then((link) => link.say({ kind: "stopping" }));
+    end();
+  });
   link.promise.then(({ ending }) => ending).then((how) => {
     hasSuccessor = stopping === undefined && how === "leave";
     end();
   });
   try {
+    // Lets a signal that came during the start take effect before anything is mounted.
+    await Promise.resolve();
     if (demo) console.log(demoText(node.demoFiles));
     if (options.join !== undefined && !kept?.isSuccessor) await joinMesh(home, options.join, options.name);
     if (stopping === undefined) await mount?.mount(node);

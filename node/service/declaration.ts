@@ -135,6 +135,8 @@ export interface Launch {
   readonly keeper?: () => Promise<KeeperLink>;
   /** Whether a keeper has started this process. */
   readonly isKept?: boolean;
+  /** Called just before the first client can be served, which is before all services have started. */
+  readonly onServing?: () => void;
 }
 
 /** The parts of a node that every service is given. */

@@ -100,6 +100,7 @@ export const listeners = declareService({
       );
     }
 
+    launch?.onServing?.();
     await apply(config).catch(async (thrown) => {
       await stop(false);
       throw thrown;
