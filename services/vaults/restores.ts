@@ -282,12 +282,13 @@ export class Restores {
   ): Promise<Restored> {
     this.bytes = 0;
     const backup = this.backupOf(place, folder);
+    // A bucket's readers take no lock, so an update may commit a newer head just after this restore has read its own.
+    const seenBefore = backup?.file.memory.head;
     const restored = await this.#with(place, folder, signal, (store) => {
-      // Only now, with the lock: an update that ran meanwhile has seen a newer head.
       const job = {
         opener,
         into: `${this.#scratch}/${folder}/volume`,
-        seen: backup?.file.memory.head,
+        seen: "bucket" in place ? seenBefore : backup?.file.memory.head,
         readsAll,
         source: JSON.stringify(place),
         work: boundedWork ?? `${this.#scratch}/${folder}/work`,

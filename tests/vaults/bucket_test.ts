@@ -1,6 +1,6 @@
 /** A vault in a real S3 server, with the faults of providers and of writers. */
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { BucketStore, hasConditionalWrites, S3 } from "../../services/vaults/bucket/mod.ts";
 import { type Copy, World } from "../../services/vaults/exchange/testing/vaults.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
@@ -9,7 +9,10 @@ import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { LAUNCHER } from "../../os/mod.ts";
+import { LAUNCHER, NineError } from "../../os/mod.ts";
+import { syncVaults } from "../../services/vaults/control/sync_vaults.ts";
+import { until } from "../support/slowness.ts";
+import { MemoryS3 } from "./memory_s3.ts";
 
 const NEVER = new AbortController().signal;
 const FOLDER = folderName("0".repeat(32));
@@ -286,4 +289,39 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     assert.deepEqual(await bucket.s3Of("").list("", NEVER), []);
     assert.equal(await Deno.readTextFile(`${home}/vaults/buckets`), "[]");
   });
+});
+
+Deno.test("a single writer's slow release does not undo its next head", async () => {
+  let delaysMs: number[] = [];
+  const s3 = new MemoryS3().client("one", (request) => pause(delaysMs.shift() ?? 0).then(request));
+  Object.assign(s3.settings, { isSingleWriter: true });
+  const released: Promise<void>[] = [];
+  const open = () => new BucketStore(s3, NEVER, (one) => released.push(one));
+  const first = open();
+  await first.lock(FOLDER, "create");
+  // A release reads the state, and then writes it.
+  delaysMs = [0, 300];
+  first.close();
+  await until("the release is on its way", () => delaysMs.length === 0, 5000);
+  const second = open();
+  await second.lock(FOLDER, "write");
+  const checksum = createHash("sha256").update(Uint8Array.of(1)).digest("hex").slice(0, 32);
+  const head = `000000000001-${checksum}.head`;
+  await second.put(head, Uint8Array.of(1));
+  second.close();
+  await Promise.all(released);
+  assert.equal((await open().heads(FOLDER))[0], head);
+});
+
+Deno.test("vault sync reports its failure although a retry has begun", async () => {
+  const sync = () => Promise.reject(new NineError("EHOSTUNREACH", "no answer"));
+  const vaults = {
+    backups: { loadUnread: () => [], active: [{ file: { volume: "data" }, sync }] },
+    discovery: { now() {} },
+    caches: { retry: () => Promise.resolve() },
+    host: { flush: () => [] },
+    aliases: { survey() {}, rowOf: () => ({ state: "working" }) },
+  };
+  const [{ state, reason }] = await syncVaults(vaults as never, { do: "sync" }, NEVER);
+  assert.deepEqual({ state, reason }, { state: "away", reason: "no answer" });
 });

@@ -87,6 +87,9 @@ export class S3Server implements AsyncDisposable {
     });
     await weed.says(/Start Seaweed S3 API Server/);
     await until("the bucket is made", () => this.direct("PUT", "/tests").catch(() => false), 30_000);
+    // The first write waits for a volume. A client would give up and repeat it, and the first attempt could land much later.
+    await until("the bucket takes objects", () => this.direct("PUT", "/tests/first", "x"), 60_000);
+    await this.direct("DELETE", "/tests/first");
     const proxy = createServer((asked, answer) => this.#pass(asked, answer).catch(() => answer.destroy()));
     await once(proxy.listen(Number(new URL(this.endpoint).port), "127.0.0.1"), "listening");
     this.#stack.defer(() => proxy.close().closeAllConnections());

@@ -19,7 +19,7 @@ import { retirePaper } from "../home_paper.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
-import { backupRow, incompleteness, type Trouble } from "./backup_row.ts";
+import { backupRow, incompleteness, type Trouble, troubleOf } from "./backup_row.ts";
 
 /** An audit lists all objects, and reads a few. */
 const AUDIT_MS = 86_400_000;
@@ -432,11 +432,10 @@ export class Backup {
   }
 
   #failed(thrown: unknown): void {
-    const errno = errnoOf(thrown);
-    const state = errno === Errno.EHOSTUNREACH ? "away" : errno === Errno.ENOTCONN ? "paused" : "failed";
-    const reason = reasonOf(thrown);
-    if (state === "failed" && reason !== this.#trouble?.reason) this.#report(errno, reason);
-    this.#trouble = { state, reason };
+    const trouble = troubleOf(thrown);
+    const isNews = trouble.state === "failed" && trouble.reason !== this.#trouble?.reason;
+    if (isNews) this.#report(errnoOf(thrown), trouble.reason);
+    this.#trouble = trouble;
   }
 
   async #notice(text: string, isOutsider?: boolean): Promise<void> {

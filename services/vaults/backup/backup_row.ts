@@ -1,3 +1,4 @@
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { paperName } from "../head/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
@@ -10,6 +11,12 @@ import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";
 export interface Trouble {
   readonly state: "away" | "paused" | "failed";
   readonly reason: string;
+}
+
+export function troubleOf(thrown: unknown): Trouble {
+  const errno = errnoOf(thrown);
+  const state = errno === Errno.EHOSTUNREACH ? "away" : errno === Errno.ENOTCONN ? "paused" : "failed";
+  return { state, reason: reasonOf(thrown) };
 }
 
 interface BackupState {

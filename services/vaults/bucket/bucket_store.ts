@@ -24,6 +24,9 @@ const TRASH_MS = 86_400_000;
 const TRASH_KEYS_MAX = 200_000;
 const SWEPT = /^([0-9a-f]\/[0-9a-f]{32}|trash-[0-9a-f-]{36})$/;
 
+/** The leases that each client is giving back. Without conditional writes, a late release would undo the next writer's head. */
+const releases = new WeakMap<S3, Promise<void>>();
+
 /** A vault in a bucket. Putting a head is the commit, and only `sweep` deletes objects that a head has named (docs/design/vaults.md#buckets). */
 export class BucketStore implements VaultStore {
   readonly #closing = new AbortController();
@@ -58,6 +61,7 @@ export class BucketStore implements VaultStore {
       this.#isPeeking = true;
       return;
     }
+    if (mode !== "read") await releases.get(this.s3);
     const found = this.#found = await this.#find(folder, mode);
     if (mode === "write" && found.state?.isSingleWriter && found.state.writer !== this.s3.settings.writer) {
       throw new NineError(
@@ -163,7 +167,11 @@ export class BucketStore implements VaultStore {
 
   close(): void {
     this.#closing.abort(new NineError("EPIPE", "The vault is closed"));
-    if (this.#lease) this.onClose(this.#lease.release());
+    if (!this.#lease) return;
+    const earlier = releases.get(this.s3);
+    const released = this.#lease.release().then(() => earlier);
+    releases.set(this.s3, released);
+    this.onClose(released);
     this.#lease = undefined;
   }
 

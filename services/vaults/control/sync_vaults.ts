@@ -1,6 +1,7 @@
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
+import { troubleOf } from "../backup/backup_row.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
@@ -26,10 +27,12 @@ export async function syncVaults(
       backup.file.volume,
       (name) => vaults.caches.retry(name).then(() => vaults.host.flush(name, signal)),
     );
-    const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual)
-      // The row has the failure.
-      .catch(() => ({ incidents: [], gaps: [] }));
-    return { backup, incidents, gaps: [...before, ...gaps] };
+    try {
+      const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual);
+      return { backup, incidents, gaps: [...before, ...gaps] };
+    } catch (thrown) {
+      return { backup, incidents: [], gaps: before, trouble: troubleOf(thrown) };
+    }
   }));
   if (unread) {
     throw new NineError(
@@ -38,9 +41,12 @@ export async function syncVaults(
     );
   }
   await vaults.aliases.survey({ again: true });
-  return results.map(({ backup, incidents, gaps }) =>
-    withGaps({ ...vaults.aliases.rowOf(backup), incidents }, gaps)
-  );
+  return results.map(({ backup, incidents, gaps, trouble }) => {
+    const row = vaults.aliases.rowOf(backup);
+    // A retry may have begun meanwhile, and its row must not make this attempt look like a success.
+    const hidesTrouble = ["working", "behind", "current"].includes(row.state);
+    return withGaps({ ...row, ...hidesTrouble && trouble, incidents }, gaps);
+  });
 }
 
 /** Raises a vault's format, or deletes restore points. */
