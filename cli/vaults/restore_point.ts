@@ -3,6 +3,7 @@ import { remoteSide } from "../../9p/client/copy/mod.ts";
 import type { CopySide, Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { syncFileSystem } from "../../os/libc/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
 import { type Extracted, extractPoint, type RestorePoints } from "../../services/vaults/points/mod.ts";
@@ -61,6 +62,7 @@ export function restorePoint(
         isForeign: point.isForeign === true,
         onProgress: (bytes, bytesAll) => progress.tell(pace.text(bytes, bytesAll)),
       }).finally(() => progress.end());
+      if (options.to !== undefined) await syncFileSystem(folder);
       report({ points, all, point, vault, folder, extracted }, options);
     };
     if (options.to === undefined) {

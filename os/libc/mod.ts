@@ -20,3 +20,4 @@ export {
   type TcpInfo,
   tcpInfo,
 } from "./sockets.ts";
+export { syncFileSystem } from "./sync_file_system.ts";

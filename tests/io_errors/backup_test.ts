@@ -79,7 +79,7 @@ backupTest("vault restore", async (t, node, _docs, top) => {
     const target = Deno.makeTempDirSync({ dir: top });
     return toFolder({ ...fault, paths: [`${target}/docs/dir`] }, target);
   });
-  await forEachFault(t, "all files, with --to", ["pwrite"], toFolder);
+  await forEachFault(t, "all files, with --to", ["pwrite", "fsync"], toFolder);
   await forEachFault(t, "all files, with --as", ["rename", "pwrite", "fsync"], toVolume);
 });
 

@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { exists, NineError, reasonOf, replaceFile } from "../../../os/mod.ts";
-import { c } from "../../../os/libc/mod.ts";
-import { Buffer } from "node:buffer";
+import { syncFileSystem } from "../../../os/libc/mod.ts";
 import { decompressed, TarReader } from "../../tar/mod.ts";
 import { type Blobs, blobsOf, piecesOf } from "./blobs.ts";
 import type { Reference } from "./reference.ts";
@@ -100,8 +99,7 @@ async function unpack(blobs: Blobs, digest: string, draft: string, pulled: strin
     await unpacker.apply(new TarReader(await decompressed(file)));
   }
   // After a loss of power, the image's name must not stand for empty files.
-  const fd = c.open(Buffer.from(`${draft}\0`), 0, 0);
-  await c.syncfsInThread(fd).finally(() => c.close(fd));
+  await syncFileSystem(draft);
   const env = (config?.Env ?? []).flatMap((entry) => [/^([^=]+)=(.*)$/s.exec(entry)?.slice(1) ?? []]);
   await replaceFile(
     `${draft}/env.json`,
