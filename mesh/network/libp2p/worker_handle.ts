@@ -74,6 +74,7 @@ export class P2p {
 
   /** Runs libp2p on a duplicate of an accepted socket. `fd` must stay open until this resolves, which it does when the other end has proven a member's key, or is closed. */
   async accept(fd: number, address: string): Promise<void> {
+    // Anybody can dial, so a failed handshake is no news. A Worker that has ended is reported by its supervisor.
     await this.#call((worker) => worker.accept(fd, address)).catch(() => {});
   }
 

@@ -1,7 +1,7 @@
 import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
-import { NineError, Subscribers, unless } from "../../../os/mod.ts";
+import { NineError, reasonOf, Subscribers, unless } from "../../../os/mod.ts";
 import {
   type CallChannel,
   type CallMessage,
@@ -99,7 +99,7 @@ export class FolderRunner {
       this.#child = new Child({ spawn: (run) => this.#spawn(run) });
       this.#child.list("folders");
       this.#child.send("start");
-    } else this.#calls?.remote<WorkerCalls>().start(options).catch(() => {});
+    } else this.#startInWorker(started);
 
     const sync = (): Remote<FolderSync> => {
       if (this.#calls === undefined) throw new NineError("EIO", this.#workerTrouble());
@@ -127,6 +127,7 @@ export class FolderRunner {
     const stop = async () => {
       if (this.#started.get(name) !== started) return;
       unwatch();
+      // A stop that fails is like a crash, from which the next start recovers.
       const stopped = this.#calls?.remote<WorkerCalls>().stop(name).catch(() => {});
       room.interrupt();
       await within(STOP_MS, Promise.resolve(stopped));
@@ -185,6 +186,12 @@ export class FolderRunner {
     return `The Worker for folders is not running: ${this.#child?.trouble ?? "see lux9 ps"}`;
   }
 
+  #startInWorker(started: Started): void {
+    started.trouble = undefined;
+    this.#calls?.remote<WorkerCalls>().start(started.options)
+      .catch((thrown) => started.trouble = reasonOf(thrown));
+  }
+
   #spawn(run: Run): Instance {
     const main: MainCalls = {
       troubled: (name, trouble) => {
@@ -209,10 +216,7 @@ export class FolderRunner {
     this.#calls = calls;
     const worker = calls.remote<WorkerCalls>();
     worker.ready().then(run.ready, () => {});
-    for (const started of this.#started.values()) {
-      started.trouble = undefined;
-      worker.start(started.options).catch(() => {});
-    }
+    for (const started of this.#started.values()) this.#startInWorker(started);
     return {
       stop: () => void worker.close().then(() => thread.kill(), () => {}),
       kill: (reason) => thread.kill(reason),

@@ -1,4 +1,5 @@
 /** The files of the folders' indexes. Those of removed folders are kept for a while, in case the folder was only moved. */
+import { listDirectory } from "../../../os/libc/mod.ts";
 import { isPresent, removeQuietly, statIfThere } from "../../../os/mod.ts";
 
 const RETIRED = ".retired";
@@ -46,7 +47,7 @@ export function retireIndexFile(file: string): void {
 /** The indexes in a directory, the newest first. Removes the retired ones whose time is over. */
 export function indexFilesIn(dir: string): string[] {
   const found: { file: string; ageMs: number }[] = [];
-  for (const { name } of isPresent(dir) ? Deno.readDirSync(dir) : []) {
+  for (const name of isPresent(dir) ? listDirectory(dir) : []) {
     const file = `${dir}/${name}`;
     const ageMs = Date.now() - Number(statIfThere(file)?.mtime);
     if (isRetired(file) && ageMs > RETIRED_MS_MAX) removeIndexFile(file);
