@@ -26,6 +26,7 @@ const ROWS: readonly Row[] = [
     file: "tests/scenarios/stalled_test.ts",
     filter: "again and again and never reads",
   },
+  { name: "median beside a polled client", msMax: 10, file: "9p/server/eager/socket_test.ts" },
   { name: "maximum beside 40 large reads", msMax: 100, file: LOADS, filter: "40 clients" },
   { name: "p99 beside a saturated pool", msMax: 5, file: LOADS, filter: "saturated" },
   { name: "median beside a large glob", msMax: 20, file: "tests/translators/glob_test.ts" },
