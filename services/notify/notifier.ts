@@ -28,7 +28,9 @@ const LOOK_MS_MAX = 60_000;
 const LOOK_TIMEOUT_MS = 60_000;
 const RETRY = { firstMs: 1000, lastMs: 600_000 };
 /** A channel that stays broken keeps only the newest notices. */
-const QUEUE_MAX = 200;
+const BROKEN_QUEUE_MAX = 200;
+/** A working channel has room for all problems that begin at once, as when a disk with many folders fails. */
+const QUEUE_MAX = 10_000;
 /** A delivery that is under way at a stop may finish within this time, so that the next start need not repeat it. */
 const STOP_MS = 3000;
 
@@ -118,7 +120,8 @@ export class Notifier {
       lookedMs = performance.now();
       this.#state.alerts = alerts;
       for (const channel of this.#channels) {
-        this.#state.queues[channel] = [...this.#queueOf(channel), ...notices].slice(-QUEUE_MAX);
+        const max = this.#troubles.has(channel) ? BROKEN_QUEUE_MAX : QUEUE_MAX;
+        this.#state.queues[channel] = [...this.#queueOf(channel), ...notices].slice(-max);
       }
       await this.#save();
     }

@@ -3,8 +3,10 @@ import { type Scope, Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { type LiveNode, liveNode } from "../testing/live_node.ts";
+import { Notifier } from "./notifier.ts";
 
 function byToken({ home }: LiveNode, scopes?: Scope[]): Promise<Tree> {
   return Tree.dial({ net: "unix", path: socketOf(home) }, { uname: delegatedUname({ scopes }) });
@@ -72,4 +74,22 @@ Deno.test("a user's own /metrics and /healthz are served, however they are mount
   assert.match((await node.json("/status.json")).metrics, /not served/);
   await node.apply("");
   assert.match(await node.read("/metrics"), /lux9_problems/);
+});
+
+Deno.test("a channel that works hears of more problems at once than a broken one keeps", async () => {
+  await using stack = new AsyncDisposableStack();
+  const home = await Deno.makeTempDir({ prefix: "lux9-notify-" });
+  stack.defer(() => Deno.remove(home, { recursive: true }));
+  await Deno.writeTextFile(`${home}/heard`, "");
+  const heard = () => Deno.readTextFile(`${home}/heard`);
+  const present = Array.from({ length: 201 }, (_, i) => ({ id: `${i}`, text: `${i}`, isWarning: false }));
+  const problems = () => Promise.resolve({ present, hasEnded: () => false });
+  const notifier = new Notifier(
+    { home, problems, nodeName: () => "nas", log: console.log },
+    { command: "cat >> heard", afterSeconds: 0 },
+  );
+  stack.defer(() => notifier.stop());
+  notifier.start();
+  await eventually(async () => (await heard()).includes("Problem: 200"), "the last problem arrives");
+  assert.equal((await heard()).match(/Problem/g)!.length, present.length);
 });
