@@ -226,6 +226,16 @@
   input: "d\n01/02/2025\n"
   fails: true
   message: "dates=dmy"
+- name: a time beyond midnight is named, and not taken for NULL
+  with: { query: "select datetime(d) from input" }
+  input: "d\n15.01.2025 24:30\n"
+  fails: true
+  message: "cannot be read as a date"
+- name: a malformed fraction of a second is named, and not taken for NULL
+  with: { query: "select datetime(d) from input" }
+  input: "d\n15.01.2025 10:00:00.5.5\n"
+  fails: true
+  message: "cannot be read as a date"
 - name: the parameter dates settles it
   with: { query: "select date(d) d from input", dates: "mdy" }
   input: "d\n01/02/2025\n"

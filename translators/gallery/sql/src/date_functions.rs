@@ -75,7 +75,7 @@ fn make_readable(value: &mut Value, dates: &Dates) -> Result<Option<String>> {
         _ => return Ok(None),
     };
     match (dates.read(&text), text.parse::<f64>()) {
-        (Reading::Date(iso), _) => *value = Value::Text(iso),
+        (Reading::Date(iso), _) if has_valid_time(&iso)? => *value = Value::Text(iso),
         (Reading::Ambiguous, _) => return Err(failure(ambiguity(&text))),
         (_, Ok(number)) if SERIAL_DAYS.contains(&number) => {
             return Err(failure(format!(
@@ -91,6 +91,12 @@ fn make_readable(value: &mut Value, dates: &Dates) -> Result<Option<String>> {
         (_, Err(_)) => return Ok(Some(format!("{:?} cannot be read as a date", format!("{text:.64}")))),
     }
     Ok(None)
+}
+
+/// Times such as 24:30 and 10:00:00.5.5 can be sorted, but SQLite's functions give NULL for them.
+fn has_valid_time(iso: &str) -> Result<bool> {
+    let is_doubtful = iso.contains("24:") || iso.contains('.');
+    Ok(!is_doubtful || built_in("julianday", &[Value::Text(iso.into())])? != Value::Null)
 }
 
 /// Whether a modifier says what the number before it counts.
