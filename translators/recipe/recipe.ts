@@ -26,12 +26,14 @@ const pattern = path.refine(
   "must not have .. after a wildcard",
 );
 
-const naming = z.string({ error: 'must be text in quotes, as "{dir}/{stem}.html"' }).max(255).superRefine(
-  (text, context) => {
-    const message = namingMistake(text);
-    if (message !== undefined) context.addIssue({ code: "custom", message });
-  },
-);
+const naming = z.string({ error: 'must be text in quotes, as "{dir}/{stem}.html"' })
+  .max(255, "must have at most 255 characters")
+  .superRefine(
+    (text, context) => {
+      const message = namingMistake(text);
+      if (message !== undefined) context.addIssue({ code: "custom", message });
+    },
+  );
 
 /** It is strict, so a node refuses a recipe with the keys of a later release instead of ignoring them. */
 const schema = z.strictObject({

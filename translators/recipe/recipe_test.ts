@@ -19,6 +19,7 @@ for (
     ["as without quotes", "each: a/*\nas: {stem}\npipe: wc", /2:5: .*in quotes/],
     ["an unknown placeholder", "each: a/*\nas: '{base}'\npipe: wc", /no other placeholders/],
     ["an output outside its directory", "each: a/*\nas: ../{name}\npipe: wc", /relative path/],
+    ["too long a template", `each: a/*\nas: ${"a/".repeat(128)}b\npipe: wc`, /255/],
     ["as without each", "from: a\nas: b\npipe: wc", /needs each/],
     ["arguments in a name", "from: a\npipe: [{name: 'head:5'}]", /more than a name/],
     ["no pipe", "from: a", /pipe/],
