@@ -39,7 +39,7 @@ function fromEnvironment(env: Environment): Map<string, string> {
 }
 
 /** The values of a list, written as `key[]=value`, are joined by line breaks. */
-function parseNpmrc(text: string, env: Environment): Map<string, string> {
+export function parseNpmrc(text: string, env: Environment): Map<string, string> {
   const expand = (word: string) =>
     word.replace(
       /\$\{([^${}?]+)(\?)?\}/g,
@@ -47,9 +47,11 @@ function parseNpmrc(text: string, env: Environment): Map<string, string> {
     );
   const config = new Map<string, string>();
   for (const line of text.split("\n")) {
-    const [, name, isList, written] = /^([^#;=][^=]*?)(\[\])?\s*=(.*)$/.exec(line.trim()) ?? [];
-    if (name === undefined) continue;
-    const key = expand(unquote(name));
+    const [, left, written] = /^([^#;=][^=]*)=(.*)$/.exec(line.trim()) ?? [];
+    if (left === undefined) continue;
+    const name = left.trimEnd();
+    const isList = name.endsWith("[]");
+    const key = expand(unquote(isList ? name.slice(0, -2) : name));
     const value = expand(unquote(written.trim()));
     config.set(key, isList && config.has(key) ? `${config.get(key)}\n${value}` : value);
   }

@@ -26,7 +26,7 @@ function configFiles(env: Environment): string[] {
 }
 
 /** In the format of Python's configparser, a line that is indented deeper than its key continues the value. */
-function parseSection(text: string, wanted: string): [string, string][] {
+export function parseSection(text: string, wanted: string): [string, string][] {
   const entries: [string, string][] = [];
   let section = "";
   let keyIndent = Infinity;

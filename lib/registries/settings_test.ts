@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { parseNpmrc } from "./npm_config.ts";
 import { indexSettings, npmSettings } from "./settings.ts";
 
 async function withHome(files: Record<string, string>, body: (home: string) => Promise<void>): Promise<void> {
@@ -61,3 +62,8 @@ Deno.test("indexSettings reads pip's sections, lists and logins, and its proxy s
       "http://proxy.invalid",
     );
   }));
+
+Deno.test("parseNpmrc does not hang on a long run of spaces", () => {
+  const text = `a${" ".repeat(2_000_000)}b\nca[] = A\nca[] = B=`;
+  assert.deepEqual([...parseNpmrc(text, {})], [["ca", "A\nB="]]);
+});

@@ -17,6 +17,7 @@ const POST_RETURN_OPTION = 5;
 const OWN_RESOURCES =
   "The component creates resources of its own (resource.new), which the memory limit cannot cover: build it for the world wasi:cli/command, without exported resources";
 const NEWER_FEATURES = "The component uses async or thread built-ins: build it for WASI 0.2";
+const TRUNCATED = "The component is truncated within a definition: build it again";
 
 /**
  * Why a valid component could take memory beyond its limit, if it could. Wasmtime keeps the handles that a component makes
@@ -47,6 +48,7 @@ function findInSection(body: Uint8Array): string | undefined {
       next(); // A zero.
       next(); // The function's index.
       for (let options = next(); options > 0; options--) {
+        if (at >= body.length) return TRUNCATED;
         const option = body[at++];
         if (option > POST_RETURN_OPTION) return NEWER_FEATURES;
         if (option >= MEMORY_OPTION) next();

@@ -30,8 +30,10 @@ type Intent = z.infer<typeof INTENT>;
 /** The files that `compute --to` has written into a folder, by their relative paths. */
 export function readRecord(folder: string): Map<string, Copy> {
   const path = join(folder, RECORD_NAME);
-  if (!exists(path)) return new Map();
-  const text = Deno.readTextFileSync(path);
+  return exists(path) ? parseRecord(Deno.readTextFileSync(path), path) : new Map();
+}
+
+export function parseRecord(text: string, path: string): Map<string, Copy> {
   try {
     return new Map(RECORD.parse(JSON.parse(text)));
   } catch {
@@ -50,8 +52,11 @@ export function addToJournal(folder: string, intent: Intent): void {
 
 export function readJournal(folder: string): Intent[] {
   const path = join(folder, JOURNAL_NAME);
-  if (!exists(path)) return [];
-  return Deno.readTextFileSync(path).split("\n").flatMap((line) => {
+  return exists(path) ? parseJournal(Deno.readTextFileSync(path)) : [];
+}
+
+export function parseJournal(text: string): Intent[] {
+  return text.split("\n").flatMap((line) => {
     try {
       return [INTENT.parse(JSON.parse(line))];
     } catch {

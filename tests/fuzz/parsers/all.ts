@@ -1,7 +1,21 @@
 import { ARCHIVES } from "./archives.ts";
+import { MESH } from "./mesh.ts";
 import { MESSAGES } from "./messages.ts";
 import { MODULES } from "./modules.ts";
 import { PARSERS } from "./parsers.ts";
 import { QUOTES } from "./quotes.ts";
+import { RESTORE_POINTS } from "./restore_points.ts";
+import { SETTINGS } from "./settings.ts";
+import { TRANSLATORS } from "./translators.ts";
 
-export const ALL_PARSERS = Object.entries({ ...PARSERS, ...MESSAGES, ...MODULES, ...ARCHIVES, ...QUOTES });
+export const ALL_PARSERS = Object.entries({
+  ...PARSERS,
+  ...MESSAGES,
+  ...MODULES,
+  ...ARCHIVES,
+  ...QUOTES,
+  ...MESH,
+  ...RESTORE_POINTS,
+  ...SETTINGS,
+  ...TRANSLATORS,
+});

@@ -8,8 +8,9 @@ import { NineError } from "../../../os/mod.ts";
 import { textsOf } from "../../../services/vaults/bucket/replies.ts";
 import { LIST } from "../../../translators/listing/mod.ts";
 import { parsePipeline } from "../../../translators/pipeline/mod.ts";
+import { findUnboundedBuiltin } from "../../../translators/script/mod.ts";
 import { runModule } from "./modules.ts";
-import { frame, PARSERS, resumed, sender } from "./parsers.ts";
+import { frame, hex, PARSERS, resumed, sender } from "./parsers.ts";
 import { encodeHeader } from "../../../cli/tar/header.ts";
 import { TarReader } from "../../../cli/tar/mod.ts";
 import { parseFirmwareLog } from "../../../mesh/attestation/tpm/firmware_log.ts";
@@ -123,4 +124,8 @@ Deno.test("views refuse deep nesting without a trap", () => {
   assert.throws(() => runModule("toml2json", Buffer.from(`a = ${deep}`)), NineError);
   assert.throws(() => runModule("yaml2json", Buffer.from(deep)), NineError);
   assert.throws(() => runModule("json", Buffer.from(deep), [], LIST), NineError);
+});
+
+Deno.test("a component's count of options is not followed beyond its section", () => {
+  assert.match(findUnboundedBuiltin(hex("0061736d 0d000100 0807 01 010000 ffff7f")) ?? "", /truncated/);
 });

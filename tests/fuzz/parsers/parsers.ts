@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
+import { errnoOfPhrase } from "../../../9p/errno_of_phrase.ts";
 import { parseAddress } from "../../../9p/mod.ts";
 import { parseLine } from "../../../cli/completion/shell_line.ts";
 import { parseFleet } from "../../../cli/deploy/fleet.ts";
@@ -43,16 +44,18 @@ import { parseManifest as parseReleaseManifest } from "../../../node/releases/ma
 
 export interface Parser {
   readonly samples: readonly Uint8Array[];
+  /** The number of mutated inputs, for a parser that is too slow for the usual number. */
+  readonly count?: number;
   /** Refuses by a NineError. Any other exception is a fault. */
   run(input: Buffer): unknown;
 }
 
-const ofText = (run: (text: string) => unknown, ...samples: string[]): Parser => ({
+export const ofText = (run: (text: string) => unknown, ...samples: string[]): Parser => ({
   samples: samples.map((text) => Buffer.from(text)),
   run: (input) => run(input.toString()),
 });
-const ofBytes = (run: Parser["run"], ...samples: Uint8Array[]): Parser => ({ samples, run });
-const hex = (digits: string) => Buffer.from(digits.replaceAll(" ", ""), "hex");
+export const ofBytes = (run: Parser["run"], ...samples: Uint8Array[]): Parser => ({ samples, run });
+export const hex = (digits: string): Buffer<ArrayBuffer> => Buffer.from(digits.replaceAll(" ", ""), "hex");
 
 export const BUCKET = {
   endpoint: "https://s3.example.org",
@@ -176,6 +179,7 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
     (text) => parseRecipe(text, "f.fn"),
     "from: ../a/*.csv\npipe: sort:reverse=true,head:1\n",
     "from: [a, b]\npipe: [sha256]\n",
+    'each: [a/*.md, b/**]\nas: "{dir}/{stem}.html"\nexclude: [drafts]\nusing: {menu: m.csv}\npipe: [{name: head, with: {n: 01}}]\n',
   ),
   "pipelines": ofText((text) => {
     const written = formatPipeline(parsePipeline(text));
@@ -209,6 +213,11 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
   "MCP messages": ofText(
     (text) => parseMessage(Buffer.from(text)),
     '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"a":[1]}}',
+  ),
+  "error texts of Plan 9": ofText(
+    (text) => assert.ok(errnoOfPhrase(text) > 0),
+    "'it''s' does not exist",
+    'create/wstat -- file exists: "a"',
   ),
   "search terms": ofText(parseTerms, 'tax* "two words"* 漢字'),
   "scopes": ofText(parseScope, "/data/a:read"),

@@ -4,10 +4,10 @@ import { NineError } from "../../../os/mod.ts";
 import { mutations, SEED } from "./inputs.ts";
 import { ALL_PARSERS } from "./all.ts";
 
-for (const [name, { samples, run }] of ALL_PARSERS) {
+for (const [name, { samples, run, count = 300 }] of ALL_PARSERS) {
   Deno.test(`${name}: a mutated input is read or refused`, async () => {
     let read = 0;
-    for (const input of [...samples.map((sample) => Buffer.from(sample)), ...mutations(samples, 300)]) {
+    for (const input of [...samples.map((sample) => Buffer.from(sample)), ...mutations(samples, count)]) {
       try {
         await run(input);
         read++;
