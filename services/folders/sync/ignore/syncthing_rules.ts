@@ -69,9 +69,17 @@ export class SyncthingRules {
     const foldsCase = prefixes.includes("i");
     const written = (foldsCase ? line.toLowerCase() : line).slice(prefixes.length);
     const relative = written.replace(/\/$/, "/**").replace(/^(\*\*)?\//, "");
-    for (const pattern of alternativesOf(relative)) {
+    const pending = [relative];
+    while (pending.length > 0) {
+      const pattern = pending.pop()!;
+      // Partly expanded patterns count too: they take work even if they come to nothing.
       this.#characters += pattern.length + 1;
       if (this.#characters > CHARACTERS_MAX) return false;
+      const alternatives = alternativesOf(pattern);
+      if (alternatives) {
+        pending.push(...alternatives);
+        continue;
+      }
       const parts = pattern.split(/(?<!\\)\*{2,}/).map((part) =>
         parseGlob(part, { escape: { atEnd: "\\" }, sets: true })
       );
@@ -87,15 +95,13 @@ export class SyncthingRules {
   }
 }
 
-/** Expands `{a,b}`, the innermost braces first. */
-function* alternativesOf(pattern: string): Generator<string> {
+/** Expands the first innermost `{a,b}`. Undefined if the pattern has none. */
+function alternativesOf(pattern: string): string[] | undefined {
   const braces = /(?<!\\)\{([^{}]*)\}/.exec(pattern);
-  if (!braces) return yield pattern;
-  for (const choice of braces[1].split(",")) {
-    yield* alternativesOf(
-      pattern.slice(0, braces.index) + choice + pattern.slice(braces.index + braces[0].length),
-    );
-  }
+  if (!braces) return undefined;
+  const before = pattern.slice(0, braces.index);
+  const after = pattern.slice(braces.index + braces[0].length);
+  return braces[1].split(",").map((choice) => before + choice + after);
 }
 
 /** Whether the rule matches the path or a directory above it. It follows all possible offsets at once, so it never backtracks. */

@@ -37,3 +37,9 @@ Deno.test("hasSyncthingSyntax leaves git's rules alone", () => {
   assert.ok(["(?d)a", "a\n!(?i)b", "*.{a,b}", "// note", "#include a"].every(hasSyncthingSyntax));
   assert.ok(!hasSyncthingSyntax("# {a,b}\n# include\n*\n!*.md\n/{arch}/"));
 });
+
+Deno.test("SyncthingRules counts the steps that lead to empty alternatives", () => {
+  assert.equal(rulesOf("{,}".repeat(8)).unreadable, undefined);
+  // The 65,536 empty patterns alone would fit the limit.
+  assert.notEqual(rulesOf("{,}".repeat(16)).unreadable, undefined);
+});
