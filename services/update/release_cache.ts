@@ -3,7 +3,7 @@ import { Serial } from "../../lib/async/serial.ts";
 import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import type { Releases } from "../../node/releases/client/mod.ts";
 import type { Release } from "../../node/releases/manifest/mod.ts";
-import type { VersionsFolder } from "../../node/releases/versions/mod.ts";
+import { recordWayBack, type VersionsFolder, type VersionsState } from "../../node/releases/versions/mod.ts";
 import type { UpdateHost } from "./host.ts";
 
 const loadClient = (): Promise<typeof import("../../node/releases/client/mod.ts")> =>
@@ -58,6 +58,11 @@ export class ReleaseCache {
     if (!all.some((one) => one.version === version)) return "it is no longer signed";
     const withdrawal = this.withdrawal(version);
     return withdrawal === undefined ? undefined : `it was withdrawn (${withdrawal})`;
+  }
+
+  /** Why the node cannot return to its previous version. It takes turns with `use`, since both write the withdrawals. */
+  refusalToGoBack(state: VersionsState): Promise<string | undefined> {
+    return this.#serial.run(() => recordWayBack(this.versions, state));
   }
 
   /** Unpacks a release beside the running version, or verifies the one that is there. */

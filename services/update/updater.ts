@@ -11,7 +11,7 @@ import {
   type UpdateStatus,
   type View,
 } from "./roll/mod.ts";
-import { type KeeperLink, type Trial, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
+import { type KeeperLink, type Trial, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { conditionsOf } from "./conditions.ts";
@@ -65,6 +65,10 @@ export class Updater {
     this.#stop.abort(new NineError("EINTR", "The node is stopping"));
     this.#woken.resolve();
     await within(1000, this.#running ?? Promise.resolve());
+    // The next command may be the `update rollback` of an older installation.
+    if (this.#keeper) {
+      await within(1000, this.#releases.refusalToGoBack(this.#keeper.state).catch(this.#host.onTrouble));
+    }
   }
 
   /** Why this node's updates are delayed. */
@@ -237,7 +241,7 @@ export class Updater {
     if (performance.now() < this.#releases.dueMs) return;
     const before = this.#releases.trouble;
     await this.#releases.refresh(goal?.kind === "roll" ? goal.version : undefined, signal);
-    this.#noWayBack = (await wayBack(this.#releases.versions, this.#keeper?.state ?? {})).refusal;
+    this.#noWayBack = await this.#releases.refusalToGoBack(this.#keeper?.state ?? {});
     const { trouble } = this.#releases;
     if (trouble !== undefined && trouble !== before) this.#host.onTrouble(new NineError("EIO", trouble));
   }

@@ -10,7 +10,8 @@ import { mustRun } from "../interop/command.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { BUCKET_RELEASE, launchCommandOf, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 import { RULE_SET } from "../../mesh/membership/rules/membership.ts";
-import { knownRuleSet } from "../../node/releases/manifest/mod.ts";
+import { FORMAT as VAULT_FORMAT } from "../../services/vaults/head/mod.ts";
+import { knownRuleSet, knownVaultFormat } from "../../node/releases/manifest/mod.ts";
 
 const read = (path: string) => Deno.readTextFileSync(`${PROGRAM_ROOT}/${path}`);
 
@@ -30,7 +31,8 @@ Deno.test("the version and the storage format can be read as text", () => {
   assert.equal(/^export const FORMAT = (\d+);$/m.exec(read("state/store/schema.ts"))?.[1], String(FORMAT));
 });
 
-Deno.test("the rule set of membership can be read as text", async () => {
+Deno.test("the rule set of membership and the format of vaults can be read as text", async () => {
+  assert.equal(await knownVaultFormat(PROGRAM_ROOT), VAULT_FORMAT);
   assert.equal(await knownRuleSet(PROGRAM_ROOT), RULE_SET);
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { MeshFolder } from "../../mesh/runtime/mod.ts";
-import { VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
+import { recordWayBack, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../support/lux9_command.ts";
@@ -31,7 +31,7 @@ interopTest(
 );
 
 interopTest(
-  `a node goes back to ${BUCKET_RELEASE} only until its mesh uses new rules`,
+  `a node goes back to ${BUCKET_RELEASE} only until it uses new rules or vaults`,
   await releaseMissing(BUCKET_RELEASE),
   () =>
     inFolder(async (home) => {
@@ -44,6 +44,23 @@ interopTest(
       mesh.secret();
       mesh.save([], 1);
       assert.deepEqual(await wayBack(new VersionsFolder(home), state), { folder });
+      const versions = new VersionsFolder(home);
+      Deno.mkdirSync(`${home}/vaults/links/one`, { recursive: true });
+      for (const [format, isRemoved, isRefused] of [[2, false, false], [3, false, true], [3, true, false]]) {
+        const link = { volume: "photos", isRemoved, memory: { head: { format } } };
+        Deno.writeTextFileSync(`${home}/vaults/links/one/link.json`, JSON.stringify(link));
+        assert.equal(
+          /cannot read the vault of photos/.test(await recordWayBack(versions, state) ?? ""),
+          isRefused,
+        );
+        assert.deepEqual(await versions.withdrawals(), {});
+        // The release's own code decides in its keeper, and in its `update rollback`.
+        const old = await import(`${folder}/node/releases/versions/way_back.ts`);
+        const { VersionsFolder: OldFolder } = await import(
+          `${folder}/node/releases/versions/versions_folder.ts`
+        );
+        assert.equal((await old.wayBack(new OldFolder(home), state)).folder === undefined, isRefused);
+      }
       mesh.save([], 2);
       assert.match(
         (await wayBack(new VersionsFolder(home), state)).refusal!,

@@ -36,6 +36,12 @@ export async function knownRuleSet(folder: string): Promise<number> {
   return Number(/^export const RULE_SET = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
 }
 
+/** The highest format of vaults that a release reads. */
+export async function knownVaultFormat(folder: string): Promise<number> {
+  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/services/vaults/head/head.ts`));
+  return Number(/^export const FORMAT = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
+}
+
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
   const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
   if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);

@@ -5,6 +5,7 @@ import { KeeperLink } from "./keeper_link.ts";
 import { KeptNode, spawnNode } from "./kept_node.ts";
 import { type LaunchCommand, launchCommand } from "./launch_command.ts";
 import { COUNTS_STARTS_VARIABLE } from "./messages.ts";
+import { whyOutgrown } from "./outgrown.ts";
 import { CRASH_LOOP, Starts } from "./starts.ts";
 import { afterTrial, type Trial, type TrialEnd, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
@@ -270,7 +271,8 @@ export class Keeper {
       });
     }
     if (current === undefined || current.version === installed.version) return;
-    const hasFailed = last?.isRetreat && last.version === installed.version;
+    const hasFailed = last?.isRetreat && last.version === installed.version &&
+      await whyOutgrown(versions.home, this.#folderOf()) === undefined;
     const isInstalledByHand = compareVersions(installed.version, current.version) > 0 && !hasFailed &&
       !isWithin(installed.folder, await Deno.realPath(versions.path));
     if (!isInstalledByHand) {

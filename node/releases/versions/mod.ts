@@ -10,4 +10,4 @@ export { COUNTS_STARTS_VARIABLE } from "./messages.ts";
 export { CRASH_LOOP, Starts } from "./starts.ts";
 export { rollbackRefusal, type Trial, type VersionsState } from "./state.ts";
 export { VersionsFolder } from "./versions_folder.ts";
-export { retreat, wayBack } from "./way_back.ts";
+export { recordWayBack, retreat, wayBack } from "./way_back.ts";

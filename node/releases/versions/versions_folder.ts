@@ -4,6 +4,9 @@ import { roomAt } from "../../../state/disk/mod.ts";
 import { VERSION_TEXT } from "../manifest/mod.ts";
 import { STATE, type VersionsState } from "./state.ts";
 
+/** Marks an entry of `withdrawn.json` that is no admin's withdrawal. Only that file keeps 0.2.0 from going back. */
+const OUTGROWN = "only on this node: ";
+
 /**
  * `versions/` of a home:
  *
@@ -79,6 +82,18 @@ export class VersionsFolder {
 
   /** The reasons by version. Throws if the file is unreadable for another reason than damage. */
   async withdrawals(): Promise<Record<string, string>> {
+    const all = Object.entries(await this.#readWithdrawn());
+    return Object.fromEntries(all.filter(([, reason]) => !reason.startsWith(OUTGROWN)));
+  }
+
+  /** Sets the versions that cannot run this home any more, with the reasons. */
+  async saveOutgrown(reasons: Readonly<Record<string, string>>): Promise<void> {
+    const marked = Object.entries(reasons).map(([version, reason]) => [version, OUTGROWN + reason]);
+    const all = { ...Object.fromEntries(marked), ...await this.withdrawals() };
+    if (JSON.stringify(all) !== JSON.stringify(await this.#readWithdrawn())) await this.saveWithdrawals(all);
+  }
+
+  async #readWithdrawn(): Promise<Record<string, string>> {
     const text = await unless(["ENOENT", "ENOTDIR", "EIO"], Deno.readTextFile(this.#withdrawnFile));
     try {
       return z.record(VERSION_TEXT, z.string()).parse(JSON.parse(text ?? "{}"));

@@ -1,15 +1,20 @@
 /** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
 import { PROGRAM_ROOT, reasonOf, unless } from "../../../os/mod.ts";
-import { knownRuleSet, releaseFacts } from "../manifest/mod.ts";
+import { releaseFacts } from "../manifest/mod.ts";
+import { whyOutgrown } from "./outgrown.ts";
 import { Starts } from "./starts.ts";
 import { afterRetreat, rollbackRefusal, type VersionsState } from "./state.ts";
 import type { VersionsFolder } from "./versions_folder.ts";
+
+type WayBack =
+  | { folder: string; refusal?: never; isOutgrown?: never }
+  | { folder?: never; refusal: string; isOutgrown?: boolean };
 
 /** The folder of the previous version's program, or why that version must not run. */
 export async function wayBack(
   versions: VersionsFolder,
   state: VersionsState,
-): Promise<{ folder: string; refusal?: never } | { folder?: never; refusal: string }> {
+): Promise<WayBack> {
   const refusal = rollbackRefusal(state);
   if (refusal !== undefined) return { refusal };
   const { version, storageFormat, folder: installed = PROGRAM_ROOT } = state.previous!;
@@ -24,18 +29,26 @@ export async function wayBack(
     // An installed program may have been replaced since.
     const facts = await releaseFacts(folder).catch(() => undefined);
     if (facts?.version !== version || facts.storageFormat < storageFormat) continue;
-    if (await knownRuleSet(folder) >= await usedRuleSet(versions.home)) return { folder };
-    return { refusal: `${version} does not know rules that this mesh uses, such as guests or renamed nodes` };
+    const why = await whyOutgrown(versions.home, folder).catch((thrown) =>
+      `may be too old for this home (${reasonOf(thrown)})`
+    );
+    return why === undefined ? { folder } : { refusal: `${version} ${why}`, isOutgrown: true };
   }
   return { refusal: `${version} is no longer installed` };
 }
 
-/** Reads the first line of the mesh's operations, which `MeshFolder` writes. The keeper loads nothing of the mesh. */
-async function usedRuleSet(home: string): Promise<number> {
-  using file = await unless(["ENOENT"], Deno.open(`${home}/mesh/operations`));
-  const head = new Uint8Array(32);
-  await file?.read(head);
-  return Number(/^lux9 mesh operations (\d+)\n/.exec(new TextDecoder().decode(head))?.[1] ?? 1);
+/** Returns the refusal of `wayBack`, and leaves it for the installed keeper and command, which may be too old to find it. */
+export async function recordWayBack(
+  versions: VersionsFolder,
+  state: VersionsState,
+): Promise<string | undefined> {
+  const { refusal, isOutgrown } = await wayBack(versions, state);
+  // On a full disk, the next look tries again.
+  await unless(
+    ["ENOSPC", "EDQUOT"],
+    versions.saveOutgrown(isOutgrown ? { [state.previous!.version]: refusal } : {}),
+  );
+  return refusal;
 }
 
 /** Has the next start run the previous version, from the folder that `wayBack` gave. No node may run. */

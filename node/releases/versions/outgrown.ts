@@ -1,0 +1,44 @@
+/** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
+import { z } from "zod";
+import { unless } from "../../../os/mod.ts";
+import { knownRuleSet, knownVaultFormat } from "../manifest/mod.ts";
+
+/** The part of `BackupFile` that matters here. */
+const LINK = z.object({
+  volume: z.string(),
+  isRemoved: z.boolean().optional(),
+  memory: z.object({ head: z.object({ format: z.int() }).optional() }),
+});
+
+/** The end of a sentence that begins with the program's version, or undefined if the program can run this home. */
+export async function whyOutgrown(home: string, program: string): Promise<string | undefined> {
+  if (await knownRuleSet(program) < await usedRuleSet(home)) {
+    return "does not know rules that this mesh uses, such as guests, renamed nodes or a share's new owner";
+  }
+  const known = await knownVaultFormat(program);
+  const links = `${home}/vaults/links`;
+  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
+    const link = await readLink(`${links}/${name}/link.json`);
+    if (link && !link.isRemoved && (link.memory.head?.format ?? 0) > known) {
+      return `cannot read the vault of ${link.volume}, which has a newer format now`;
+    }
+  }
+}
+
+/** Reads the first line of the mesh's operations, which `MeshFolder` writes. */
+async function usedRuleSet(home: string): Promise<number> {
+  using file = await unless(["ENOENT"], Deno.open(`${home}/mesh/operations`));
+  const head = new Uint8Array(32);
+  await file?.read(head);
+  return Number(/^lux9 mesh operations (\d+)\n/.exec(new TextDecoder().decode(head))?.[1] ?? 1);
+}
+
+async function readLink(path: string): Promise<z.infer<typeof LINK> | undefined> {
+  const text = await unless(["ENOENT", "ENOTDIR"], Deno.readTextFile(path));
+  try {
+    return text === undefined ? undefined : LINK.parse(JSON.parse(text));
+  } catch {
+    // No version can use a damaged link, and the node reports it.
+    return undefined;
+  }
+}
