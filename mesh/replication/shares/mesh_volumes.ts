@@ -175,7 +175,7 @@ export class MeshVolumes implements MeshPart {
       throw new NineError(
         "ENOENT",
         `No node has a copy of ${shared.name} any more. Run lux9 subscribe ${shared.name} on one that kept or restored its files, ` +
-          `or lux9 unshare ${shared.name} on an admin`,
+          `or lux9 unshare ${shared.name} on an admin. If a vault has it, lux9 vault restore brings it back`,
       );
     }
     if (isHere) await this.#applyToCopy(name, subscription);

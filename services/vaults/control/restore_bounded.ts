@@ -16,7 +16,8 @@ export async function restoreBounded(
   if ("node" in place) {
     throw new NineError(
       "EINVAL",
-      "A vault node serves only shared volumes: run lux9 subscribe VOLUME --contents on-demand, and then lux9 volume cache",
+      "A vault node serves only shared volumes: run lux9 subscribe VOLUME --contents on-demand, and then lux9 volume cache. " +
+        "If no node has a copy any more, restore without --cache, or from a copy of the folder vaults/stored in that node's data directory",
     );
   }
   const incidents = new Map<string, string[]>();
