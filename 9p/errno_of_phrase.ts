@@ -12,6 +12,8 @@ import { PHRASES } from "./phrases.ts";
 
 /** The phrases of Plan 9's kernel, lib9p, exportfs, ramfs, fossil, cwfs, hjfs, gefs and u9fs. */
 const OF_PLAN9: Partial<Record<ErrnoName, readonly string[]>> = {
+  // A node says this to a client that looks like 9pfuse.
+  ESTALE: ["stale entry"],
   ENOENT: [
     "does not exist",
     "file does not exist",

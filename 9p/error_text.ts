@@ -54,6 +54,14 @@ export function errorText(errno: number): string {
   return FOR_ALL[errno] ?? phraseOf(errno);
 }
 
+/**
+ * The text for 9pfuse. It reads "stale" as ESTALE, upon which the kernel looks the path up again, whereas `rm -f` would
+ * take ENOENT for success. A 9pfuse without that word reads "entry" as ENOENT.
+ */
+export function ninePFuseErrorText(errno: number): string {
+  return errno === Errno.ESTALE ? "stale entry" : errorText(errno);
+}
+
 /** The text for Plan 9's kernel. `request` is the name of the message that failed. */
 export function plan9ErrorText(errno: number, request: string): string {
   if (errno === Errno.EBUSY && request === "Topen") return LOCKED;

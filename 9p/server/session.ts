@@ -1,7 +1,8 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/pages/page.ts";
-import { errorText, plan9ErrorText } from "../error_text.ts";
+import { errorText, ninePFuseErrorText, plan9ErrorText } from "../error_text.ts";
+import { is9pfuse } from "./dialects/split_writes.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
@@ -273,6 +274,7 @@ export class Session {
 
   #errorText(errno: number, request: Request): string {
     if (this.dialect !== "9P2000") return phraseOf(errno);
+    if (is9pfuse(this)) return ninePFuseErrorText(errno);
     return this.isPlan9 ? plan9ErrorText(errno, request.name) : errorText(errno);
   }
 

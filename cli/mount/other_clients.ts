@@ -104,7 +104,8 @@ async function numeric(host: string): Promise<string> {
 
 /** Faults of 9pfuse itself, which no server can prevent. */
 export const HAZARDS_OF_9PFUSE: readonly string[] = [
-  "Through 9pfuse, two programs that append to one file overwrite each other's lines: let only one append, or mount without --with",
+  "Through 9pfuse, an append overwrites lines or leaves a gap if another program changes the file: let only one write to it, or mount without --with",
+  "Through 9pfuse, times are whole seconds, so make misses an edit in the second of its last build: use make -B, or mount without --with",
   "Through 9pfuse, tail -n can print wrong lines: use cat FILE | tail -n instead",
   "Through 9pfuse, writing to another machine takes a round trip for each 4 KiB: copy large files with lux9 put",
   "Through 9pfuse, programs built with musl, as in Alpine containers, miss names in large folders: mount without --with for them",

@@ -127,7 +127,19 @@ Deno.test("after a log is rotated, changes by its remembered name are refused", 
     await world.pass(300);
     await far.rename(`/mem/${name}`, `/mem/${name}.1`);
     await far.writeFile(`/mem/${name}`, "newer and longer");
-    await assert.rejects(world.run<unknown>(change(file)), { code: /ESTALE|ENOENT/ }, name);
+    await assert.rejects(world.run<unknown>(change(file)), { code: "ESTALE" }, name);
     await world.pass(3000);
   }
+});
+
+Deno.test("the fid of a directory never lists the one that has replaced it", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near);
+  await far.mkdir("/mem/d");
+  await world.run(tree.stat("/n/far/mem/d"));
+  await far.rename("/mem/d", "/mem/old");
+  await far.mkdir("/mem/d");
+  const dir = await world.run(tree.walk("/n/far/mem/d"));
+  await assert.rejects(world.run(dir.open(O.RDONLY)), { code: "ESTALE" });
 });

@@ -1,6 +1,6 @@
 /**
- * 9pfuse keeps the fid of a name for a second, and 9P2000 has no error that makes the kernel look the name up again. When an
- * editor renames a new file over an old one, readers would get ENOENT for a name that always existed. So the server looks again.
+ * 9pfuse keeps the fid of a name for a second, and the kernel looks the name up again at most once. When an
+ * editor keeps renaming new files over an old one, readers would get an error for a name that always existed. So the server looks again.
  */
 import { recover } from "../../../lib/async/later.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";

@@ -19,7 +19,7 @@ export class OutdatedPaths {
     setTimeout(() => this.#refused.delete(dir), OUTDATED_MS).unref();
   }
 
-  /** Call it only for requests whose system call the kernel repeats after ESTALE. */
+  /** The kernel repeats a system call that takes a path after ESTALE. Any other fails with that error. */
   check(pid: number, ...inodes: Inode[]): void {
     if (this.#refused.size === 0) return;
     const due = inodes.flatMap((inode) => lineOf(inode.isDirectory ? inode : inode.dentries.at(-1)?.dir))

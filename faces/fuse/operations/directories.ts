@@ -19,7 +19,9 @@ const PLUS_BYTES = abi.entry_out.bytes + abi.attr.bytes;
 /** Listings. Each is read whole at its start, so that it outlasts connections. */
 export function directoryOperations(fs: FileSystem): Operations {
   const { server } = fs;
-  const listings = new Handles<{ entries?: Listed[]; readonly isCaching: boolean }>();
+  const listings = new Handles<
+    { entries?: Listed[]; readonly isCaching: boolean; readonly opener: number }
+  >();
   const slots = new Slots(LOOKUPS_MAX);
 
   function whileOpen<T>(
@@ -103,9 +105,12 @@ export function directoryOperations(fs: FileSystem): Operations {
   async function read(request: Request, dir: Inode, isPlus: boolean): Promise<Reply> {
     const { fh, offset, size } = request.take(abi.read_in);
     const listing = listings.get(fh);
+    const isFirst = !listing.entries;
     if (offset === 0 || !listing.entries) {
       // The attributes that go with the names get the longer lease only once that is known.
       [, listing.entries] = await Promise.all([fs.cache.learn(dir, request), list(dir, request)]);
+      // OPENDIR asks the server nothing, so only the listing may reveal that the path led to a moved directory.
+      if (isFirst) fs.moves.outdatedPaths.check(listing.opener, dir);
     }
     const page: { entry: Listed; name: Uint8Array }[] = [];
     let room = size;
@@ -135,7 +140,10 @@ export function directoryOperations(fs: FileSystem): Operations {
   return {
     async OPENDIR(request, dir) {
       const open_flags = await cacheFlags(dir, request);
-      const fh = listings.add({ isCaching: (open_flags & Fopen.CACHE_DIR) !== 0 });
+      const fh = listings.add({
+        isCaching: (open_flags & Fopen.CACHE_DIR) !== 0,
+        opener: request.header.pid,
+      });
       return (out) => out.put(abi.open_out, { fh, open_flags });
     },
     READDIR: (request, dir) => read(request, dir, false),

@@ -120,7 +120,8 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
     try {
       if (handle.place !== place) {
-        if (!call.needsSameFile || flags & O.TRUNC) return handle;
+        // A client would look for the new directory's names in the old one, and `find -delete` would remove them there.
+        if (!isDirectory(place) && (!call.needsSameFile || flags & O.TRUNC)) return handle;
         throw new NineError("ESTALE", "The other node has just replaced the file");
       }
       const [answer] = await asked;
