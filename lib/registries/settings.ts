@@ -4,6 +4,7 @@
  */
 import { pathToFileURL } from "node:url";
 import { NineError } from "../../os/mod.ts";
+import { netrcLogin } from "./netrc.ts";
 import { readNpmConfig, realProgram } from "./npm_config.ts";
 import { readPipConfig } from "./pip_config.ts";
 import { type Environment, expandHome, readSettingsFile } from "./settings_file.ts";
@@ -129,11 +130,10 @@ async function authoritiesOf(npm: Config, pip: Config, env: Environment): Promis
 
 /** Adds the login that .netrc has for the host, unless the URL has one. */
 function withLogin(url: URL, netrc: string): URL {
-  const entry = netrc.replace(/^\s*#.*/gm, "").split(/(?:^|\s)(?:machine|default)\s+/)
-    .find((one) => one.split(/\s/)[0] === url.hostname);
+  const entry = netrcLogin(netrc, url.hostname);
   if (entry === undefined || basicCredentials(url)) return url;
-  url.username = encodeURIComponent(/\slogin\s+(\S+)/.exec(entry)?.[1] ?? "");
-  url.password = encodeURIComponent(/\spassword\s+(\S+)/.exec(entry)?.[1] ?? "");
+  url.username = encodeURIComponent(entry.login ?? "");
+  url.password = encodeURIComponent(entry.password ?? "");
   return url;
 }
 

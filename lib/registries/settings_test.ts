@@ -67,3 +67,18 @@ Deno.test("parseNpmrc does not hang on a long run of spaces", () => {
   const text = `a${" ".repeat(2_000_000)}b\nca[] = A\nca[] = B=`;
   assert.deepEqual([...parseNpmrc(text, {})], [["ca", "A\nB="]]);
 });
+
+Deno.test("indexSettings reads quotes, keywords as values and many empty lines in .netrc", async () => {
+  const logins = [
+    ['login me password "a \\"b"', "me:a%20%22b"],
+    ["login default password machine", "default:machine"],
+    ["login me password #1 # password old", "me:%231"],
+    [`${"\n".repeat(2_000_000)}login me\ndefault password other`, "me"],
+  ];
+  for (const [text, login] of logins) {
+    await withHome({ ...PIP_FILES, ".netrc": `machine b.invalid ${text}` }, async (home) => {
+      const { listings } = await indexSettings("x", { HOME: home });
+      assert.equal(listings[1].href, `https://${login}@b.invalid/x/`);
+    });
+  }
+});
