@@ -6,10 +6,12 @@ import { unless } from "../../os/mod.ts";
 
 /** As many as the cache has results. */
 const OUTPUTS_MAX = 100_000;
+/** An eviction leaves more outputs than this, so a smaller table has forgotten none. */
+const NEARLY_FULL = 0.9 * OUTPUTS_MAX;
 const SAVE_DELAY_MS = 100;
 /** How far the time of an output that keeps changing several times a second may run ahead of the clock. */
 const LEAD_MS_MAX = 10_000;
-const LINE = /^([0-9a-f]{16}) (\d+) (\d+);$/gm;
+const LINE = /^([0-9a-f]{16}) (\d+) (\d{1,15});$/gm;
 
 interface Seen {
   readonly version: number;
@@ -64,6 +66,8 @@ export class ChangeTimes {
     let timeMs = Math.max(mtimeSec * 1000, seen?.timeMs ?? 0);
     if (version === 0) return seen && timeMs;
     const nowMs = this.now();
+    // A forgotten output may have changed, and a needless copy does less harm than a missed one.
+    if (seen === undefined && this.#seen.size > NEARLY_FULL) timeMs = Math.max(timeMs, nowMs);
     const isChanged = seen !== undefined && seen.version !== version;
     if (isChanged) timeMs = Math.max(timeMs, timeAfter(Math.max(seen.timeMs, this.#loadedMs), nowMs));
     if (timeMs === seen?.timeMs) return timeMs;

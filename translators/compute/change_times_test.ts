@@ -49,3 +49,23 @@ Deno.test("ChangeTimes gives quick changes a second each, but stays near the clo
   assert.deepEqual(seen.slice(0, 3), [50_000, 51_000, 52_000]);
   assert.ok(seen.at(-1)! <= nowMs + 10_000);
 });
+
+Deno.test("ChangeTimes moves forward for an output that its full table has forgotten", () => {
+  const times = new ChangeTimes(undefined, () => 50_000);
+  for (let i = 0; i <= 100_000; i++) times.changedMs(`/${i}`, { version: 1, mtimeSec: 10 });
+  assert.equal(times.changedMs("/0", { version: 2, mtimeSec: 10 }), 50_000);
+});
+
+Deno.test("ChangeTimes skips a stored time that is no date", async () => {
+  const file = await Deno.makeTempFile();
+  try {
+    const times = new ChangeTimes(file);
+    times.changedMs("/a", { version: 1, mtimeSec: 1e16 });
+    await times.save();
+    const restarted = new ChangeTimes(file);
+    await restarted.load();
+    assert.equal(restarted.changedMs("/a", { version: 0 }), undefined);
+  } finally {
+    await Deno.remove(file);
+  }
+});
