@@ -21,7 +21,6 @@ import { type NotedPurge, notedPurges } from "../../../state/store/noted_purges.
 import { keyOf, type OpenVault, partsOf } from "../objects/mod.ts";
 import { isFolder, packEntry } from "./entry.ts";
 
-const DEPTH_MAX = 10_000;
 const NO_XATTRS: ReadonlyMap<string, Uint8Array> = new Map();
 
 interface Name {
@@ -103,15 +102,34 @@ export class ReplicaTree implements Disposable {
   }
 
   /** `folders` caches the paths of folders for one `seq`. */
-  pathsOf(ino: number, seq: number, folders: Map<number, string[]>, depth = 0): string[] {
+  pathsOf(ino: number, seq: number, folders: Map<number, string[]>): string[] {
     if (ino === ROOT_INO) return [""];
-    if (depth > DEPTH_MAX) return [];
-    return this.#changes.namesOf(ino, seq).filter(({ name }) => !isPartName(name)).flatMap((
-      { parent, name },
-    ) =>
-      folders.getOrInsertComputed(parent, () => this.pathsOf(parent, seq, folders, depth + 1))
-        .map((folder) => `${folder}/${name}`)
+    return this.#namesOf(ino, seq).flatMap(({ parent, name }) =>
+      this.#folderPaths(parent, seq, folders).map((folder) => `${folder}/${name}`)
     );
+  }
+
+  /** A folder has at most one path. Folders can be nested too deeply for recursion. */
+  #folderPaths(ino: number, seq: number, folders: Map<number, string[]>): string[] {
+    const climbed: { ino: number; name: string }[] = [];
+    while (ino !== ROOT_INO && !folders.has(ino)) {
+      // This also ends a cycle in a damaged index.
+      folders.set(ino, []);
+      const [edge] = this.#namesOf(ino, seq);
+      if (edge === undefined) return [];
+      climbed.push({ ino, name: edge.name });
+      ino = edge.parent;
+    }
+    let paths = ino === ROOT_INO ? [""] : folders.get(ino)!;
+    for (const folder of climbed.reverse()) {
+      paths = paths.map((path) => `${path}/${folder.name}`);
+      folders.set(folder.ino, paths);
+    }
+    return paths;
+  }
+
+  #namesOf(ino: number, seq: number): { parent: number; name: string }[] {
+    return this.#changes.namesOf(ino, seq).filter(({ name }) => !isPartName(name));
   }
 
   inoAt(path: string, seq: number): number | undefined {
