@@ -20,7 +20,8 @@ export const MESH: Readonly<Record<string, Parser>> = {
     assert.doesNotMatch(CODEC.show(message), /\n/);
     assert.doesNotThrow(() => assert.deepEqual(decode(encode(message)), message));
   }, ...leaseMessages().map(encode)),
-  "operations for guests, owners and names": membershipOperations(),
+  "operations for guests, owners and names": membershipOperations("nas"),
+  "operations by guests": membershipOperations("guest"),
 };
 
 /** Each list in them has one item. */
@@ -44,14 +45,19 @@ function decode(frame: Uint8Array): Message {
 }
 
 /** An input is signed after its mutation, so that it reaches the rules. */
-function membershipOperations(): Parser {
+function membershipOperations(author: "nas" | "guest"): Parser {
   const admin = new Node("nas").found();
   const { key: member } = admin.join("laptop");
   const terms = { volume: "v", name: "album", isReadOnly: false };
   const [{ id: share }] = admin.write({ kind: "share", ...terms });
   const guest = { role: "relay", only: { share, mayWrite: true }, uses: 1, expires: 2 ** 32 } as const;
   const [{ id: invitation }] = admin.write(invite(secretOf("first"), guest));
-  const bodies = [
+  if (author === "guest") admin.admit(author, secretOf("first"));
+  const guestBodies = [
+    { kind: "guest-copy", share, isHeld: true },
+    { kind: "guest-keys", keys: [{ key: member }] },
+  ] as const;
+  const adminBodies = [
     invite(secretOf("second"), guest),
     { kind: "cancel", invitation },
     { kind: "hand-over", share, member },
@@ -60,14 +66,16 @@ function membershipOperations(): Parser {
     { kind: "owner-share", ...terms, changes: share },
     { kind: "owner-unshare", share },
   ] as const;
-  const copy = () => new Node(admin.name, admin.operations);
+  const bodies = author === "guest" ? guestBodies : adminBodies;
+  const copy = () => new Node(author, admin.operations);
+  const { signer } = copy();
   return {
     samples: bodies.map((body) => copy().write(body)[0].bytes.subarray(SIGNATURE_BYTES)),
-    count: 100,
+    count: 15 * bodies.length,
     run(content) {
       const bytes = new Uint8Array(SIGNATURE_BYTES + content.length);
       bytes.set(content, SIGNATURE_BYTES);
-      bytes.set(admin.signer.sign(Buffer.from(`lux9 operation ${idOf(bytes)}`)));
+      bytes.set(signer.sign(Buffer.from(`lux9 operation ${idOf(bytes)}`)));
       const { operations } = copy();
       operations.add(bytes);
       assert.doesNotThrow(() =>

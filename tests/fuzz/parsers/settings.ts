@@ -1,5 +1,6 @@
 /** The settings of notifications, and those that Lux9 reads from the files of other programs. */
 import assert from "node:assert/strict";
+import { netrcLogin } from "../../../lib/registries/netrc.ts";
 import { parseNpmrc } from "../../../lib/registries/npm_config.ts";
 import { parseSection } from "../../../lib/registries/pip_config.ts";
 import { checkedYaml } from "../../../lib/yaml/mod.ts";
@@ -25,6 +26,10 @@ export const SETTINGS: Readonly<Record<string, Parser>> = {
     (text) => parseSection(text, "global"),
     "[global]\nindex_url: https://a.invalid\n# c\nfind-links =\n  /a\n  /b\n[list]\nno-index = yes\n",
   ),
+  "logins of .netrc": ofText((text) => {
+    assert.equal(netrcLogin(text, "other.invalid"), undefined);
+    encodeURIComponent(netrcLogin(text, "a.invalid")?.password ?? "");
+  }, '# c\nmachine a.invalid\n  login ann password "a \\"b"\r\ndefault login b password c\n'),
   "ignore files of Syncthing": ofText((text) => {
     hasSyncthingSyntax(text);
     const files = new Map([[".stignore", text], ["more", "/tax"]]);
