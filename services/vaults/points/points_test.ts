@@ -171,7 +171,8 @@ Deno.test("an interrupted restore or check goes on where it was, in the checkpoi
     assert.ok(reads.length < 33, `${reads.length} reads of 26 packs`);
     const { problems, bytes } = await attempt(Infinity);
     assert.deepEqual(problems, []);
-    assert.ok(bytes >= 128_000_000 && reads.length < 42, `${reads.length} reads`);
+    // Reading ahead repeats a varying number of packs. Starting the log again would take at least 26 + 22 reads.
+    assert.ok(bytes >= 128_000_000 && reads.length < 47, `${reads.length} reads`);
   }
 });
 
