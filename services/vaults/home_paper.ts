@@ -9,10 +9,17 @@ export function setHomePaper(folder: string, recipient: string): Promise<void> {
   return replaceFile(`${folder}/paper`, `${recipient}\n`);
 }
 
+/** Whether this home has seen the key replaced in any vault. */
+export async function isRetiredPaper(folder: string, recipient: string): Promise<boolean> {
+  const retired = await unless(["ENOENT"], Deno.readTextFile(`${folder}/retired-papers`));
+  return retired?.includes(recipient) ?? false;
+}
+
 /**
  * Call when a vault's key was replaced, which means that it was lost or seen. The next new vault then prints a key of its own. It does
  * not take the replacement, which another node chose: that node must not be able to read this home's other volumes.
  */
 export async function retirePaper(folder: string, recipient: string): Promise<void> {
+  await Deno.writeTextFile(`${folder}/retired-papers`, `${recipient}\n`, { append: true, mode: 0o600 });
   if (await homePaper(folder) === recipient) await unless(["ENOENT"], Deno.remove(`${folder}/paper`));
 }

@@ -37,7 +37,6 @@ export type Request =
     UpdateJob,
     | "paper"
     | "replacesPaper"
-    | "dropsReaders"
     | "paperKey"
     | "audit"
     | "claim"

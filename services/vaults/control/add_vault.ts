@@ -12,7 +12,10 @@ import type { Command, VaultArgument } from "./commands.ts";
 import { recognize } from "../identity/recognize.ts";
 import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
 import { watchForNews } from "./watch_for_news.ts";
-import { homePaper, setHomePaper } from "../home_paper.ts";
+import { keyWarnings } from "./key_warnings.ts";
+import type { Head } from "../head/mod.ts";
+import { peekSignedHead } from "../identity/peek_head.ts";
+import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 
@@ -93,8 +96,11 @@ export async function addVault(
     return { backup: vaults.backups.enter({ ...file, memory, incarnation, otherDisks }, false), isNew: true };
   });
   const isNewKey = recipient !== undefined && paperKey === undefined;
-  const oldPaper = backup.file.memory.head?.paper;
-  if (isNewKey && !isNew) await vaults.guard.check({ kind: "new-key", volume, vault: backup.name });
+  const present = recipient === undefined ? undefined : await presentHead(vaults, backup);
+  const former = present ?? backup.file.memory.head;
+  const isOtherKey = !isNewKey && present !== undefined && present.paper !== recipient;
+  const change = { kind: "new-key", volume, vault: backup.name } as const;
+  if ((isNewKey || isOtherKey) && !isNew) await vaults.guard.check(change);
   if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
   const paper = recipient ?? await homePaper(vaults.host.folder);
   try {
@@ -106,17 +112,21 @@ export async function addVault(
       paper,
       paperKey,
       replacesPaper: recipient !== undefined,
-      dropsReaders: isNewKey,
     });
     await backup.save({});
-    if (recipient !== undefined) await setHomePaper(vaults.host.folder, recipient);
+    if (recipient !== undefined && !await isRetiredPaper(vaults.host.folder, recipient)) {
+      await setHomePaper(vaults.host.folder, recipient);
+    }
+    // For a new key, the command has announced the losses already.
+    if (isOtherKey) incidents.push(...(await vaults.guard.preview(change)).map(({ text }) => text));
+    incidents.push(...await keyWarnings(backup, former));
     const wasThere = backup.foundHeads.length > 0;
     if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
     if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));
     const { place, folder } = backup.file;
     if ("bucket" in place) {
       const isRekeyed = wasThere &&
-        (isNewKey || oldPaper !== undefined && oldPaper !== backup.file.memory.head?.paper);
+        (isNewKey || former !== undefined && former.paper !== backup.file.memory.head?.paper);
       incidents.push(
         ...await vaults.host.buckets.deleteVersions(
           place,
@@ -130,6 +140,17 @@ export async function addVault(
   } finally {
     if (backup.file.memory.head === undefined) await vaults.backups.forget(backup);
     else if (isNew) backup.start();
+  }
+}
+
+/** The vault's head, if this node's own keys open it. Another node may have written it since the last update. */
+async function presentHead(vaults: VaultParts, backup: Backup): Promise<Head | undefined> {
+  try {
+    const secrets = await backup.access.secrets();
+    return (await peekSignedHead(vaults.host, backup.file, { secrets }, vaults.stopped))?.head;
+  } catch {
+    // The update that follows repairs or reports a vault that cannot be read.
+    return undefined;
   }
 }
 

@@ -87,6 +87,12 @@ class Update implements AsyncDisposable {
     const readers = this.#readersFor(head);
     const digest = readersDigest(readers);
     const paper = job.replacesPaper ? job.paper! : head.paper;
+    if (paper !== head.paper && !this.#mayWrite) {
+      throw new NineError(
+        "EACCES",
+        "This node only reads the volume, so it cannot replace the paper key: run this on a node that may change the volume",
+      );
+    }
     const isRekeyed = paper !== head.paper ||
       digest !== readersDigest(head.readers) && digest !== this.#memory.readers;
     this.#isHeadDue ||= isRekeyed;
@@ -431,8 +437,10 @@ class Update implements AsyncDisposable {
     return this.#unite(isPlausible ? { ...seen, ...continued(head, seen) } : seen, head);
   }
 
+  /** Outside a mesh, a change of the paper key leaves only this node. Any other reader could put the old key back. */
   #readersFor(head: Head): string[] {
-    const { members, dropsReaders } = this.job;
+    const { members, replacesPaper, paper } = this.job;
+    const dropsReaders = replacesPaper && paper !== head.paper;
     return [...new Set([...members?.readers ?? (dropsReaders ? [] : head.readers), ...this.#keys])].sort();
   }
 

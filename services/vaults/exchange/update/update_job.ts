@@ -38,8 +38,6 @@ export interface UpdateJob {
   readonly replacesPaper?: boolean;
   /** Opens a vault that is not sealed for this node yet. */
   readonly paperKey?: string;
-  /** Outside a mesh: seals the vault for this node alone. */
-  readonly dropsReaders?: boolean;
   /** If given, all objects are listed, and this many are read. */
   readonly audit?: number;
   /** A local folder for this volume and vault. */

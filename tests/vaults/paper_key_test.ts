@@ -1,0 +1,35 @@
+/** Replacing a paper key shuts a stolen machine out of the vault. */
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { lux9 } from "../support/lux9_command.ts";
+import { startNode } from "./vault_node.ts";
+
+Deno.test("a paper key that is replaced with --key", async (t) => {
+  await using laptop = await startNode();
+  await using server = await startNode();
+  const { usb, key: oldKey } = laptop;
+  async function add(...words: string[]): Promise<string> {
+    const { code, err } = await lux9("vault", "add", "saved", ...words, "--home", server.home);
+    assert.equal(code, 0, err);
+    return err;
+  }
+  await laptop.write("/data/note", "before the theft");
+  await laptop.on("vault", "add", "data", usb, ...oldKey);
+  await laptop.on("vault", "rm", "data", usb);
+  cpSync(usb, `${usb}-copy`, { recursive: true });
+  await server.on("vault", "restore", usb, "--as", "saved", ...oldKey);
+  await add(usb, ...oldKey);
+
+  await t.step("shuts the former readers out", async () => {
+    const warnings = await add(usb, ...server.key);
+    await laptop.fails(/not sealed for this node/, "vault", "add", "data", usb);
+    assert.match(warnings, /other machines.*can no longer open/);
+  });
+
+  await t.step("is used again only with a warning, and not for new vaults", async () => {
+    assert.match(await add(`${usb}-copy`, ...oldKey), /was replaced.*lux9 vault add saved .* --key -/);
+    await add(server.usb);
+    await server.on("vault", "history", server.usb, ...server.key);
+    assert.doesNotMatch(await add(`${usb}-copy`, ...server.key), /was replaced/);
+  });
+});
