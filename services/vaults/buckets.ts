@@ -122,7 +122,8 @@ export class Buckets {
     const { data: settings, error } = BUCKET.safeParse({
       writer: stored?.writer ?? crypto.randomUUID(),
       ...!isElsewhere && stored,
-      ...given,
+      // An option that was left out must not erase the stored setting.
+      ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
       bucket,
     });
     if (error) throw new NineError("EINVAL", `The bucket cannot be used: ${error.issues[0].message}`);
