@@ -46,6 +46,19 @@ Deno.test("the guard for the last copy warns beforehand", async (t) => {
     assert.match(await printed("cat", "/log/errors"), /If laptop cannot attest as tpm/);
   });
 
+  await t.step("of a revoked member that can still read the backup of an unshared volume", async () => {
+    const usb = `${desk.node.home}/a/usb`;
+    await Deno.mkdir(usb, { recursive: true });
+    await printed("volume", "create", "diary");
+    await printed("share", "diary");
+    await printed("vault", "add", "diary", usb);
+    assert.doesNotMatch(await (await losses("laptop")).text(), /can still read/);
+    await printed("unshare", "diary");
+    assert.match(await (await losses("laptop")).text(), /laptop can still read.*diary.*--new-key/);
+    await printed("vault", "add", "diary", usb, "--new-key");
+    assert.doesNotMatch(await (await losses("laptop")).text(), /can still read/);
+  });
+
   await t.step("of volume rm on a stopped node", async () => {
     await desk.node.stop();
     assert.match(await printed("volume", "rm", "data", "--dry-run"), LOSS);

@@ -10,6 +10,7 @@ import { folderName } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { HolderChange, Loss } from "./changes.ts";
 import { type Holders, lossesOf, type VaultHolder } from "./losses.ts";
+import { remainingAccess } from "./remaining_access.ts";
 
 /** How long a change waits for the vaults' latest claims. After that, those of the last contact count. */
 const REFRESH_MS = 3000;
@@ -23,9 +24,11 @@ export class LastCopyGuard {
     readonly stop: AbortSignal,
   ) {}
 
-  /** What the change would make unreachable. */
+  /** What the change would make unreachable, and the backups that a removed member could still read. */
   async preview(change: HolderChange): Promise<Loss[]> {
-    return (await this.#allHolders(change)).flatMap((holders) => lossesOf(change, holders));
+    const losses = (await this.#allHolders(change)).flatMap((holders) => lossesOf(change, holders));
+    if (change.kind === "mesh") losses.push(...remainingAccess(change.words, this.host, this.backups()));
+    return losses;
   }
 
   /** Throws EBUSY if the change is refused. Otherwise it logs the warnings, for clients that ask for no preview. */
