@@ -104,7 +104,9 @@ export class FileSystem {
         return await this.lookup(dir, name, call, retries - 1);
       }
       this.#retrying.delete(call.header.pid);
-      if (errnoOf(thrown) === Errno.ENOENT) this.inodes.unlink(dir, name);
+      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      this.inodes.unlink(dir, name);
+      if (call.header.opcode === Opcode.LOOKUP) this.moves.outdatedPaths.check(call.header.pid, dir);
       throw thrown;
     }
   }

@@ -70,6 +70,7 @@ for (const [top, grantsLeases] of [["mem", true], ["host", true], ["mem", false]
       overwrite: (_: RemoteFile, file: RemoteFile) => file.open(O.WRONLY | O.TRUNC),
       truncate: (_: RemoteFile, file: RemoteFile) => file.setattr({ size: 0 }),
       readToMove: (_: RemoteFile, file: RemoteFile) => file.open(O.RDONLY),
+      lookForNewName: (dir: RemoteFile) => dir.walk(["new"]),
       listToRemove: (dir: RemoteFile) => dir.open(O.RDONLY),
     };
     for (const [name, change] of Object.entries(changes)) {

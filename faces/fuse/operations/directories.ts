@@ -15,13 +15,21 @@ const RETRIES_MAX = 2;
 /** Lookups for listings that may be under way; a node allows a session 1,024 requests. */
 const LOOKUPS_MAX = 128;
 const PLUS_BYTES = abi.entry_out.bytes + abi.attr.bytes;
+/** How long the entries that were read at the open are good for the first READDIR. */
+const EARLY_MS = 100;
+
+interface Listing {
+  entries?: Listed[];
+  early?: { readonly entries: Listed[]; readonly untilMs: number; readonly changes: number };
+  readonly isCaching: boolean;
+  /** The thread that opened it. */
+  readonly opener: number;
+}
 
 /** Listings. Each is read whole at its start, so that it outlasts connections. */
 export function directoryOperations(fs: FileSystem): Operations {
   const { server } = fs;
-  const listings = new Handles<
-    { entries?: Listed[]; readonly isCaching: boolean; readonly opener: number }
-  >();
+  const listings = new Handles<Listing>();
   const slots = new Slots(LOOKUPS_MAX);
 
   function whileOpen<T>(
@@ -102,16 +110,23 @@ export function directoryOperations(fs: FileSystem): Operations {
     return await fs.lookup(dir, name, call).catch(() => undefined).finally(release);
   }
 
+  /** Throws ESTALE if the listing reveals that the opener's path led to a directory that has moved. */
+  async function listFirst(dir: Inode, request: Request, opener: number): Promise<Listed[]> {
+    // The attributes that go with the names get the longer lease only once that is known.
+    const [, entries] = await Promise.all([fs.cache.learn(dir, request), list(dir, request)]);
+    fs.moves.outdatedPaths.check(opener, dir);
+    return entries;
+  }
+
   async function read(request: Request, dir: Inode, isPlus: boolean): Promise<Reply> {
     const { fh, offset, size } = request.take(abi.read_in);
     const listing = listings.get(fh);
-    const isFirst = !listing.entries;
-    if (offset === 0 || !listing.entries) {
-      // The attributes that go with the names get the longer lease only once that is known.
-      [, listing.entries] = await Promise.all([fs.cache.learn(dir, request), list(dir, request)]);
-      // OPENDIR asks the server nothing, so only the listing may reveal that the path led to a moved directory.
-      if (isFirst) fs.moves.outdatedPaths.check(listing.opener, dir);
-    }
+    const { early } = listing;
+    listing.early = undefined;
+    if (early?.changes === fs.cache.changes && performance.now() < early.untilMs) {
+      listing.entries = early.entries;
+    } else if (!listing.entries) listing.entries = await listFirst(dir, request, listing.opener);
+    else if (offset === 0) listing.entries = await list(dir, request);
     const page: { entry: Listed; name: Uint8Array }[] = [];
     let room = size;
     for (let at = indexAfter(listing.entries, offset); at < listing.entries.length; at++) {
@@ -139,11 +154,14 @@ export function directoryOperations(fs: FileSystem): Operations {
 
   return {
     async OPENDIR(request, dir) {
+      const opener = request.header.pid;
+      // After ESTALE the kernel repeats an open, but not a read, and a shell's glob hides that error. So another node's
+      // directory is listed now. O_NONBLOCK marks opendir(3), as opposed to an open for fsync(2) or openat(2).
+      const listsNow = request.take(abi.open_in).flags & O.NONBLOCK && fs.isDistant(dir.place?.dir);
+      const entries = listsNow ? await listFirst(dir, request, opener) : undefined;
+      const early = entries && { entries, untilMs: performance.now() + EARLY_MS, changes: fs.cache.changes };
       const open_flags = await cacheFlags(dir, request);
-      const fh = listings.add({
-        isCaching: (open_flags & Fopen.CACHE_DIR) !== 0,
-        opener: request.header.pid,
-      });
+      const fh = listings.add({ isCaching: (open_flags & Fopen.CACHE_DIR) !== 0, opener, early });
       return (out) => out.put(abi.open_out, { fh, open_flags });
     },
     READDIR: (request, dir) => read(request, dir, false),

@@ -113,10 +113,8 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     const canLook = lookups.canLookAt(place);
     const isReader = !canWrite(flags);
     if (!canLook && !isReader) await lookups.verifyNames(directories, "asking", call);
-    // A reader is checked too, since `mv` may copy a file and then remove its name. With leases, the open brings the
-    // news. Without them, the question travels beside the open.
-    const asks = isReader && !directories.every((dir) => lookups.remembered.wasLeased(dir));
-    const asked = Promise.allSettled([asks && lookups.verifyNames(directories, "asking", call)]);
+    // A reader is checked too, since `mv` may copy a file and then remove its name.
+    const check = isReader ? lookups.beginCheck(directories, call) : undefined;
     const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
     try {
       if (handle.place !== place) {
@@ -124,9 +122,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
         if (!isDirectory(place) && (!call.needsSameFile || flags & O.TRUNC)) return handle;
         throw new NineError("ESTALE", "The other node has just replaced the file");
       }
-      const [answer] = await asked;
-      if (answer.status === "rejected") throw answer.reason;
-      if (isReader && !asks) await lookups.verifyNames(directories, "leases", call);
+      await check?.();
       return handle;
     } catch (thrown) {
       pages.delete(handle);

@@ -3,6 +3,7 @@ import {
   type Call,
   canWrite,
   Errno,
+  errnoOf,
   type Later,
   type Message,
   NineError,
@@ -19,6 +20,7 @@ import {
   looksStored,
   RemoteFile,
 } from "../../../9p/leases/mod.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { unless } from "../../../os/mod.ts";
 import type { Life } from "../link.ts";
 import type { Place } from "../place.ts";
@@ -115,18 +117,42 @@ export class Lookups {
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();
     const file = this.#cachedChild(dir, name, call);
-    if (!file) {
-      return this.#walkThere(dir, name, call).then((place) => {
-        this.remembered.add(place, this.#isLeased(place));
-        return place;
-      });
-    }
+    if (!file) return this.#walkVerified(dir, name, call);
     const place = this.reach.places().named(dir, name, { ...file.qid });
     this.#walks.add(place);
     this.remembered.add(place, true);
     // With a fid, a working directory survives a rename on the other node.
     if (place.qid.type & Qt.DIR) this.bind(place, call);
     return place;
+  }
+
+  /** A name that is missing in a moved directory may exist under the path that the client means, so that gives ESTALE. */
+  async #walkVerified(dir: Place, name: string, call: Call): Promise<Place> {
+    const directories = this.uncheckedNames(dir, call);
+    // A name that was there before is seldom missing, so its check can wait.
+    const early = dir.children.has(name) ? undefined : this.beginCheck(directories, call);
+    try {
+      const place = await this.#walkThere(dir, name, call);
+      this.remembered.add(place, this.#isLeased(place));
+      return place;
+    } catch (thrown) {
+      if (errnoOf(thrown) === Errno.ENOENT) await (early ?? this.beginCheck(directories, call))();
+      throw thrown;
+    }
+  }
+
+  /**
+   * `verifyNames` without a round trip of its own: call it before a request, and call its result afterwards. With leases, that
+   * request brings the news. Without them, the question travels beside it.
+   */
+  beginCheck(places: readonly Place[], call: Call): () => Promise<void> {
+    if (places.every((place) => this.remembered.wasLeased(place))) {
+      return () => this.verifyNames(places, "leases", call);
+    }
+    const asking = this.verifyNames(places, "asking", { user: call.user, signal: this.reach.link.closing });
+    // The caller may not need the answer.
+    Promise.allSettled([asking]);
+    return () => orAborted(asking, call.signal);
   }
 
   async #walkThere(dir: Place, name: string, call: Call): Promise<Place> {
