@@ -14,6 +14,7 @@ import {
 import { type KeeperLink, type Trial, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
+import { catchUpWithVaults } from "./catch_up_with_vaults.ts";
 import { conditionsOf } from "./conditions.ts";
 import { healthGate } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";
@@ -268,6 +269,11 @@ export class Updater {
     const keeper = this.#keeper ??= await this.#host.keeper();
     if (keeper === undefined) {
       throw new NineError("EOPNOTSUPP", "Only a node that lux9 up has started can update");
+    }
+    if (isRollback) {
+      await orAborted(catchUpWithVaults(this.#host), signal);
+      this.#noWayBack = await this.#releases.refusalToGoBack(keeper.state);
+      if (this.#noWayBack !== undefined) return;
     }
     const storageFormat = isRollback
       ? keeper.state.previous!.storageFormat

@@ -93,3 +93,38 @@ http: ["127.0.0.1:0"]
       assert.equal(config(), text);
     });
   }));
+
+Deno.test("a rollback learns its vault's format first, and stops if the old version cannot read that", () =>
+  inFolder(async (folder) => {
+    const home = `${folder}/home`;
+    Deno.mkdirSync(home);
+    await using _node = await TestNode.start({
+      home,
+      yaml: "update: {channel: manual, soakSeconds: 0}",
+      data: "volume",
+    });
+    const run = (...words: string[]) => ok(...words, "--home", home);
+    await using _ = { [Symbol.asyncDispose]: async () => void await run("down") };
+    await run("vault", "add", "data", `${folder}/usb`);
+    await run("release", "init", "--root-key", `${folder}/root.key`);
+    // This version writes a newer format, but only when it is asked to sync.
+    const patches = {
+      ...patch("services/vaults/head/head.ts", "export const FORMAT = 3;", "export const FORMAT = 4;"),
+      ...patch("services/vaults/backup/backup.ts", "if (!this.host.isLasting) return;", "return;"),
+    };
+    const raise = patches["services/vaults/head/head.ts"];
+    patches["services/vaults/head/head.ts"] = (source) =>
+      replaced(raise(source), "[1, 2, FORMAT]", "[1, 2, 3, 4]");
+    await run("release", "publish", writeTestRelease(`${folder}/next`, "9.0.0", patches));
+    await run("update", "roll", "9.0.0", "--wait");
+    await run("mkdir", "/data/later");
+    await run("update", "rollback");
+    await until(
+      "it has ended",
+      async () => /has ended|is done/.test((await lux9("update", "status", "--home", home)).out),
+      120_000,
+    );
+    assert.match(await run("update", "status"), /cannot read the vault of data/);
+    await run("down");
+    assert.match((await lux9("update", "rollback", "--home", home)).err, /cannot go back/);
+  }));
