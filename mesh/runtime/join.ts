@@ -7,6 +7,7 @@ import {
   type TpmPin,
 } from "../membership/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import type { Duplex } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Net, PeerStream } from "../network/connections/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
@@ -27,6 +28,8 @@ const REQUEST_MS = 10_000;
 const ANSWER_MS = 5000;
 /** How long a join may take, with the transfer of all operations. */
 const JOIN_MS = 60_000;
+/** The inviter hangs up on a handshake that takes too long, as the first one does on a slow machine that is still loading. */
+const DIALS_MAX = 3;
 
 /** Joins by an invitation: connects to the inviter, and receives the mesh's operations. Throws if that fails. */
 export async function joinBy(
@@ -57,11 +60,13 @@ export async function joinBy(
   kept.save();
 }
 
-async function reached(net: Net, { inviter, addresses }: InvitationLine, signal: AbortSignal) {
+async function reached(net: Net, line: InvitationLine, signal: AbortSignal, attempt = 1): Promise<Duplex> {
   try {
-    return await net.connect(inviter, "join", signal);
+    return await net.connect(line.inviter, "join", signal);
   } catch (thrown) {
-    const where = addresses.join(", ") || "no address";
+    const hasHungUp = errnoOf(thrown) === Errno.ECONNRESET || errnoOf(thrown) === Errno.EPIPE;
+    if (hasHungUp && attempt < DIALS_MAX) return await reached(net, line, signal, attempt + 1);
+    const where = line.addresses.join(", ") || "no address";
     throw new NineError(
       errnoOf(thrown),
       `The node that wrote the invitation cannot be reached at ${where} (${
