@@ -92,7 +92,7 @@ interopTest("an image boots by UEFI, proves what it runs, and recovers from fail
     });
     await t.step("a node that hangs or dies starts again, at last with the previous lux9.yaml", async () => {
       await box.run("mkdir", "/scratch/gone");
-      await box.run("apply", box.fileWith(`${WITH_SERVER}  - {at: /gone, host: /tmp/gone}\n`));
+      await box.run("apply", box.fileWith(`${WITH_SERVER}listen: ["unix!/tmp/gone/9p"]\n`));
       await cause('Deno.renameSync("/tmp/gone", "/tmp/hung"); Deno.kill(Deno.ppid, "SIGSTOP")');
       await machine.says(/did not answer for/);
       await machine.says(/exited with code[^]*going back to the previous lux9.yaml/);
