@@ -41,7 +41,7 @@ interopTest(
     await sh(FILL, folder);
     const original = await sh(DESCRIBE, folder);
     await assert.rejects(share(rig.folder), /holds the node's home/);
-    await assert.rejects(share(folder, "--with", "beta"), /no node beta/);
+    await assert.rejects(share(folder, "--with", "beta"), /no member "beta"/);
     {
       using _file = await Deno.open(`${folder}/a`, { write: true });
       await assert.rejects(share(), /open for writing/);
