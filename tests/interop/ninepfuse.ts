@@ -65,9 +65,10 @@ async function unmount(directory: string): Promise<void> {
     if (code !== 0) await run(program, ["-u", "-z", directory], { timeoutMs: UNMOUNT_MS_MAX });
   }
   if (isMounted(directory)) throw new Error(`${directory} is still mounted`);
+  // Another test's mount namespace may have a copy of the mount, which keeps 9pfuse alive. Removing the folder detaches it.
+  await Deno.remove(directory);
   await until(`9pfuse of ${directory} ends`, () => processes(directory).length === 0, UNMOUNT_MS_MAX)
     .finally(() => processes(directory).forEach((pid) => Deno.kill(pid, "SIGKILL")));
-  await Deno.remove(directory);
   await Deno.remove(logPath(directory)).catch(() => undefined);
 }
 
