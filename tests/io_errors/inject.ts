@@ -40,7 +40,7 @@ const STRACE: Ability = {
 
 /** Declares a test that is skipped without strace. */
 export function faultTest(name: string, test: (t: Deno.TestContext) => Promise<void>): void {
-  if (skipUnless(name, STRACE)) Deno.test(name, test);
+  Deno.test(name, { ignore: !skipUnless(name, STRACE) }, test);
 }
 
 /** Runs a step for each kind of call. The errors take turns, and `LUX9_ALL_ERRORS=1` tries each with each call. */
