@@ -13,7 +13,7 @@ Deno.test(`${page}: every command prints what it shows, with no compiler on PATH
   try {
     const env = { XDG_DATA_HOME: `${folder}/home`, PATH: `${ROOT}:${folder}/bin` };
     for (const made of ["work", "bin"]) await Deno.mkdir(`${folder}/${made}`);
-    for (const tool of ["sh", "cat", "seq", "sed", "stat", "sha256sum"]) {
+    for (const tool of ["sh", "cat", "seq", "sed", "stat", "sha256sum", "cut", "cksum"]) {
       await Deno.symlink(
         await Deno.realPath(`/usr/bin/${tool}`).catch(() => `/bin/${tool}`),
         `${folder}/bin/${tool}`,
