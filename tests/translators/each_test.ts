@@ -44,6 +44,20 @@ interopTest("a recipe with each, and lux9 compute", whyNot(), async (t) => {
     ]);
   });
 
+  await t.step("a link that cannot be followed is named in a warning", async () => {
+    await put("linked/sub/a.txt", "a\n");
+    await tree.symlink("gone", "/data/linked/sub/dangling.txt");
+    await tree.symlink("gone", "/data/linked/sub/unmatched.md");
+    await tree.symlink("a.txt", "/data/linked/sub/good.txt");
+    await tree.symlink("/data/linked/sub/a.txt", "/data/linked/absolute.txt");
+    await put("links/each.fn", "each: ../linked/**/*.txt\npipe: sort\n");
+    await put("links/from.fn", "from: ../linked/sub/*.txt\npipe: sort\n");
+    const leftOut = async (name: string) =>
+      (await lux9("compute", `/data/links/${name}`)).stderr.match(/\w+(?=\.\w+ is a link)/g)?.sort();
+    assert.deepEqual(await leftOut("each"), ["absolute", "dangling"]);
+    assert.deepEqual(await leftOut("from"), ["dangling"]);
+  });
+
   await t.step("recipes map each other's outputs, and find no way back to their own", async () => {
     await put("loop/a.txt", "b\na\n");
     for (const name of ["one", "two"]) await put(`loop/${name}.fn`, "each: '**/*.txt'\npipe: sort\n");

@@ -42,8 +42,8 @@ export interface Search {
   breathe(): Promise<void>;
   /** Called with the answer's other dependencies: listed folders (ending in `/`), links and missing names. */
   onLook(path: string): void;
-  /** Called for an archive or workbook that a glob has matched, and that lacks the member which is named next. */
-  onLeftOut?(path: string, member: string): void;
+  /** Called with a warning for a match of a glob that gives no input: a broken link, or an archive without the wanted member. */
+  onLeftOut?(note: string): void;
 }
 
 /** How long the path of each may be, as PATH_MAX: thousands of them are kept at once. */
@@ -96,7 +96,7 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
       }
       // Most folders that `**` finds are expected to have no match.
       if (next.length === before && names[i - 1] !== ANY_DEPTH && search.isComputed(node)) {
-        search.onLeftOut?.(pathOf(search.server, node), name);
+        search.onLeftOut?.(`${pathOf(search.server, node)} has no ${name}, and was left out`);
       }
       if (next.length > FILES_MAX) {
         throw new NineError("E2BIG", `${text} matches more than ${FILES_MAX} files`);
@@ -205,12 +205,27 @@ async function matching(
     const spelled = nameIn(folder, name);
     if (search.exclusion?.covers(spelled)) continue;
     const node = await step(search, dir, name, true);
+    if (!node && await isLink(search, dir, name)) search.onLeftOut?.(brokenLinkNote(search, dir, name));
     if (node && (server.qid(node).type & Qt.DIR) !== 0 === wantsDirectories) {
       found.push({ node, name: spelled });
     }
     if (found.length > FILES_MAX) break;
   }
   return found;
+}
+
+async function isLink({ server, call }: Search, dir: object, name: string): Promise<boolean> {
+  try {
+    return (server.qid(await server.walk(dir, name, call)).type & Qt.SYMLINK) !== 0;
+  } catch (thrown) {
+    if (errnoOf(thrown) === Errno.ENOENT) return false;
+    throw thrown;
+  }
+}
+
+export function brokenLinkNote({ server }: Search, dir: object, name: string): string {
+  return `${folderOf(server, dir)}${name} is a link that a recipe cannot follow, and was left out: ` +
+    "give it a relative target that exists, or name it under exclude";
 }
 
 /** The matching names, sorted. Links are included, as they may lead to a file or a directory. */

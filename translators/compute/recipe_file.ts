@@ -96,7 +96,7 @@ export class RecipeFile {
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
-      onLeftOut: (path, member) => void inputs.notes.push(`${path} has no ${member}, and was left out`),
+      onLeftOut: (note) => void inputs.notes.push(note),
     };
     return { search, depends };
   }

@@ -1,4 +1,5 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
+import { unless } from "../../../os/mod.ts";
 import { Naming } from "../../recipe/naming.ts";
 import { noMatchText } from "../../recipe/glob.ts";
 import type { Request } from "../output.ts";
@@ -102,11 +103,12 @@ export class EachInputs {
     return listed;
   }
 
-  /** A warning for each glob that matches nothing. */
+  /** A warning for each glob that matches nothing, and for links that are left out. */
   async notes(): Promise<string[]> {
     const notes: string[] = [];
     for (const base of this.bases) {
       if (!await base.mayHaveInputs()) notes.push(`${this.recipe.path}: ${noMatchText(base.pattern.glob)}`);
+      notes.push(...await unless(["EACCES"], base.brokenLinks()) ?? []);
       await base.tryExclusion();
     }
     return [...notes, ...this.search.exclusion?.notes(this.recipe.path) ?? []];

@@ -1,6 +1,7 @@
 import { Qt } from "../../../9p/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import {
+  brokenLinkNote,
   entriesIn,
   folderOf,
   type NamedPlace,
@@ -11,6 +12,9 @@ import {
   subfolder,
 } from "../places.ts";
 import type { EachPattern } from "./each_pattern.ts";
+
+/** Further broken links are named once these are mended. */
+const BROKEN_LINKS_MAX = 10;
 
 /** A folder as one glob of `each` sees it: with only the files that match, and the folders that can have matches. */
 export class InputFolder {
@@ -74,6 +78,25 @@ export class InputFolder {
     for (const entry of await unless(["EACCES"], Array.fromAsync(this.entries())) ?? []) {
       if (entry instanceof InputFolder) await entry.tryExclusion();
     }
+  }
+
+  /** A warning for each link in or below it that has the name of an input, but cannot be followed. */
+  async brokenLinks(): Promise<string[]> {
+    const { search, node } = this;
+    const notes: string[] = [];
+    const mayMatch = (name: string) => this.pattern.isDeep || this.#matches(name, false);
+    for await (const { name, qid: { type } } of entriesIn(search, node, mayMatch)) {
+      if (type & Qt.DIR) {
+        const below = this.descend([name]).then((folder) => folder?.brokenLinks());
+        // The listing of the outputs reports a folder that cannot be searched.
+        notes.push(...await unless(["EACCES", "E2BIG", "ENOENT"], below) ?? []);
+      } else if (type & Qt.SYMLINK && this.#matches(name, false)) {
+        const target = await unless(["ELOOP"], step(search, node, name, true));
+        if (!target) notes.push(brokenLinkNote(search, node, name));
+      }
+      if (notes.length >= BROKEN_LINKS_MAX) break;
+    }
+    return notes.slice(0, BROKEN_LINKS_MAX);
   }
 
   async #hasInputs(): Promise<boolean> {
