@@ -52,6 +52,8 @@ export class Archiver implements Disposable {
   #purged: Memory["purged"];
   /** The replica's purges that have not reached the archive. */
   #purges: NotedPurge[] = [];
+  /** How many more there were before those, which the replica no longer remembers. */
+  #forgottenPurges = 0;
 
   private constructor(
     readonly vault: OpenVault,
@@ -138,6 +140,7 @@ export class Archiver implements Disposable {
     const snapshots = tree.past.snapshots().map(({ name, sec }) => snapshotKey(name, sec));
     const applied = this.#purged?.incarnation === incarnation ? this.#purged.number : 0;
     this.#purges = tree.purges().filter(({ number }) => number > applied);
+    this.#forgottenPurges = this.#purges.length > 0 ? this.#purges[0].number - 1 - applied : 0;
     this.#chunkKey = tree.chunkKey;
     const last = this.#lastRecorded(tree);
     // Two replicas may show different trees for a while, as with an open file. They must not store them in turn for ever.
@@ -183,6 +186,19 @@ export class Archiver implements Disposable {
   get isThinningDue(): boolean {
     return this.#purges.length > 0 ||
       this.#clock.ageSec - this.#thinnedSec >= THINNING_SEC && this.#expired().size > 0;
+  }
+
+  /** Call it before `thin`, after which the purges count as done. A first backup has no versions from before them. */
+  async reportForgottenPurges(): Promise<void> {
+    if (this.#forgottenPurges === 0 || this.vault.head.checkpoint === undefined) return;
+    const remembered = this.#purges.length;
+    await this.options.notice(
+      `The vault has missed ${
+        this.#forgottenPurges + remembered
+      } purges, and the node remembers only the last ${remembered}. ` +
+        "Older restore points may still have the other purged files: list the points with lux9 vault history, " +
+        "and delete them with lux9 vault prune --point",
+    );
   }
 
   /** Removes the expired points, those with these ids, and the purged versions. Call it after `record`, and before a checkpoint. */

@@ -12,6 +12,8 @@ import { volumeFacts } from "../job/mod.ts";
 import { unpackEntry } from "../archive/entry.ts";
 import { descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
+import { notePurge } from "../../../state/store/noted_purges.ts";
+import { DATABASE } from "../../../state/volume/mod.ts";
 
 const NOW = { checkpoints: "now" } as const;
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -237,4 +239,20 @@ Deno.test("no single small object has the only list of a large file's chunks", a
       renameSync(`${world.root}/aside`, path);
     }
   }
+});
+
+Deno.test("a vault that has missed more purges than a replica remembers says so, once", async () => {
+  await using world = new World();
+  const alpha = await world.copy();
+  await store(alpha, "secret", "password", "nothing");
+  await alpha.store.purge(["secret"]);
+  {
+    using db = new DatabaseSync(`${alpha.store.folder}/${DATABASE}`, { timeout: 10_000 });
+    db.exec("BEGIN IMMEDIATE");
+    for (let i = 0; i < 4096; i++) notePurge(db, [`other-${i}`], false, []);
+    db.exec("COMMIT");
+  }
+  await store(alpha, "thesis", "draft", "good");
+  assert.equal(alpha.notices.length, 1);
+  assert.match(alpha.notices[0], /missed 4097 purges.*last 4096/);
 });

@@ -172,6 +172,7 @@ class Update implements AsyncDisposable {
     ) {
       await archiver?.record({ bringsContents: true });
       if (this.job.forgets) archiver?.forgetHolder(this.job.forgets);
+      await archiver?.reportForgottenPurges();
       archiver?.thin(this.job.prunes?.points);
       if (this.#claim(vault.head)) await this.#remember({ isFreeing: true });
       const { replica, pass } = this.host;
