@@ -32,4 +32,10 @@ Deno.test("a paper key that is replaced with --key", async (t) => {
     await server.on("vault", "history", server.usb, ...server.key);
     assert.doesNotMatch(await add(`${usb}-copy`, ...server.key), /was replaced/);
   });
+
+  await t.step("gets advice that ends the warning, also when both keys have been replaced", async () => {
+    await add(usb, ...oldKey);
+    assert.match(await add(usb, ...server.key), /was replaced.*--new-key/);
+    assert.doesNotMatch(await add(usb, "--new-key"), /was replaced/);
+  });
 });

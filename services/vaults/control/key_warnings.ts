@@ -8,19 +8,20 @@ import { isRetiredPaper } from "../home_paper.ts";
 export async function keyWarnings(backup: Backup, former: Head | undefined): Promise<string[]> {
   const { volume, memory: { head } } = backup.file;
   if (head === undefined) return [];
-  const command = `lux9 vault add ${shellWord(volume)} ${shellWord(backup.name)} --key -`;
+  const command = `lux9 vault add ${shellWord(volume)} ${shellWord(backup.name)}`;
   const warnings: string[] = [];
   const hasLostReaders = former?.readers.some((key) => !head.readers.includes(key));
   if (hasLostReaders && former?.paper !== head.paper && !head.isShared) {
     warnings.push(
       "The paper key has changed, so the other machines that used this backup can no longer open it. " +
-        `On each one that you still trust, enter the new key into: ${command}`,
+        `On each one that you still trust, enter the new key into: ${command} --key -`,
     );
   }
   if (await isRetiredPaper(backup.host.folder, head.paper)) {
     warnings.push(
-      "This backup uses a paper key that was replaced in another one. Anybody with that key, and any machine that " +
-        `used this backup, can read what is stored from now on. To prevent that, enter your current key into: ${command}`,
+      "This backup uses a paper key that was replaced earlier. If that key was seen or a machine was stolen, others may " +
+        `read what is stored from now on. Enter a key that you have never replaced into ${command} --key -, ` +
+        `or get a new one with ${command} --new-key`,
     );
   }
   return warnings;

@@ -24,7 +24,7 @@ export class LastCopyGuard {
     readonly stop: AbortSignal,
   ) {}
 
-  /** What the change would make unreachable, and the backups that a removed member could still read. */
+  /** The data that the change would make unreachable, and the backups that a removed member could still read. */
   async preview(change: HolderChange): Promise<Loss[]> {
     const losses = (await this.#allHolders(change)).flatMap((holders) => lossesOf(change, holders));
     if (change.kind === "mesh") losses.push(...remainingAccess(change.words, this.host, this.backups()));
