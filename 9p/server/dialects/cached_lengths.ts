@@ -17,17 +17,23 @@ interface CachedLength {
 export class CachedLengths {
   readonly #sent = new Map<number | bigint, CachedLength>();
   readonly #replacedMs = new Map<number | bigint, number>();
+  /** When the newest length that had to leave the table was sent. */
+  #forgottenMs = -Infinity;
 
   sent(file: number | bigint, size: number): void {
     this.#sent.delete(file);
-    evictOldest(this.#sent.set(file, { size, sentMs: performance.now() }), FILES_MAX);
+    evictOldest(this.#sent.set(file, { size, sentMs: performance.now() }), FILES_MAX, (oldest) => {
+      this.#forgottenMs = this.#sent.get(oldest)!.sentMs;
+      this.#sent.delete(oldest);
+    });
   }
 
   /** A file of this size is opened in the place of `file`. Waits until the kernel has forgotten a shorter length. */
   async replace(file: number | bigint, size: number): Promise<void> {
     evictOldest(this.#replacedMs.set(file, performance.now()), FILES_MAX);
-    const cached = this.#sent.get(file);
-    if (cached && cached.size < size) await pause(Math.max(0, cached.sentMs + CACHED_MS - performance.now()));
+    const cached = this.#sent.get(file) ?? { size: 0, sentMs: this.#forgottenMs };
+    const leftMs = cached.sentMs + CACHED_MS - performance.now();
+    if (cached.size < size && leftMs > 0) await pause(leftMs);
   }
 
   /** Whether the kernel's next question about this file means its replacement. */
