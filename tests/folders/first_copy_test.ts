@@ -68,6 +68,10 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
 
   const subscribe = ["subscribe", "v", "--sync", target];
   const photosIn = (folder: string) => PHOTOS.filter((path) => existsSync(`${folder}/${path}`)).length;
+  function spawnSubscribe(): Deno.ChildProcess {
+    const [program, ...args] = [...network.on("beta"), beta.launcher, "--home", beta.home, ...subscribe];
+    return new Deno.Command(program, { args, stdout: "null", stderr: "piped" }).spawn();
+  }
   async function morePhotosAppear(): Promise<void> {
     const before = photosIn(target);
     await until("more photos appear", () => photosIn(target) > before, WAIT_MS);
@@ -85,11 +89,10 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
   }
 
   await t.step("files appear during the transfer, which goes on after ^C", async () => {
-    const [program, ...args] = [...network.on("beta"), beta.launcher, "--home", beta.home, ...subscribe];
-    await using command = new Deno.Command(program, { args, stdout: "null", stderr: "null" }).spawn();
+    await using command = spawnSubscribe();
     await morePhotosAppear();
     command.kill("SIGINT");
-    assert.equal((await command.status).success, false);
+    assert.equal((await command.output()).success, false);
     await morePhotosAppear();
     await checkIncomplete();
   });
@@ -114,6 +117,13 @@ async function firstCopy(t: Deno.TestContext, release: string | undefined): Prom
       const waited = await Promise.all([beta.try("status", "--wait"), beta.try("folder", "scan", target)]);
       assert.deepEqual(waited.map(({ code }) => code), [1, 1], JSON.stringify(waited));
       assert.equal(await folderState(), "incomplete");
+      await using command = spawnSubscribe();
+      let said = "";
+      const reading = command.stderr.pipeThrough(new TextDecoderStream())
+        .pipeTo(new WritableStream({ write: (text) => void (said += text) }));
+      await until("subscribe says why it waits", () => said.includes("No connected node has"), WAIT_MS);
+      command.kill("SIGINT");
+      await reading;
       await network.heal();
       await morePhotosAppear();
     });
