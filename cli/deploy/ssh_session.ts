@@ -83,6 +83,12 @@ export class SshSession implements AsyncDisposable {
     const code = Number(await this.#readPart());
     await sending;
     if (code !== 0) throw failure(errors, code);
+    if (output.length > OUTPUT_LENGTH_MAX) {
+      throw new Error(
+        `A command on the host printed more than the ${OUTPUT_LENGTH_MAX} characters allowed. ` +
+          `Run it there to see why: ${commands.at(-1)}`,
+      );
+    }
     return output;
   }
 
@@ -121,7 +127,8 @@ export class SshSession implements AsyncDisposable {
         // A host that allows only SFTP says so on the standard output.
         throw failure(this.#unread + await this.#errors, (await this.#child.status).code);
       }
-      this.#unread = (this.#unread + value).slice(-OUTPUT_LENGTH_MAX);
+      // A part that loses its beginning stays longer than the limit, so that `run` can tell.
+      this.#unread = this.#unread.slice(-(OUTPUT_LENGTH_MAX + this.#mark.length)) + value;
     }
   }
 }
