@@ -99,6 +99,20 @@ Deno.test("older metadata and another root are refused, until the publisher sign
   assert.deepEqual((await repository.open({ root, source: other.options.store })).all, []);
 });
 
+Deno.test("a damaged trusted.json is named, and neither blames the repository nor drops the pinned root", async () => {
+  using repository = await TestRepository.create();
+  const stateFolder = `${repository.base}/pinned`;
+  const file = `${stateFolder}/trusted.json`;
+  await repository.open({ stateFolder });
+  const good = await Deno.readTextFile(file);
+  for (const bad of [good.replace("ed25519", "ed25518"), ""]) {
+    await Deno.writeTextFile(file, bad);
+    await assert.rejects(repository.open({ stateFolder }), /trusted\.json \(remove it/);
+  }
+  await Deno.remove(file);
+  await repository.open({ stateFolder });
+});
+
 Deno.test("expired metadata and wrong clocks delay, and lock nobody out", async () => {
   using repository = await TestRepository.create();
   const at = (days: number) => ({ nowMs: Date.now() + days * DAY_MS });

@@ -67,12 +67,14 @@ export async function verifyRepository(options: TrustOptions): Promise<Verified>
   using _lock = stateFolder === undefined ? undefined : await lockFolder(stateFolder);
   const file = stateFolder && `${stateFolder}/trusted.json`;
   const before = file && await unless(["ENOENT"], Deno.readTextFile(file));
-  const kept = before
-    ? parseJson(TRUSTED, before, `${file} (remove it to trust the repository anew)`)
-    : undefined;
+  const label = `${file} (remove it to trust the repository anew)`;
+  const kept = file && before !== undefined ? parseJson(TRUSTED, before, label) : undefined;
   const trusted = kept && (root ?? kept.fingerprint) === kept.fingerprint
     ? kept
     : await firstRoot(source, root, signal);
+  if (trusted === kept && !isIntactRoot(kept.root)) {
+    throw new NineError("EINVAL", `${label} is not valid: its copy of the root is damaged`);
+  }
   try {
     return await update(trusted, options);
   } finally {
@@ -149,6 +151,16 @@ export async function firstRoot(
   const root = Buffer.from(bytes).toString();
   checked(source, path, () => new TrustedMetadataStore(Buffer.from(root)));
   return { fingerprint, root };
+}
+
+/** Whether a root parses, and is signed by its own keys. */
+function isIntactRoot(root: string): boolean {
+  try {
+    new TrustedMetadataStore(Buffer.from(root));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Stores each piece of metadata in `trusted` as soon as it is verified. */
