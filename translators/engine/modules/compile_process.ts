@@ -92,6 +92,14 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
       : wasm;
     compiled = compileCommand(native, engine, binary);
   } catch (error) {
+    if (interpreter && (error as { code?: string }).code === "ERR_BUFFER_TOO_LARGE") {
+      return {
+        kind: "oversized",
+        message:
+          `The module's Python interpreter unpacks from ${interpreter.length} bytes to more than the ` +
+          `${INTERPRETER_BYTES_MAX} bytes allowed: make the module again with lux9 translator build, and install it`,
+      };
+    }
     return { kind: "invalid", message: (error as Error).message.slice(0, 2000) };
   }
   if (typeof compiled === "string") return { kind: "no entry", message: compiled };
