@@ -241,7 +241,8 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
     const now = missing && `${plural(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
     if (now !== left || copies.some(({ state }) => state === "exchanging")) movedMs = performance.now();
     progress.tell(`${left = now} to fetch`);
-    if (performance.now() < movedMs + (isOffered(copies) ? OFFERED_MS : PATIENCE_MS)) return undefined;
+    const isOffered = copies.some((copy) => copy.state !== "away" && !copy.missing?.files);
+    if (performance.now() < movedMs + (isOffered ? OFFERED_MS : PATIENCE_MS)) return undefined;
     throw new Exit(
       "failed",
       `The contents of ${left} have not come yet. The node goes on asking: see lux9 mesh status`,
@@ -250,25 +251,17 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   print(`All contents of ${visible(volume)} are here`);
 }
 
-/** Whether a connected node has all contents. */
-function isOffered(copies: Here["copies"]): boolean {
-  return copies.some((copy) => copy.state !== "away" && !copy.missing?.files);
-}
-
 /** Waits until the copy is complete or, with `namesFirst`, until it is open. */
 function arrived(tree: Tree, volume: string, { namesFirst = false } = {}): Promise<Here> {
   const told = new Set<string>();
   const pace = new Pace();
   const startMs = performance.now();
   return watch(tree, volume, (here) => {
-    const { state, contents, bytes = 0, bytesAll = 0, copies, isPaused } = here;
+    const { state, contents, bytes = 0, bytesAll = 0, reason, isPaused } = here;
     const isOpen = contents !== undefined;
     if (state === "whole" || namesFirst && isOpen) return here;
     // A copy that is here already is `arriving` while it is being opened.
     if (isPaused && performance.now() > startMs + PATIENCE_MS) throw pausedError(volume);
-    const reason = isOpen && !isOffered(copies)
-      ? `No connected node has all contents of ${volume}: see lux9 mesh status`
-      : here.reason;
     progress.tell(reason === undefined ? pace.text(bytes, bytesAll) : visible(reason));
     if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
       told.add(reason);
