@@ -37,5 +37,7 @@ export function isWorthDeferring(db: DatabaseSync): boolean {
   // If the source lacks contents itself, the copy might be arriving for ever.
   const isSourceWhole =
     db.prepare(`SELECT 1 FROM absent WHERE later <> ${PURGED} LIMIT 1`).get() === undefined;
-  return isSourceWhole && bytes >= DEFERRED_BYTES_MIN && mean >= DEFERRED_MEAN_BYTES_MIN;
+  // Sessions take more processor time than the stream of packs, and a lone file cannot appear before the end anyway.
+  const hasSeveralFiles = !new AbsentRows(db).filesAfter(0).drop(1).next().done;
+  return isSourceWhole && hasSeveralFiles && bytes >= DEFERRED_BYTES_MIN && mean >= DEFERRED_MEAN_BYTES_MIN;
 }
