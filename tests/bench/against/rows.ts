@@ -90,7 +90,7 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
   },
 
   "folder to folder, 16 files of 4 MiB": (turn) => folderToFolder(turn, 16, 4 * MIB),
-  "folder to folder, one file of 1 GiB": (turn) => folderToFolder(turn, 1, 1024 * MIB),
+  "folder to folder, 4 files of 256 MiB": (turn) => folderToFolder(turn, 4, 256 * MIB),
   "folder to folder, 2,000 small files": (turn) => folderToFolder(turn, 2000, 300),
 };
 
