@@ -77,11 +77,14 @@ export function awaitedContents(
   isClosed: () => boolean,
 ): AwaitedContents | undefined {
   const { size } = decodeDescriptor(content);
-  // A long job copies a large file while it arrives.
-  const end = size > LONG_BYTES ? BLOCK_BYTES : size;
+  // A long job copies a large file while it arrives, and other large files wait for that job. The first few blocks do not
+  // show that it is this file's turn: a session fetches them early, while it waits for the chunk lists of earlier files.
+  const end = Math.min(size, LONG_BYTES);
   function hasArrived(): boolean {
     try {
-      return isClosed() || !store.isArriving || !store.lacks(content, 0, end);
+      if (isClosed() || !store.isArriving) return true;
+      // Chunks arrive in order, so one lookup at the end usually gives the answer.
+      return !store.lacks(content, end - 1, end) && !store.lacks(content, 0, end);
     } catch {
       // A timer calls this. End the wait, and let the read of the file report the error.
       return true;
