@@ -6,3 +6,4 @@
 export { bytesOf, entriesOf, spansOf, type TableEntry } from "./chunk_table.ts";
 export { type Chunks, SpoolWriter } from "./spool_writer.ts";
 export { type LentSpool, LentSpools } from "./lent_spools.ts";
+export { BackgroundSpoolWriter } from "./background_spool_writer.ts";

@@ -27,12 +27,9 @@ export class SpoolWriter implements Disposable {
   }
 
   chunk(id: Uint8Array, bytes: Uint8Array): void {
-    this.#file.pwrite(bytes, this.#end);
+    this.write(bytes);
     this.#end += bytes.length;
     packEntry(this.#table, { length: bytes.length, id, sum: chunkSum(id, bytes) });
-    if (this.#end < this.#writtenBack + WRITEBACK_BYTES) return;
-    this.#file.startWriteback?.(this.#writtenBack, WRITEBACK_BYTES);
-    this.#writtenBack += WRITEBACK_BYTES;
   }
 
   hole(length: number): void {
@@ -55,5 +52,16 @@ export class SpoolWriter implements Disposable {
 
   [Symbol.dispose](): void {
     this.#file.close();
+  }
+
+  protected write(bytes: Uint8Array): void {
+    this.#file.pwrite(bytes, this.#end);
+    this.wroteUpTo(this.#end + bytes.length);
+  }
+
+  protected wroteUpTo(end: number): void {
+    if (end < this.#writtenBack + WRITEBACK_BYTES) return;
+    this.#file.startWriteback?.(this.#writtenBack, WRITEBACK_BYTES);
+    this.#writtenBack += WRITEBACK_BYTES;
   }
 }

@@ -44,7 +44,7 @@ export async function fillPart(
   const { tree } = pass.options;
   const part = await tree.beginPart(path, entry.size);
   try {
-    const writer = await pass.openSpool(entry.size, { maySplit: true });
+    const writer = await pass.openSpool(entry.size);
     const blocks = blocksOfFile(pass, path, entry);
     return {
       part,
@@ -67,8 +67,9 @@ async function bySpools(
   const { cutter, hashes } = cutterFor(pass, entry, () => writer);
   let appending: Promise<void> | undefined;
   const append = async (isMore: boolean) => {
+    await writer.finish();
+    await writer.close();
     await appending;
-    writer[Symbol.dispose]();
     // The disk syncs this spool while the next one is filled.
     appending = tree.appendToPart(part, writer.take(), isMore);
     // The next wait for it throws the error.
@@ -82,11 +83,12 @@ async function bySpools(
         spooled += writer.bytes;
         bytesMax = Math.min(Math.max(SPOOL_BYTES_MIN, spooled / 4), SPOOL_BYTES_MAX);
         await append(true);
-        const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled), { maySplit: true });
+        const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled));
         if (next === undefined) throw withoutStack(Errno.ENOSPC, "The volume's disk is full");
         writer = next;
       }
       cutter.write(block);
+      await writer.startWriting();
     }
     cutter.finish();
     await append(false);
@@ -95,7 +97,7 @@ async function bySpools(
   } finally {
     // Its error, or an earlier one, is being thrown already.
     await appending?.catch(() => {});
-    writer[Symbol.dispose]();
+    await writer.close();
     await tree.releaseSpool(writer.spool);
   }
 }

@@ -11,8 +11,8 @@ import type { BaseIndex } from "../bases/base_index.ts";
 import type { GearTable, IdOf } from "../../../../state/chunks/mod.ts";
 import type { Marks } from "../pending/marks.ts";
 import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts";
-import { SpoolWriter } from "../../../../state/ingest/mod.ts";
-import { realDisk } from "../../../../state/disk/mod.ts";
+import { BackgroundSpoolWriter, type LentSpool, SpoolWriter } from "../../../../state/ingest/mod.ts";
+import { type DiskFile, realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
@@ -54,7 +54,7 @@ export interface Staged {
   place(): void;
 }
 
-export type Spool = SpoolWriter & { readonly bytesMax: number };
+export type Spool = BackgroundSpoolWriter & { readonly bytesMax: number };
 
 const BATCH_FILES = 512;
 const BATCH_BYTES = 4 << 20;
@@ -121,11 +121,28 @@ export class Pass {
   /** The spool of the queued changes, if a file of this size belongs there. Queue its change before any other call. */
   async sharedSpool(size: number): Promise<SpoolWriter | undefined> {
     if (size < SPOOLED_BYTES_MIN || !this.#spool && this.#sendBytes + size <= BLOCK_BYTES) return undefined;
-    return this.#spool ??= await this.openSpool(SPOOL_BYTES + LONG_BYTES);
+    return this.#spool ??= await this.#borrowSpool(
+      SPOOL_BYTES + LONG_BYTES,
+      { maySplit: false },
+      ({ spool }, file) => new SpoolWriter(spool, file),
+    );
   }
 
-  /** Undefined if the volume takes no spool of this size. */
-  async openSpool(bytes: number, { maySplit = false } = {}): Promise<Spool | undefined> {
+  /** A spool for one large file. Undefined if the volume takes no spool of this size. */
+  openSpool(bytes: number): Promise<Spool | undefined> {
+    return this.#borrowSpool(
+      bytes,
+      { maySplit: true },
+      ({ spool, folder, path, bytesMax }, file) =>
+        Object.assign(new BackgroundSpoolWriter(spool, file, `${folder}/${path}`), { bytesMax }),
+    );
+  }
+
+  async #borrowSpool<Writer>(
+    bytes: number,
+    { maySplit }: { maySplit: boolean },
+    writerOf: (lent: LentSpool & { bytesMax: number }, file: DiskFile) => Writer,
+  ): Promise<Writer | undefined> {
     const { tree, signal } = this.options;
     const lending = tree.lendSpool(bytes, maySplit, this.options.longPath);
     // A bounded volume may have no room for days.
@@ -136,8 +153,7 @@ export class Pass {
     });
     if (lent === undefined) return undefined;
     try {
-      const writer = new SpoolWriter(lent.spool, realDisk(lent.folder).open(lent.path));
-      return Object.assign(writer, { bytesMax: lent.bytesMax });
+      return writerOf(lent, realDisk(lent.folder).open(lent.path));
     } catch (thrown) {
       await tree.releaseSpool(lent.spool);
       throw thrown;
