@@ -193,7 +193,7 @@ export class ReplicaStore implements SyncStore, Disposable {
   hasChunk(id: Uint8Array): boolean {
     const { fetched, contents } = this.#options;
     const isHere = fetched.isPending(id) ||
-      !this.#damaged.has(String.fromCharCode(...id)) && contents.store.index.find(id) !== undefined;
+      !this.#damaged.has(id.toHex()) && contents.store.index.find(id) !== undefined;
     if (!isHere) return false;
     // Protect the chunk from collection: it will not be requested, and nothing may refer to it until the
     // records are applied.
@@ -213,7 +213,7 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   putChunk(id: Uint8Array, bytes: Uint8Array): boolean {
     const isIt = this.#options.fetched.put(id, bytes, this);
-    if (isIt) this.#damaged.delete(String.fromCharCode(...id));
+    if (isIt) this.#damaged.delete(id.toHex());
     return isIt;
   }
 
@@ -222,7 +222,7 @@ export class ReplicaStore implements SyncStore, Disposable {
     if (heals) {
       this.#damaged.clear();
       for (const piece of damagedPieces(this.#options, DAMAGED_MAX)) {
-        this.#damaged.add(String.fromCharCode(...piece.id));
+        this.#damaged.add(piece.id.toHex());
         yield piece;
       }
     }

@@ -9,8 +9,11 @@ import type { Piece, Stored, SyncStore } from "./protocol/sync_store.ts";
 const LACKING_AT_ONCE = 4096;
 /** Larger contents may follow their records. See `SyncStore.nowMs`. */
 const LARGE_BYTES = 16 * 1024 * 1024;
-/** The complete part of a batch is committed once this much has arrived, so that one photo does not wait for fifty. */
-const STEP_BYTES = 32 * 1024 * 1024;
+/**
+ * The complete part of a batch is committed once this much has arrived, so that one photo does not wait for fifty. It is
+ * just below the amount at which `FetchedChunks` commits by itself.
+ */
+const STEP_BYTES = 60 * 1024 * 1024;
 /** With `SyncStore.stepClockMs`, also after this time. Each commit costs syncs of the disk. */
 const STEP_MS = 500;
 

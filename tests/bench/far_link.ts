@@ -17,3 +17,10 @@ export async function limitRate(network: Network, megabits: number): Promise<voi
     await mustRun(program, [...words, ...limit.split(" ")]);
   }
 }
+
+export async function removeRateLimit(network: Network): Promise<void> {
+  for (const host of ["alpha", "beta"]) {
+    const [program, ...words] = network.on(host);
+    await mustRun(program, [...words, "tc", "qdisc", "del", "dev", "eth0", "root"]);
+  }
+}

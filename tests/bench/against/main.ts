@@ -56,7 +56,15 @@ await inFolder(async (top) => {
         };
         const load: Turn["load"] = (words, { node } = solo) =>
           load9p(program, { address: node.socket, aname: "/" }, words.split(" "));
-        await row({ solo, pair: [lab.node("alpha"), lab.node("beta")], name, folder, load, time });
+        await row({
+          solo,
+          pair: [lab.node("alpha"), lab.node("beta")],
+          network: lab.network,
+          name,
+          folder,
+          load,
+          time,
+        });
       }
     }
     lines.push([title, ...cellsOf(samples.get(before)!, samples.get(now)!)]);

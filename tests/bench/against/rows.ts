@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { sh } from "../../interop/fuse/rig.ts";
 import type { LabNode } from "../../mesh/lab.ts";
+import type { Network } from "../../mesh/network.ts";
+import { limitRate, removeRateLimit } from "../far_link.ts";
 import { makeFiles, untilArrived } from "../mesh/subject.ts";
 
 /** One version's turn at a row. */
@@ -10,6 +12,7 @@ export interface Turn {
   readonly solo: LabNode;
   /** Two members of a mesh. */
   readonly pair: readonly [LabNode, LabNode];
+  readonly network: Network;
   /** New for each turn; fit for a file or a volume. */
   readonly name: string;
   /** Empty. */
@@ -91,6 +94,11 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
 
   "folder to folder, 16 files of 4 MiB": (turn) => folderToFolder(turn, 16, 4 * MIB),
   "folder to folder, 4 files of 256 MiB": (turn) => folderToFolder(turn, 4, 256 * MIB),
+  async "folder to folder, 4 files of 256 MiB at 1 Gbit/s"(turn) {
+    await limitRate(turn.network, 1000);
+    await folderToFolder(turn, 4, 256 * MIB);
+    await removeRateLimit(turn.network);
+  },
   "folder to folder, 2,000 small files": (turn) => folderToFolder(turn, 2000, 300),
 };
 

@@ -8,6 +8,7 @@ import { packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_fra
 const READ_BYTES = 256 * 1024;
 /** The link is closed if the peer accepts no bytes for this long. */
 const WRITE_MS = 60_000;
+const SHARED_TIMER_MS = 100;
 
 /** A longer payload is written separately, to avoid copying it behind its header. */
 const COPIED_BYTES = 16 * 1024;
@@ -88,9 +89,15 @@ export class PeerLink {
     }
   }
 
+  /** TLS accepts 64 KiB in a call, and a timer for each would be costly, so calls that follow quickly share one. */
   async #writeSome(bytes: Uint8Array): Promise<number> {
     using _timer = setTimeout(() => this.close(), WRITE_MS);
-    return await this.#stream.write(bytes);
+    const untilMs = performance.now() + SHARED_TIMER_MS;
+    let count = 0;
+    do count += await this.#stream.write(bytes.subarray(count)); while (
+      count < bytes.byteLength && performance.now() < untilMs
+    );
+    return count;
   }
 
   /** Delays of up to 20 ms are not slept but carried over, so short messages do not wait. */
