@@ -1,9 +1,10 @@
 import { lockHome } from "../../node/home/mod.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
-import { retreat, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
+import { convertibleVaults, retreat, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
-import { print, printJson } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
 import type { WhereAndJson } from "../reach.ts";
 import { VERSION } from "../version.ts";
 
@@ -35,6 +36,17 @@ export async function rollBackStopped(home: string, { dryRun, json }: WhereAndJs
   const version = previous!.version;
   if (compareVersions(VERSION, from) > 0) {
     throw new Exit("failed", `The installed ${VERSION} is newer than ${from}, and runs at the next start`);
+  }
+  // The current version's folder may be unreadable, and that may be the reason for the rollback.
+  const volumes = await convertibleVaults(home, folder, versions.folderOf(from)).catch((thrown) => {
+    warn(`The formats of the vaults were not compared: ${reasonOf(thrown)}`);
+    return [];
+  });
+  for (const volume of volumes) {
+    warn(
+      `Another node may have given the vault of ${visible(volume)} a format that ${version} cannot read. ` +
+        `After the next start, run lux9 vault sync. If it reports a newer format, update this node again`,
+    );
   }
   if (dryRun) return would([`take this node back from ${from} to ${version}`], json);
   const { last } = await retreat(versions, state, folder, "it was rolled back while the node was down");

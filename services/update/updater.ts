@@ -14,7 +14,7 @@ import {
 import { type KeeperLink, type Trial, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { FORMAT, HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
-import { catchUpWithVaults } from "./catch_up_with_vaults.ts";
+import { catchUpWithVaults, hasConvertibleVault, vaultWarnings } from "./rollback_vaults.ts";
 import { conditionsOf } from "./conditions.ts";
 import { healthGate } from "./health_gate.ts";
 import type { UpdateHost } from "./host.ts";
@@ -42,6 +42,7 @@ export class Updater {
   #woken = Promise.withResolvers<void>();
   #fetched: string | undefined;
   #noWayBack: string | undefined;
+  #hasConvertibleVault = false;
   #waiting: string | undefined;
   /** The last step that failed. None is tried again before `untilMs`. */
   #setback: { readonly reason: string; readonly untilMs: number } | undefined;
@@ -99,7 +100,7 @@ export class Updater {
       roll: progressOf(files, (version) => this.#releases.withdrawal(version)),
       skipped: files.order.skipped,
       nodes: [...files.reports].sort(([a], [b]) => a < b ? -1 : 1).map((
-        [name, { lastTrial: _, ...report }],
+        [name, { lastTrial: _, hasConvertibleVault: _hasVault, ...report }],
       ) => (
         {
           name,
@@ -110,6 +111,7 @@ export class Updater {
       )),
       warning: [
         ...ownerSteps(this.#host),
+        ...vaultWarnings(files),
         ...pauses
           ? [
             `With fewer than three voters, locks and /agreed pause while ${names.join(" or ")} restarts: ` +
@@ -243,6 +245,7 @@ export class Updater {
     const before = this.#releases.trouble;
     await this.#releases.refresh(goal?.kind === "roll" ? goal.version : undefined, signal);
     this.#noWayBack = await this.#releases.refusalToGoBack(this.#keeper?.state ?? {});
+    this.#hasConvertibleVault = await hasConvertibleVault(this.#releases.versions, this.#keeper?.state ?? {});
     const { trouble } = this.#releases;
     if (trouble !== undefined && trouble !== before) this.#host.onTrouble(new NineError("EIO", trouble));
   }
@@ -366,6 +369,7 @@ export class Updater {
         lagHours: settings?.lagHours,
         previous: noWayBack ? undefined : state.previous?.version,
         noWayBack,
+        hasConvertibleVault: this.#hasConvertibleVault,
         last: state.last,
         fetched: this.#fetched,
         trouble: this.#ownTrouble(files.order.goal?.kind === "rollback"),

@@ -117,8 +117,13 @@ Deno.test("a rollback learns its vault's format first, and stops if the old vers
       replaced(raise(source), "[1, 2, FORMAT]", "[1, 2, 3, 4]");
     await run("release", "publish", writeTestRelease(`${folder}/next`, "9.0.0", patches));
     await run("update", "roll", "9.0.0", "--wait");
+    await run("down");
+    const stopped = await lux9("update", "rollback", "--dry-run", "--home", home);
+    assert.match(stopped.err, /may have given the vault of data a format that .* cannot read/);
+    await run("up", "--detach");
     await run("mkdir", "/data/later");
-    await run("update", "rollback");
+    assert.doesNotMatch(await run("update", "status"), /vault/);
+    assert.match(await run("update", "rollback"), /cannot reach its vault.*run lux9 vault sync on /);
     await until(
       "it has ended",
       async () => /has ended|is done/.test((await lux9("update", "status", "--home", home)).out),

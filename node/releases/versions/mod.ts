@@ -11,3 +11,4 @@ export { CRASH_LOOP, Starts } from "./starts.ts";
 export { rollbackRefusal, type Trial, type VersionsState } from "./state.ts";
 export { VersionsFolder } from "./versions_folder.ts";
 export { recordWayBack, retreat, wayBack } from "./way_back.ts";
+export { convertibleVaults } from "./outgrown.ts";

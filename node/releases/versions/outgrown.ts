@@ -16,13 +16,27 @@ export async function whyOutgrown(home: string, program: string): Promise<string
     return "does not know rules that this mesh uses, such as guests, renamed nodes or a share's new owner";
   }
   const known = await knownVaultFormat(program);
-  const links = `${home}/vaults/links`;
-  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
-    const link = await readLink(`${links}/${name}/link.json`);
-    if (link && !link.isRemoved && (link.memory.head?.format ?? 0) > known) {
-      return `cannot read the vault of ${link.volume}, which has a newer format now`;
-    }
+  const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);
+  return newer && `cannot read the vault of ${newer.volume}, which has a newer format now`;
+}
+
+/**
+ * The volumes whose vaults another node with the `current` program could give a format that the `previous` one cannot read.
+ * A node learns of that only when it reads the vault.
+ */
+export async function convertibleVaults(home: string, previous: string, current: string): Promise<string[]> {
+  if (await knownVaultFormat(current) <= await knownVaultFormat(previous)) return [];
+  return [...new Set((await activeLinks(home)).map(({ volume }) => volume))].sort();
+}
+
+async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {
+  const folder = `${home}/vaults/links`;
+  const links: z.infer<typeof LINK>[] = [];
+  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
+    const link = await readLink(`${folder}/${name}/link.json`);
+    if (link && !link.isRemoved) links.push(link);
   }
+  return links;
 }
 
 /** Reads the first line of the mesh's operations, which `MeshFolder` writes. */

@@ -30,6 +30,7 @@ export interface Self {
   /** Either the version that a rollback leads to, or why there is none. */
   readonly previous?: string;
   readonly noWayBack?: string;
+  readonly hasConvertibleVault?: boolean;
   /** Its last trial. */
   readonly last?: {
     readonly id: string;
@@ -196,6 +197,7 @@ function ownReport(self: Self, before: Report | undefined): Report | undefined {
     channel,
     arch,
     noWayBack: cut(noWayBack),
+    hasConvertibleVault: self.hasConvertibleVault || undefined,
     failures: failures.slice(-LIST_MAX),
     lastTrial: last?.id,
     trouble: cut(trouble),

@@ -35,6 +35,8 @@ export const REPORT = z.object({
   arch: NAME,
   /** Why it cannot go back to a previous version. */
   noWayBack: TEXT.optional(),
+  /** Another node could give one of its vaults a format that its previous version cannot read. */
+  hasConvertibleVault: z.boolean().optional(),
   failures: z.array(FAILURE).max(LIST_MAX),
   /** The id of its last trial, whose outcome this report has. */
   lastTrial: NAME.optional(),
