@@ -116,4 +116,10 @@ async function folderToFolder(
     await untilArrived(target, count, bytes);
   });
   await sh('diff -r -x ".*" "$1" "$2"', source, target);
+  // Each turn leaves four copies of its files, which would fill the disk in a few rounds.
+  await to.run("folder", "rm", target);
+  await to.run("unsubscribe", name, "--drop", "--yes");
+  await from.run("folder", "rm", source);
+  await from.run("unsubscribe", name, "--drop", "--yes");
+  await Deno.remove(folder, { recursive: true });
 }
