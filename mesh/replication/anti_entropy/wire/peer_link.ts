@@ -94,9 +94,9 @@ export class PeerLink {
     using _timer = setTimeout(() => this.close(), WRITE_MS);
     const untilMs = performance.now() + SHARED_TIMER_MS;
     let count = 0;
-    do count += await this.#stream.write(bytes.subarray(count)); while (
-      count < bytes.byteLength && performance.now() < untilMs
-    );
+    do {
+      count += await this.#stream.write(bytes.subarray(count));
+    } while (count < bytes.byteLength && performance.now() < untilMs);
     return count;
   }
 
