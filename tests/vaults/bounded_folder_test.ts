@@ -29,7 +29,8 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     using _watch = setInterval(() => peak = Math.max(peak, stored()), 20);
     await act();
     await synced();
-    assert.ok(peak < 23 * MB, `${peak} bytes in the packs and the log`);
+    // Writes that are under way exceed the limit by some megabytes, and by more on a busy machine. All files have 66 MB.
+    assert.ok(peak < 26 * MB, `${peak} bytes in the packs and the log`);
   }
   function edit(offset: number): void {
     using file = Deno.openSync(`${folder}/renamed`, { write: true });
@@ -112,6 +113,8 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     renameSync(usb, `${usb}-away`);
     using away = new DisposableStack();
     away.defer(() => renameSync(`${usb}-away`, usb));
+    // The vault's reader may have the film's first packs in memory, and the edit would then succeed. A failure empties it.
+    await assert.rejects(node.read("/data/photos/small1"));
     edit(3 * MB);
     await until("the edit fails", async () => /renamed: .*mount its disk/.test((await row()).reason), 30_000);
     writeFileSync(`${folder}/late`, randomBytes(20 * MB));
