@@ -1,3 +1,4 @@
+import { writeAll } from "../../lib/io/write_all.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { DiskFile } from "../disk/mod.ts";
 import { SpoolWriter } from "./spool_writer.ts";
@@ -58,7 +59,7 @@ export class BackgroundSpoolWriter extends SpoolWriter {
   async #append(bytes: Uint8Array, end: number): Promise<void> {
     try {
       this.#handle ??= Deno.openSync(this.#path, { write: true });
-      for (let done = 0; done < bytes.length;) done += await this.#handle.write(bytes.subarray(done));
+      await writeAll(this.#handle, bytes);
     } catch (thrown) {
       throw new NineError(
         errnoOf(thrown),

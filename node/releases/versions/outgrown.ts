@@ -21,8 +21,8 @@ export async function whyOutgrown(home: string, program: string): Promise<string
 }
 
 /**
- * The volumes whose vaults another node with the `current` program could give a format that the `previous` one cannot read.
- * A node learns of that only when it reads the vault.
+ * The names of the volumes that have a vault, if the `current` program writes a newer vault format than `previous` reads.
+ * Another node may have converted such a vault, since `link.json` only has the format from this node's last sync.
  */
 export async function convertibleVaults(home: string, previous: string, current: string): Promise<string[]> {
   if (await knownVaultFormat(current) <= await knownVaultFormat(previous)) return [];
