@@ -11,6 +11,8 @@ export const MESH_RELEASE = "c273337";
 export const VAULT_RELEASE = "16372cea";
 /** Version 0.2.0, the first release with buckets and cache limits. */
 export const BUCKET_RELEASE = "7e362c35";
+/** Version 0.3.0, the first release with guests, Python translators and vaults of format 3. */
+export const GUEST_RELEASE = "48337fb4";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
