@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { exists, LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
-import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { addFolder, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "./sync_folder.ts";
 import { realFolder } from "../mount/mounts.ts";
 import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
@@ -13,11 +13,13 @@ import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { basename } from "node:path";
 import { runAttached } from "../command_line/attached.ts";
 import { freePath, meshSyncWords } from "./default_place.ts";
+import { checkThin, THIN_HELP, thinOption } from "./thin.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
   sendOnly?: boolean;
+  thin?: boolean;
   wait: boolean;
 }
 
@@ -93,16 +95,21 @@ function defineAdd(command: Command): void {
     .argument("[path]", "a directory in a volume (default: /data/NAME; in a mesh, the shared volume NAME)")
     .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
     .option("--send-only", "nothing is written to the folder")
+    .addOption(thinOption())
+    .option("--no-thin", "make a thin folder ordinary again")
     .option("--no-wait", "return before the folder is in sync")
     .details(`
 Either side may be missing, or have files: each gets those of the other. Where
 they differ, the folder's file becomes NAME.conflict-…. For a folder that is
-synced already, this changes the direction.
+synced already, this changes the direction; --thin or --no-thin alone keeps it.
 In a mesh, a folder without a PATH is shared with all members. A terminal asks
 first. To keep the folder private, give a PATH in a volume that is not shared.
 
+${THIN_HELP}
+
 Examples:
   lux9 folder add ~/notes /data/notes
+  lux9 folder add ~/Photos --thin
   lux9 folder add /media/usb/photos /vol/photos --receive-only`)
     .action(add);
 }
@@ -110,16 +117,20 @@ Examples:
 async function add(
   given: string,
   path: string | undefined,
-  { receiveOnly, sendOnly, wait, ...where }: AddOptions,
+  { receiveOnly, sendOnly, thin, wait, ...where }: AddOptions,
 ): Promise<void> {
   if (path !== undefined && !path.startsWith("/")) {
     throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
   }
-  const direction = receiveOnly ? "receive-only" : sendOnly ? "send-only" : "both";
   await using tree = await reach(where);
   const folder = await folderOf(tree, given);
-  const synced = path === undefined ? await foldersOf(tree) : [];
-  path ??= synced.find((one) => one.folder === folder)?.path;
+  const synced = await foldersOf(tree);
+  const before = synced.find((one) => one.folder === folder);
+  // Making a folder thin to free space must not start sending changes that it has kept back.
+  let direction = before && thin !== undefined ? before.direction : "both";
+  if (receiveOnly) direction = "receive-only";
+  if (sendOnly) direction = "send-only";
+  path ??= before?.path;
   if (path === undefined) {
     warnOfMoves(folder, synced);
     const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
@@ -128,11 +139,13 @@ async function add(
     const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
     // A folder that only receives gives nothing away, and `addInMesh` refuses --no-wait.
     if (isInMesh && (receiveOnly || !wait || await wantsSharing(tree, folder, path))) {
-      return await addInMesh(await meshSyncWords(tree, folder), direction, { wait, ...where });
+      return await addInMesh(await meshSyncWords(tree, folder), direction, { thin, wait, ...where });
     }
   }
-  if (wait) await syncFolder(tree, folder, resolvePath(path), direction);
-  else await orderFolder(tree, ["add", folder, resolvePath(path), direction]);
+  const wanted = { folder, path: resolvePath(path), direction, thin };
+  if (thin) await checkThin(tree, folder, wanted.path);
+  if (wait) await syncFolder(tree, wanted);
+  else await addFolder(tree, wanted);
 }
 
 /** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
@@ -151,7 +164,11 @@ function warnOfMoves(folder: string, synced: readonly FolderRow[]): void {
   }
 }
 
-async function addInMesh(words: string[], direction: string, { wait, ...where }: AddOptions): Promise<void> {
+async function addInMesh(
+  words: string[],
+  direction: string,
+  { thin, wait, ...where }: AddOptions,
+): Promise<void> {
   if (!wait || direction === (words[0] === "share" ? "receive-only" : "send-only")) {
     throw new Exit(
       "usage",
@@ -160,6 +177,7 @@ async function addInMesh(words: string[], direction: string, { wait, ...where }:
   }
   const flags = Object.entries(where).map(([name, value]) => `--${name}=${value}`);
   if (direction !== "both") flags.push(`--${direction}`);
+  if (thin) flags.push("--thin");
   if (await runAttached("/bin/sh", [LAUNCHER, ...words, ...flags]) !== 0) throw new Exit("failed", "");
 }
 
@@ -183,13 +201,20 @@ async function list(given: string | undefined, { json, ...where }: WhereAndJson)
   printTable(rows.map((row) => [
     visible(row.folder),
     visible(row.path),
-    row.direction === "both" ? row.state : `${row.state}, ${row.direction}`,
+    stateOf(row),
     row.state === "paused" ? "" : amountOf(row),
   ]));
   for (const row of rows) {
     const lines = detailsOf(row, only === undefined ? 5 : Infinity);
     if (lines.length > 0) print(`\n${visible(row.folder)}:\n${lines.map((line) => `  ${line}`).join("\n")}`);
   }
+}
+
+function stateOf({ state, direction, thin }: FolderRow): string {
+  const words: string[] = [state];
+  if (direction !== "both") words.push(direction);
+  if (thin) words.push("thin");
+  return words.join(", ");
 }
 
 function detailsOf(

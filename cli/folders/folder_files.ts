@@ -13,3 +13,13 @@ export async function foldersOf(tree: Tree): Promise<FolderRow[]> {
 export function orderFolder(tree: Tree, words: readonly string[]): Promise<void> {
   return order(tree, words, "/folders.ctl");
 }
+
+/** A folder as a command wants it. Without `thin`, one that is synced already keeps its mode. */
+export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin">;
+
+/** Adds a folder or changes its settings, and does not wait for its files. */
+export function addFolder(tree: Tree, { folder, path, direction, thin }: WantedFolder): Promise<void> {
+  const words = ["add", folder, path, direction];
+  if (thin !== undefined) words.push(thin ? "thin" : "ordinary");
+  return orderFolder(tree, words);
+}

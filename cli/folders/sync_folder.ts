@@ -7,7 +7,8 @@ import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { addFolder, type FolderRow, foldersOf, orderFolder, type WantedFolder } from "./folder_files.ts";
+import { THIN_PRICE } from "./thin.ts";
 import { Pace } from "../terminal/pace.ts";
 import { TreeSize } from "../copy/tree_size.ts";
 import { machineSide } from "../copy/machine_side.ts";
@@ -26,19 +27,19 @@ interface SyncOptions {
   readonly awaitsPeers?: boolean;
 }
 
-/** Adds a folder, or changes its direction, and waits until it is in sync. */
+/** Adds a folder, or changes its settings, and waits until it is in sync. */
 export async function syncFolder(
   tree: Tree,
-  folder: string,
-  path: string,
-  direction: FolderRow["direction"],
+  wanted: WantedFolder,
   { meanwhile, awaitsPeers }: SyncOptions = {},
 ): Promise<void> {
-  await orderFolder(tree, ["add", folder, path, direction]);
+  const { folder, path } = wanted;
+  await addFolder(tree, wanted);
   await meanwhile?.();
   const row = await orderAndReport(tree, awaitsPeers ? "scan" : "wait", folder);
   const bytes = row?.bytes ?? 0;
-  if (bytes > 0) {
+  if (row?.thin) print(`The folder is thin. ${THIN_PRICE}`);
+  else if (bytes > 0) {
     print(
       `The volume keeps its own copy (up to ${bytesText(bytes)}) and the history. To see its size: lux9 du ${
         shellWord(path)

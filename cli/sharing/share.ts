@@ -8,6 +8,7 @@ import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
+import { checkThin, THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
   homeForPlacement,
   isCommitted,
@@ -39,6 +40,7 @@ interface Options extends Where {
   inPlace?: boolean;
   sync?: boolean;
   sendOnly?: boolean;
+  thin?: boolean;
   local?: string[];
 }
 
@@ -62,6 +64,7 @@ export function define(command: Command): void {
     .option("--as <name>", "the name of the volume that a folder becomes")
     .addOption(new Option("--sync", "keep the folder and the volume in sync").conflicts(["inPlace", "local"]))
     .option("--send-only", "with --sync: nothing is written to the folder")
+    .addOption(thinOption("with --sync: "))
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
     .details(`
@@ -70,6 +73,8 @@ and lux9 subscribe NAME --sync DIR on the others.
 
 Without --sync, a folder (written with a slash) is copied into a new volume only
 once, and later changes in the folder are not shared.
+
+${THIN_HELP}
 
 Advanced: --in-place replaces the folder with a mount of the volume, which works
 while the node runs. lux9 unshare --restore makes it an ordinary folder again.
@@ -86,6 +91,7 @@ Examples:
 
 async function share(what: string, options: Options): Promise<void> {
   if (options.sendOnly && !options.sync) throw new Exit("usage", "--send-only is for a folder with --sync");
+  if (options.thin && !options.sync) throw new Exit("usage", "--thin is for a folder with --sync");
   if (options.owner !== undefined) {
     return await withMesh(options, (tree) => handOver(tree, what, options.owner!));
   }
@@ -140,6 +146,9 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
     );
   }
   const name = own?.name ?? options.as ?? volumeNameOf(folder);
+  const path = synced?.path ?? `/vol/${name}`;
+  const { thin } = options;
+  if (thin) await checkThin(tree, folder, path);
   if (!own) {
     if (!statIfThere(folder)?.isDirectory) throw new Exit("failed", `${visible(folder)} is not a folder`);
     // An attempt that failed has left its volume empty.
@@ -156,9 +165,7 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   await syncFolder(
     tree,
-    folder,
-    synced?.path ?? `/vol/${name}`,
-    direction,
+    { folder, path, direction, thin },
     { meanwhile: () => shareVolume(tree, name, options) },
   );
 }

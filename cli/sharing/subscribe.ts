@@ -4,6 +4,7 @@ import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { showArrival, syncFolder } from "../folders/sync_folder.ts";
+import { checkThin, THIN_HELP, thinOption } from "../folders/thin.ts";
 import { homeOf } from "../home.ts";
 import {
   checkAdoptable,
@@ -39,6 +40,7 @@ interface Options extends Where {
   merge?: boolean;
   inPlace?: string;
   sync?: string;
+  thin?: boolean;
   yes?: boolean;
 }
 
@@ -70,6 +72,7 @@ export function define(command: Command): void {
     .addOption(
       new Option("--sync <dir>", "keep this ordinary folder in sync with it").conflicts(["inPlace", "local"]),
     )
+    .addOption(thinOption("with --sync: "))
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
     .details(`
@@ -80,6 +83,8 @@ put beside the shared ones as FILE.before. --in-place does the same with a
 folder of this machine, which stays as DIR.before. With --sync, the folder and
 the volume each get the files of the other, and follow each other from then on.
 Files appear in the folder as they arrive.
+
+${THIN_HELP}
 
 For a copy that is here already, --contents changes the setting: whole fetches
 what is missing, and on-demand frees the space of files larger than 64 KiB.
@@ -97,6 +102,9 @@ Examples:
 }
 
 async function subscribe(volume: string, options: Options): Promise<void> {
+  if (options.thin && options.sync === undefined) {
+    throw new Exit("usage", "--thin is for a folder with --sync");
+  }
   const { inPlace } = options;
   if (inPlace === undefined) return await withMesh(options, (tree) => subscribeOn(tree, volume, options));
   const home = homeForPlacement(options);
@@ -156,11 +164,16 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const displaced = placementOf(home, idOf(name));
   // A merge compares contents, so it needs the complete copy.
   const namesFirst = options.sync !== undefined && own === undefined && displaced === undefined;
-  if (!goesOn) {
+  const { thin } = options;
+  if (thin) await checkThin(tree, realFolder(options.sync!), at ?? here?.at[0] ?? `/vol/${name}`);
+  // A first copy that began as an ordinary one may never fit, so it begins again.
+  const beginsAgain = thin && namesFirst && !copy;
+  if (!goesOn || beginsAgain) {
     const before = own !== undefined && own === idOf(name) ? `${name}-${BEFORE}` : undefined;
     const terms = Object.entries({ at, as, contents: copy ? undefined : contents, merge: before })
       .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
     if (receiveOnly) terms.push("receive-only");
+    if (thin && namesFirst) terms.push("thin");
     const order = () => orderCopy(tree, ["subscribe", volume, ...terms], namesFirst);
     // Until the shared volume has arrived, the folder goes on showing its own.
     await (displaced === undefined ? order() : whileUnmounted(tree, home!, displaced, order));
@@ -185,7 +198,7 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   if (options.sync !== undefined) {
     const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
     const synced = realFolder(options.sync);
-    await syncFolder(tree, synced, places[0], direction, {
+    await syncFolder(tree, { folder: synced, path: places[0], direction, thin }, {
       awaitsPeers: true,
       async meanwhile() {
         if (state === "whole") return;

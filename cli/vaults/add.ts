@@ -16,10 +16,13 @@ import type { VaultPlan } from "../../services/vaults/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
+import { THIN_HELP, thinOption } from "../folders/thin.ts";
+import { Exit } from "../exit.ts";
 
 interface Options extends WhereAndJson, BucketOptions {
   key?: string;
   newKey?: boolean;
+  thin?: boolean;
   withoutMesh?: boolean;
 }
 
@@ -34,6 +37,7 @@ export function defineAdd(command: Command): void {
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
     .option("--without-mesh", "keep using the vault of a mesh that no longer exists")
+    .addOption(thinOption("for a folder: "))
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
@@ -42,6 +46,8 @@ The first vault of a home prints a paper key, and later ones use the same. The c
 shared volume use a vault node by themselves.
 A folder that is not synced yet gets a new volume, which is shared with nobody.
 A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
+
+${THIN_HELP}
 
 Examples:
   lux9 vault add data /media/usb/backup
@@ -55,8 +61,11 @@ Examples:
 async function add(
   what: string,
   name: string,
-  { key, newKey, withoutMesh, json, ...where }: Options,
+  { key, newKey, withoutMesh, thin, json, ...where }: Options,
 ): Promise<void> {
+  if (thin && !what.includes("/")) {
+    throw new Exit("usage", "--thin is for a folder: write its path with a slash, such as ./Photos");
+  }
   dryRunNeeds("--new-key", newKey, where);
   if (where.dryRun) {
     const volume = await withNode(where, async (tree) => {
@@ -77,7 +86,7 @@ async function add(
     const tryVault = (volume: string) =>
       askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings, isNewKey: newKey });
     const volume = what.includes("/")
-      ? await volumeForFolder(tree, what, vault.path, { json, tryVault })
+      ? await volumeForFolder(tree, what, vault.path, { json, thin, tryVault })
       : what;
     const { needsKey, others } = await tryVault(volume);
     if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });

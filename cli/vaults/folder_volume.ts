@@ -4,10 +4,11 @@ import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { isWithin, statIfThere, unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { volumeNameOf } from "../folders/default_place.ts";
-import { foldersOf, orderFolder } from "../folders/folder_files.ts";
+import { addFolder, foldersOf, orderFolder } from "../folders/folder_files.ts";
 import { orderAndReport } from "../folders/sync_folder.ts";
+import { checkThin, THIN_PRICE } from "../folders/thin.ts";
 import { realFolder } from "../mount/mounts.ts";
-import { note, shellWord, visible } from "../output.ts";
+import { note, print, shellWord, visible } from "../output.ts";
 import { inVolume } from "../paths/volume_path.ts";
 
 /**
@@ -18,9 +19,10 @@ export async function volumeForFolder(
   tree: Tree,
   given: string,
   vault: string | undefined,
-  { json, dryRun, tryVault }: {
+  { json, dryRun, thin, tryVault }: {
     json?: boolean;
     dryRun?: boolean;
+    thin?: boolean;
     tryVault?(volume: string): Promise<unknown>;
   },
 ): Promise<string> {
@@ -47,6 +49,12 @@ export async function volumeForFolder(
         ),
       );
     }
+    if (thin && !synced.thin) {
+      await checkThin(tree, synced.folder, synced.path);
+      await tryVault?.(name);
+      await addFolder(tree, { ...synced, thin });
+      await awaitFolder(tree, synced.folder, json);
+    }
     return name;
   }
   if (dryRun) throw failure(`${folder} has no vault yet`);
@@ -55,20 +63,29 @@ export async function volumeForFolder(
       `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
     );
   }
-  const volume = await newVolume(tree, volumeNameOf(folder).slice(0, 60) || "folder");
+  const volume = await freeName(tree, volumeNameOf(folder).slice(0, 60) || "folder");
+  const path = `/vol/${volume}`;
+  if (thin) await checkThin(tree, folder, path);
+  await order(tree, ["volume", "create", volume], "/ctl");
   try {
     await tryVault?.(volume);
-    await orderFolder(tree, ["add", folder, `/vol/${volume}`, "both"]);
+    await addFolder(tree, { folder, path, direction: "both", thin });
   } catch (thrown) {
-    await order(tree, ["unmount", `/vol/${volume}`], "/ctl");
+    await order(tree, ["unmount", path], "/ctl");
     await order(tree, ["volume", "rm", volume], "/ctl");
     throw thrown;
   }
-  await (json ? orderFolder(tree, ["wait", folder]) : orderAndReport(tree, "wait", folder));
+  await awaitFolder(tree, folder, json);
   return volume;
 }
 
-async function newVolume(tree: Tree, wanted: string): Promise<string> {
+async function awaitFolder(tree: Tree, folder: string, isQuiet = false): Promise<void> {
+  if (isQuiet) return await orderFolder(tree, ["wait", folder]);
+  const row = await orderAndReport(tree, "wait", folder);
+  if (row?.thin) print(`The folder is thin. ${THIN_PRICE}`);
+}
+
+async function freeName(tree: Tree, wanted: string): Promise<string> {
   const volumes = await volumesOf(tree);
   let name = wanted;
   for (let i = 2; name === "data" || volumes.some((one) => one.name === name); i++) name = `${wanted}-${i}`;
@@ -82,7 +99,6 @@ async function newVolume(tree: Tree, wanted: string): Promise<string> {
       ),
     );
   }
-  await order(tree, ["volume", "create", name], "/ctl");
   return name;
 }
 

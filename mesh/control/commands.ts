@@ -55,7 +55,17 @@ export async function runCommand(
       const [as, at, merge] = ["as", "at", "merge"].map((option) => line.option(option));
       const receiveOnly = line.has("receive-only") || undefined;
       const namesFirst = line.has("names-first");
-      return await volumes.subscribe({ volume: name, as, at, contents, merge, receiveOnly, namesFirst }, by);
+      const isThin = line.has("thin");
+      return await volumes.subscribe({
+        volume: name,
+        as,
+        at,
+        contents,
+        merge,
+        receiveOnly,
+        namesFirst,
+        isThin,
+      }, by);
     }
     case "contents": {
       const contents = CONTENTS.find((one) => one === line.at(1));

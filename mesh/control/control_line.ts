@@ -97,7 +97,7 @@ const USAGES = {
   share: "share VOLUME [with=NODE,NODE] [read-only] [require=self-reported|tpm] [owner=NODE]",
   unshare: "unshare VOLUME",
   subscribe:
-    "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only] [names-first]",
+    "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only] [names-first] [thin]",
   "receive-only": "receive-only VOLUME on|off",
   contents: "contents VOLUME whole|on-demand [if-kept]",
   unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",

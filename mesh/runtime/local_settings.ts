@@ -22,6 +22,8 @@ const schema = z.object({
       contents: z.enum(["whole", "on-demand"]).default("whole"),
       /** The first copy opens before its contents have arrived, for a synced folder. */
       namesFirst: z.boolean().optional(),
+      /** The first copy is for a thin folder, so it opens before its contents have arrived, whatever their size. */
+      isThin: z.boolean().optional(),
       /** Nothing of it is sent or received. */
       isPaused: z.boolean().optional(),
       /** Local changes are refused. */

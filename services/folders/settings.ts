@@ -18,13 +18,17 @@ export const FOLDERS = z.lazy(() =>
     path: ABSOLUTE,
     direction: z.enum(["both", "receive-only", "send-only"]).optional(),
     paused: z.boolean().optional(),
+    thin: z.boolean().optional(),
   })).max(256)
 ).optional();
 
 export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 
 /** An entry of `/folders.json`. */
-export type FolderRow = FolderStatus & Pick<Required<FolderEntry>, "folder" | "path" | "direction">;
+export type FolderRow =
+  & FolderStatus
+  & Pick<Required<FolderEntry>, "folder" | "path" | "direction">
+  & Pick<FolderEntry, "thin">;
 
 /** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */
 export function expandedFolder(written: string): string {

@@ -30,6 +30,11 @@ export function noteArriving(db: DatabaseSync): void {
   db.prepare("INSERT INTO meta(key, value) VALUES(?, ?)").run(ARRIVING_BYTES, bytes);
 }
 
+/** Whether a clone has any contents to fetch, be it only those of its history. */
+export function hasContents(db: DatabaseSync): boolean {
+  return db.prepare("SELECT 1 FROM chunk UNION ALL SELECT 1 FROM absent LIMIT 1").get() !== undefined;
+}
+
 /** Whether sessions should fetch a whole clone's contents. Otherwise they come sooner in the source's stream of packs. */
 export function isWorthDeferring(db: DatabaseSync): boolean {
   const { bytes, mean } = db.prepare("SELECT total(length) AS bytes, avg(length) AS mean FROM chunk")

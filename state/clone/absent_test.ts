@@ -98,3 +98,29 @@ Deno.test("a volume with merged texts is cloned without their contents", async (
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("a clone for a thin folder takes no contents, and an exchange completes it", async (t) => {
+  const cases: Record<string, (source: Volume) => Promise<unknown>> = {
+    "one large file": (source) => source.put("film", noise(3_000_000, 1)),
+    "an empty volume": () => Promise.resolve(),
+    "contents only in history": async (source) => {
+      await source.put("film", noise(100_000, 1));
+      await source.put("film", "");
+    },
+  };
+  for (const [name, fill] of Object.entries(cases)) {
+    await t.step(name, async () => {
+      const folder = await Deno.makeTempDir({ prefix: "lux9-absent-" });
+      await using stack = new AsyncDisposableStack();
+      stack.defer(() => Deno.remove(folder, { recursive: true }));
+      await using a = await Volume.open(`${folder}/a`);
+      await fill(a);
+      await receiveClone(`${folder}/b`, await a.source(), { namesFirst: "always" });
+      assert.deepEqual([...Deno.readDirSync(`${folder}/b/packs`)], []);
+      await using b = await Volume.open(`${folder}/b`);
+      await carry(await a.store.exchange(), await b.store.exchange());
+      assert.deepEqual(b.tree(), a.tree());
+      assert.equal(b.store.isArriving, false);
+    });
+  }
+});

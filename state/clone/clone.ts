@@ -9,7 +9,7 @@ import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
 import { metaOf, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
-import { isWorthDeferring, noteArriving, noteContents } from "./absent_contents.ts";
+import { hasContents, isWorthDeferring, noteArriving, noteContents } from "./absent_contents.ts";
 import { type LackingFiles, lackingFiles, markAbsent } from "./lacking_contents.ts";
 import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 import {
@@ -78,9 +78,9 @@ export interface CloneOptions {
   readonly contents?: ContentsChoice;
   /**
    * A whole clone of some size becomes a volume as soon as it has the names. Sessions then fetch its contents file by file,
-   * so the first files can be used early.
+   * so the first files can be used early. `always` is for a thin folder, whose contents may not fit beside the volume.
    */
-  readonly namesFirst?: boolean;
+  readonly namesFirst?: boolean | "always";
   /**
    * The file with the key that this home's replicas sign with. Without it, the clone gets a key of its own.
    */
@@ -185,7 +185,7 @@ export class Clone implements Disposable {
   #isAsked = false;
   #isWhole = false;
   /** See `CloneOptions.namesFirst`. */
-  mayDeferContents = false;
+  mayDeferContents: boolean | "always" = false;
   #defersContents = false;
   /** Keys to admit although the received state does not list them. Set by a restore, which has no source to do that. */
   admitted: readonly Uint8Array[] | undefined;
@@ -268,6 +268,8 @@ export class Clone implements Disposable {
   async contentsFrom(onTurn: () => void): Promise<PackPlace> {
     this.#isAsked = true;
     if (this.#defersContents) {
+      // The packs of an earlier attempt would only take space.
+      await this.#packs.keep([], this.#idOf(), onTurn);
       // Only the source's last message is left, which is not worth a round trip.
       this.#isWhole = true;
       return BEHIND_ALL_PACKS;
@@ -443,7 +445,9 @@ export class Clone implements Disposable {
     }
     this.#checkChunks(db);
     const isResumed = listDirectory(join(this.#work, PACKS)).length > 0;
-    this.#defersContents = this.mayDeferContents && !isResumed && isWorthDeferring(db);
+    this.#defersContents = this.mayDeferContents === "always"
+      ? hasContents(db)
+      : this.mayDeferContents && !isResumed && isWorthDeferring(db);
     if (this.#defersContents) run(db, "DELETE FROM chunk");
     if (this.#getsPacks) this.#check.begin(this.#work);
   }

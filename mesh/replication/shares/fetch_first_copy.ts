@@ -17,7 +17,7 @@ export interface FetchOptions {
   readonly name: string;
   readonly contents: ContentsChoice;
   /** See `CloneOptions.namesFirst`. */
-  readonly namesFirst?: boolean;
+  readonly namesFirst?: boolean | "always";
   readonly signal: AbortSignal;
   readonly transfers: Transfers;
   /** Whether the replica exists by now. */
@@ -55,12 +55,14 @@ export async function fetchFirstCopy(
   let stalls = 0;
   let stallMs = STALL_MS;
   const vault = { nextMs: 0, failures: 0, reason: undefined as string | undefined };
+  // A copy from a vault stores all contents before it opens, for which a thin folder has no room.
+  const mayUseVault = options.contents === "whole" && options.namesFirst !== "always";
   for (let rounds = 1;; rounds++) {
     // An attempt that timed out or lost its link in the final check may have finished all the same.
     if (await isHere()) return;
     const waitMs = backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, rounds);
     const there = connectedHolders(mesh, id);
-    if (there.length === 0 && options.contents === "whole" && performance.now() >= vault.nextMs) {
+    if (there.length === 0 && mayUseVault && performance.now() >= vault.nextMs) {
       vault.reason = undefined;
       const by = await host.copyFromVault?.(id, name, signal).catch((thrown) =>
         void (vault.reason = reasonOf(thrown))

@@ -159,11 +159,15 @@ export class MeshVolumes implements MeshPart {
 
   /** Starts the first copy, and does not wait for it. `merge` is the new name of a local volume that is in the way. */
   async subscribe(
-    subscription: Subscription & { merge?: string; namesFirst?: boolean },
+    subscription: Subscription & { merge?: string; namesFirst?: boolean; isThin?: boolean },
     by?: Call,
   ): Promise<void> {
     const shared = this.#named(subscription.volume);
     const own = this.#mesh.settings.copies[shared.id];
+    if (own !== undefined && subscription.isThin && !this.#host.has(own.name)) {
+      // The first copy begins again.
+      return this.#want(shared.id, { ...own, isThin: true }, () => this.#close(shared.id));
+    }
     if (own !== undefined) {
       throw new NineError("EEXIST", `This node has ${shared.name} already, as its volume ${own.name}`);
     }
@@ -188,6 +192,7 @@ export class MeshVolumes implements MeshPart {
       isReceiveOnly: subscription.receiveOnly,
       ...at !== undefined && { at },
       ...subscription.namesFirst && { namesFirst: true },
+      ...subscription.isThin && { isThin: true },
     });
   }
 

@@ -78,7 +78,7 @@ export class PendingVolume {
         signal,
         transfers,
         onTrouble,
-        namesFirst: wanted.namesFirst,
+        namesFirst: wanted.isThin ? "always" : wanted.namesFirst,
         isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {
           this.progress = progress;

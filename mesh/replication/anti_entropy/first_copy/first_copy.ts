@@ -14,7 +14,7 @@ export interface FirstCopyOptions {
   readonly volume: string;
   readonly contents?: ContentsChoice;
   /** See `CloneOptions.namesFirst`. */
-  readonly namesFirst?: boolean;
+  readonly namesFirst?: boolean | "always";
   /** The file with the home's signing key. */
   readonly keyFile?: string;
   /** The source's name, if it is no authority. The copy then has to be confirmed by an authority. */

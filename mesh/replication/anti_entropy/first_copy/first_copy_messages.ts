@@ -7,7 +7,7 @@ export type ToCopyWorker =
     readonly kind: "start";
     readonly folder: string;
     readonly contents: ContentsChoice;
-    readonly namesFirst: boolean | undefined;
+    readonly namesFirst: boolean | "always" | undefined;
     readonly keyFile: string | undefined;
     readonly unconfirmedFrom: string | undefined;
     /** Leads to the Worker that verifies the rows. */
