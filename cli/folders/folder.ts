@@ -62,7 +62,8 @@ sshfs it reads every file, since these keep no change times.`,
       `History keeps the deleted files. If another directory has taken the folder's
 place, as after a new disk, this fills it from the volume, and deletes nothing.
 It also replaces databases that may be in use, sends files that were ignored,
-and sends files in place of those whose contents the volume has lost.
+sends files in place of those whose contents the volume has lost, and accepts
+another node's ignore rules.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],

@@ -122,7 +122,8 @@ async function add(
     }
     if (row.upgrade) note(visible(row.upgrade));
     reportSynced([row], { isQuiet: json });
-    if (!json && !made && !given) {
+    const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
+    if (!json && !made && !given && !mayBeUnseen) {
       print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
     } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
   });

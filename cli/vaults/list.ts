@@ -47,9 +47,10 @@ Examples:
 /** Exits with 1 unless every exchange was completed, and each stage before it. */
 export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: boolean }): void {
   let hasFailed = false;
-  for (const { volume, vault, state, reason, incidents, gaps = [] } of rows) {
+  for (const { volume, vault, state, reason, incidents, gaps = [], risks = [] } of rows) {
     const about = visible(`${volume} in ${vault}`);
     for (const text of incidents) warn(`${about}: ${visible(text)}`);
+    for (const { text } of risks) warn(`${about}: ${visible(text)}`);
     // Changes that were made after the exchange began are no failure.
     const isDone = ["current", "behind", "working"].includes(state);
     if (!isDone || reason !== undefined) warn(`${about}: ${visible(reason ?? state)}`);
@@ -83,7 +84,7 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   for (const [vault, requests] of new Map(vaults.map(({ vault, requests }) => [vault, requests]))) {
     if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
   }
-  for (const { volume, vault, reason, incident, upgrade, gaps = [], claims = [] } of vaults) {
+  for (const { volume, vault, reason, incident, upgrade, gaps = [], claims = [], risks = [] } of vaults) {
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
@@ -95,6 +96,7 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
     }
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
     if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
+    for (const { text } of risks) print(visible(`${volume} in ${vault}: ${text}`));
     if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));
     if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));
   }

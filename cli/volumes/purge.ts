@@ -14,6 +14,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { joinPath, reasonOf, unless } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
 import { vaultsOf } from "../vaults/client.ts";
+import type { VaultRow } from "../../services/vaults/mod.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -52,7 +53,8 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   const bytes = report.bytes + evicted;
   const what = `${plural(versions, "version")} of ${visible(path)}`;
   // A vault may have far more versions of the path than this node.
-  const vaults = isKnown || report.isBehind ? await vaultsWithPoints(tree, volume.name) : "";
+  const withPoints = isKnown || report.isBehind ? await vaultsWithPoints(tree, volume.name) : [];
+  const vaults = withPoints.filter(({ isGuest }) => !isGuest).map(({ vault }) => vault).join(", ");
   const inVaults = vaults && `, and all its old versions in the restore points of ${vaults}`;
   if (options.dryRun) {
     if (!isKnown && !report.isBehind) {
@@ -92,6 +94,13 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
       `${bytesText(evicted)} had left this node: a vault frees them within a week, or at lux9 vault sync`,
     );
   }
+  for (const { vault } of withPoints.filter(({ isGuest }) => isGuest)) {
+    print(
+      visible(
+        `The restore points of ${vault} keep its old versions, as this node is a guest: ask the owner to purge it too`,
+      ),
+    );
+  }
   if (vaults) {
     print(
       visible(
@@ -120,10 +129,9 @@ async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
   return [...new Set(past?.moments.map(({ inside }) => inside))].filter((inside) => inside !== past?.inside);
 }
 
-/** Their names, or an empty text. */
-async function vaultsWithPoints(tree: Tree, volume: string): Promise<string> {
+async function vaultsWithPoints(tree: Tree, volume: string): Promise<VaultRow[]> {
   const { vaults = [] } = await unless(["ENOENT", "EACCES"], vaultsOf(tree)) ?? {};
-  return vaults.filter((row) => row.volume === volume && row.retention).map(({ vault }) => vault).join(", ");
+  return vaults.filter((row) => row.volume === volume && row.retention);
 }
 
 function unreachedBy(

@@ -19,7 +19,16 @@ export const MESSAGE_BYTES_MAX = 1024 * 1024;
  * Rules and messages that this version knows beyond the first protocol. A node uses one only with members that name it, so versions mix without a
  * new protocol number.
  */
-export const ABILITIES = ["attest", "vault", "resume", "claims", "points", "rules2", "settled"] as const;
+export const ABILITIES = [
+  "attest",
+  "vault",
+  "resume",
+  "claims",
+  "points",
+  "rules2",
+  "settled",
+  "guests-read",
+] as const;
 
 /**
  * While an update is on trial, the version before it may come back. So no vault may get the format with restore points, and the

@@ -166,6 +166,13 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     },
     recorded: () => store.lag(),
     isBeingWritten: (node) => placeOf(node)?.inode.contents?.isBeingWritten ?? false,
+    async isWrittenHere(id, path) {
+      if (new MergeRules(host.mergeGlobs()).allows(path)) return false;
+      await store.caughtUp();
+      const { index } = store;
+      return index.unsettledFrom(inoOf(id)) !== undefined ||
+        index.node(inoOf(id))?.author === ownAuthor(index);
+    },
     async contentOf(id, version) {
       await store.caughtUp();
       const { index } = store;

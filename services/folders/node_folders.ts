@@ -25,6 +25,7 @@ export interface NodeFoldersOptions extends FolderHost {
   /** Filled in by the service of vaults, which starts later. */
   readonly vaults: {
     checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
+    hasVault?(volume: string): boolean;
   };
   /** Waits for the changes that the connected copies of a volume have. */
   catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
@@ -136,8 +137,12 @@ export class NodeFolders {
 
   #begin(name: string, entry: FolderEntry) {
     const { paused, ...spec } = entry;
+    const isBackedUp = async () => {
+      const volume = await volumeAt(this.#options, spec.path);
+      return volume !== undefined && this.#options.vaults.hasVault?.(volume) === true;
+    };
     try {
-      return { entry, running: paused ? undefined : this.start({ name, ...spec }) };
+      return { entry, running: paused ? undefined : this.start({ name, isBackedUp, ...spec }) };
     } catch (thrown) {
       this.#options.onTrouble(entry.folder, entry.path, reasonOf(thrown));
       return { entry, failure: reasonOf(thrown) };

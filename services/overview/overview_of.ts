@@ -234,6 +234,10 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   if (own || state === "behind") {
     return line("working", bytes ? `backing up, ${bytesText(bytes)} so far` : "lacks the latest changes");
   }
+  if (row.risks) {
+    const text = ["has the latest changes", ...row.risks.map(({ text }) => text)].join(". ");
+    return { ...line("attention", text), isSent: true, command: row.risks[0].command };
+  }
   const measured = health?.volumes.find(({ name }) => name === volume);
   // A bounded copy passes absent contents on, and its update fails if it cannot.
   if (!measured?.cache?.bytesMax && measured?.gaps?.some(({ stage }) => stage === "volume")) {

@@ -1,5 +1,6 @@
 /** The paper key that a home uses for new vaults. It stores only the recipient. `folder` is the home's folder `vaults`. */
 import { replaceFile, unless } from "../../os/mod.ts";
+import type { KnownPapers } from "./head/mod.ts";
 
 export async function homePaper(folder: string): Promise<string | undefined> {
   return (await unless(["ENOENT"], Deno.readTextFile(`${folder}/paper`)))?.trim();
@@ -7,6 +8,11 @@ export async function homePaper(folder: string): Promise<string | undefined> {
 
 export function setHomePaper(folder: string, recipient: string): Promise<void> {
   return replaceFile(`${folder}/paper`, `${recipient}\n`);
+}
+
+export async function knownPapers(folder: string): Promise<KnownPapers> {
+  const retired = await unless(["ENOENT"], Deno.stat(`${folder}/retired-papers`));
+  return { own: await homePaper(folder), hasRetired: retired !== undefined };
 }
 
 /** Whether this home has seen the key replaced in any vault. */

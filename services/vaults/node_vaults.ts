@@ -140,14 +140,15 @@ export class NodeVaults implements VaultParts {
   get summary(): string | undefined {
     const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
     const [first, ...others] = this.rows().flatMap(
-      ({ volume, vault, state, reason, hasChanges, time, incident }) => {
+      ({ volume, vault, state, reason, hasChanges, time, incident, risks }) => {
         const text = state === "failed"
           ? reason
           : incident && isRecent(incident.time)
           ? incident.text
           : state === "away" && hasChanges && time && !isRecent(time) &&
             `its state is of ${time.slice(0, 10)}`;
-        return text ? [`${volume} in ${vault}: ${text}`] : [];
+        const shown = text || risks?.[0].text;
+        return shown ? [`${volume} in ${vault}: ${shown}`] : [];
       },
     );
     return first && `${first}${others.length > 0 ? `, and ${others.length} more` : ""} (see lux9 vault ls)`;

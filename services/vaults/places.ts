@@ -63,13 +63,13 @@ export function shareOf(mesh: RunningMesh | undefined, volume: string): SharedVo
   })[0];
 }
 
-/** The members that this node would exchange the volume with, holders first, and those that may change it. */
+/** The members that this node would exchange the volume with, holders first; those that may change it; and all guests. */
 export function membersOf(
   host: VaultsHost,
   share: SharedVolume,
   volume: string,
-): { readers: Key[]; writers: Key[] } {
-  const { members } = host.mesh()!.kept;
+): { readers: Key[]; writers: Key[]; guests: Key[] } {
+  const { members, membership } = host.mesh()!.kept;
   const readers = members.filter((member) =>
     accessTo(share, member) !== undefined && host.isAttested(share.id, member.key) &&
     host.volumes.maySync(member.name, volume)
@@ -77,6 +77,7 @@ export function membersOf(
   return {
     readers: readers.slice(0, READERS_MAX),
     writers: members.filter((member) => accessTo(share, member) === "write").map(({ key }) => key),
+    guests: [...membership.members.values()].filter(({ only }) => only).map(({ key }) => key),
   };
 }
 

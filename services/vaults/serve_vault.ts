@@ -6,7 +6,10 @@ import { folderName, FolderStore, serveStore } from "./store/mod.ts";
 /** Each stream may hold one object in memory. */
 const STREAMS_OF_MEMBER = 16;
 
-/** This node as a vault. A member may read and change a volume's folder as it may the volume; an admin may read all. */
+/**
+ * This node as a vault. A member may read and change a volume's folder as it may the volume; an admin may read all.
+ * A guest only reads, since the encrypted objects do not show whether a change is an upload or a purge.
+ */
 export class VaultServer {
   readonly #streams = new Map<Duplex, Key>();
 
@@ -25,7 +28,9 @@ export class VaultServer {
         const share = [...volumes.values()].find(({ id }) => folderName(id) === folder);
         // An admin also clears up after a volume that is no longer shared.
         if (share === undefined) return member.role === "admin" ? "write" : undefined;
-        return accessTo(share, member) ?? (member.role === "admin" ? "read" : undefined);
+        const access = accessTo(share, member);
+        if (member.only && access === "write") return "guest";
+        return access ?? (member.role === "admin" ? "read" : undefined);
       }, () => mesh.bytesPerSecondTo(key));
     } finally {
       this.#streams.delete(duplex);

@@ -90,6 +90,8 @@ export const vaults = declareService({
     };
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
+    needs.folders.vaults.hasVault = (volume) =>
+      loaded.value?.backups.active.some(({ file }) => file.volume === volume) === true;
     try {
       if (isPresent(`${folder}/links`) || isPresent(`${folder}/restoring`)) await load();
     } catch (thrown) {

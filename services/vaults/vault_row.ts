@@ -37,6 +37,16 @@ export interface VaultRow {
     readonly isThis: boolean;
   }[];
   readonly incident?: { readonly time: string; readonly text: string };
+  /** This node is a guest and the vault is somebody else's, so its purges and its retention do not apply there. */
+  readonly isGuest?: boolean;
+  readonly risks?: readonly VaultRisk[];
+}
+
+/** A reason not to rely on a vault, even if it has all changes. */
+export interface VaultRisk {
+  readonly kind: "guest-key" | "unprotected";
+  readonly text: string;
+  readonly command: string;
 }
 
 /** A vault is not current while changes wait in an earlier stage. A copy that cannot be asked is like one that is away. */

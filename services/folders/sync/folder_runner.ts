@@ -87,7 +87,7 @@ export class FolderRunner {
   }
 
   start(spec: FolderSpec, access: TreeAccess): RunningFolder {
-    const { admit, ...rest } = spec;
+    const { admit, isBackedUp: _, ...rest } = spec;
     const { name } = spec;
     if (this.#started.has(name)) throw new NineError("EEXIST", `${spec.folder} is being synced already`);
     Deno.mkdirSync(this.#indexFolder, { recursive: true, mode: 0o700 });

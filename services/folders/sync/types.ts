@@ -15,6 +15,8 @@ export interface FolderSpec {
    * side of a conflict stays beside its name, and is not copied.
    */
   readonly isSingle?: boolean;
+  /** Whether a vault of this node stores the path. Ignore rules from other nodes then wait for `confirm`. */
+  isBackedUp?(): Promise<boolean>;
   /** Asked before each change to the folder. After false the change waits, and `scan` asks again. */
   admit?(change: IncomingChange): boolean | Promise<boolean>;
 }

@@ -15,7 +15,7 @@ import { VaultReader } from "./vault_reader.ts";
 import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.ts";
 import { changedDisk } from "../changed_disk.ts";
 import { readinessOf, upgradeRefusal } from "../format_upgrade.ts";
-import { retirePaper } from "../home_paper.ts";
+import { knownPapers, retirePaper } from "../home_paper.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
@@ -29,6 +29,8 @@ const AUDIT_OBJECTS = 8;
 const LACKING_MS = 5 * 60_000;
 const OPENING_MS = 15_000;
 const LOOK_MS = 100;
+const MEMBER_UPLOAD_MS = 60_000;
+const MEMBER_LOOK_MS = 1000;
 /** A node that stops has this long to store its last changes. */
 const LAST_MS = 8000;
 
@@ -131,9 +133,12 @@ export class Backup {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
     const incidents = await this.#run({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
+    if (this.access.isGuestOfNode) await this.#awaitUpload();
     if (!this.#hasChanges()) return { incidents, gaps: [] };
     if (!this.access.mayWrite()) {
-      const reason = "this node only reads the volume, so a node that may change it must store the changes";
+      const reason = this.access.isGuestOfNode
+        ? "a guest only reads a vault node, so a member stores these changes once it has them"
+        : "this node only reads the volume, so a node that may change it must store the changes";
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
     const store = this.#store?.store;
@@ -265,6 +270,15 @@ export class Backup {
     });
   }
 
+  /** Gives a member that is online some time to store a guest's changes. */
+  async #awaitUpload(): Promise<void> {
+    const endMs = performance.now() + MEMBER_UPLOAD_MS;
+    while (this.#hasChanges() && this.access.isUploaderOnline() && performance.now() < endMs) {
+      await pause(MEMBER_LOOK_MS, this.#stop.signal);
+      await this.#run();
+    }
+  }
+
   #hasChanges(): boolean {
     return hasUnstoredChanges(this.#store?.store, this.file.memory, this.access.mayWrite());
   }
@@ -332,7 +346,7 @@ export class Backup {
       // Contents may have arrived without a change.
       const isDue = this.access.mayWrite() &&
         (this.#hasChanges() || this.#claimFor(store) === "none" ||
-          hasLongerRetention(store, this.file.memory.head) ||
+          !this.file.memory.isGuest && hasLongerRetention(store, this.file.memory.head) ||
           !this.#hasOfferedAll && this.#seq !== store.index.seq);
       if (request === undefined && isSame && !isAudit && !isDue) {
         return;
@@ -404,6 +418,8 @@ export class Backup {
       memory: this.file.memory,
       work: this.work,
       members,
+      isReadOnly: this.access.isGuestOfNode,
+      papers: await knownPapers(this.host.folder),
       secrets,
       claim: this.#claimFor(store),
       ...wishes,

@@ -6,6 +6,7 @@ import { nameOf } from "../places.ts";
 import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";
+import { guestRisks } from "./guest_risks.ts";
 
 /** Why the last update did not succeed. */
 export interface Trouble {
@@ -43,6 +44,7 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
     ? "The vault lacks contents of earlier versions, which this node does not have either"
     : undefined;
   const failure = trouble?.state === "failed" ? trouble : incompleteness(file, hasOfferedAll);
+  const risks = guestRisks(host, file);
   return {
     volume,
     vault: nameOf(host, place),
@@ -72,6 +74,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
           isThis: by === file.incarnation,
         })),
       },
+    ...file.memory.isGuest && { isGuest: true },
+    ...risks.length > 0 && { risks },
     ...incident && { incident: { time: date(incident.time), text: incident.text } },
   };
 }

@@ -1,8 +1,9 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError, unless } from "../../../os/mod.ts";
-import { secretInPem } from "../../../lib/signing/mod.ts";
+import { secretInPem, signingKey } from "../../../lib/signing/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import type { Claim, Head } from "../head/mod.ts";
+import { type Claim, guestRefusal, type Head, mayAdminister } from "../head/mod.ts";
+import { peekSignedHead } from "../identity/peek_head.ts";
 import { runJob, type UpdateJob } from "../job/mod.ts";
 import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
@@ -33,7 +34,35 @@ export class VaultAccess {
     return share && membersOf(this.host, share, this.backup.file.volume);
   }
 
+  /** A vault node cannot tell an upload from a purge, so it lets guests only read. */
+  get isGuestOfNode(): boolean {
+    return "node" in this.backup.file.place && this.host.mesh()?.kept.self?.only !== undefined;
+  }
+
+  /** Whether a holder of the volume that may write to a vault node is online. */
+  isUploaderOnline(): boolean {
+    const mesh = this.host.mesh();
+    const holders = shareOf(mesh, this.backup.file.volume)?.holders;
+    const { writers = [], guests = [] } = this.members() ?? {};
+    return writers.some((key) =>
+      holders?.has(key) && !guests.includes(key) && (mesh!.peer(key)?.way ?? "away") !== "away"
+    );
+  }
+
+  /** Throws if this node is a guest, and the vault is somebody else's. */
+  async checkMayAdminister(signal: AbortSignal): Promise<void> {
+    if (this.isGuestOfNode) throw guestRefusal();
+    const guests = this.members()?.guests;
+    if (!guests?.includes(this.host.mesh()!.kept.key)) return;
+    const { file } = this.backup;
+    const secrets = await this.secrets();
+    const head = (await peekSignedHead(this.host, file, { secrets }, signal))?.head ?? file.memory.head;
+    const ownKeys = secrets.map((secret) => signingKey(secret).publicKey.toHex());
+    if (head && !mayAdminister(head, ownKeys, guests)) throw guestRefusal();
+  }
+
   mayWrite(): boolean {
+    if (this.isGuestOfNode) return false;
     return this.members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
   }
 

@@ -259,6 +259,16 @@ export class Caches {
     }
     const backup = backups.find(({ file }) => isSamePlace(file.place, place));
     if (backup) return backup;
+    const asGuest = this.#backupsOf(volume).find(({ file, access }) =>
+      access.isGuestOfNode && isSamePlace(file.place, place)
+    );
+    if (asGuest?.isClaimed) return asGuest;
+    if (asGuest) {
+      throw new NineError(
+        "EACCES",
+        `A guest only reads ${asGuest.name}, so it cannot reserve contents there: leave out --vault, or add a vault of your own`,
+      );
+    }
     throw new NineError(
       "ENOENT",
       `This node does not store ${volume} in ${nameOf(this.host, place)}: see lux9 vault ls`,

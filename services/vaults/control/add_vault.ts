@@ -48,6 +48,9 @@ export async function planVault(
   try {
     const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
     if (heads.length === 0) checkMayCreate(vaults, volume);
+    if (heads.length === 0 ? "node" in place : isNewKey) {
+      await vaults.backups.accessTo(file).checkMayAdminister(signal);
+    }
     const isKnown = vaults.backups.get({ place, folder })?.file.memory.head !== undefined;
     if (isNewKey && heads.length > 0 && !isKnown && file.memory.head === undefined) {
       await checkMayReplaceKey(vaults, file, signal);
@@ -101,9 +104,10 @@ export async function addVault(
   const isOtherKey = !isNewKey && present !== undefined && present.paper !== recipient;
   const change = { kind: "new-key", volume, vault: backup.name } as const;
   if ((isNewKey || isOtherKey) && !isNew) await vaults.guard.check(change);
-  if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
-  const paper = recipient ?? await homePaper(vaults.host.folder);
   try {
+    if (isOtherKey) await backup.access.checkMayAdminister(vaults.stopped);
+    if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
+    const paper = recipient ?? await homePaper(vaults.host.folder);
     const before = await vaults.host.flush(volume, vaults.stopped);
     const notesOnNews = isNew ? await watchForNews(backup) : undefined;
     const { incidents, gaps } = await backup.sync({

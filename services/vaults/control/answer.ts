@@ -1,7 +1,8 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError } from "../../../os/mod.ts";
+import { guestRefusal } from "../head/mod.ts";
 import { isSamePlace, placeOf } from "../places.ts";
-import { COMMAND } from "./commands.ts";
+import { COMMAND, type Command } from "./commands.ts";
 import { afterCheck } from "./after_check.ts";
 import { readSealed } from "./read_sealed.ts";
 import type { VaultParts } from "./vault_parts.ts";
@@ -31,6 +32,12 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
       signal,
     });
   }
+  if (
+    command.do === "upgrade" || command.do === "prune" || command.do === "preview-prune" ||
+    command.do === "forget"
+  ) {
+    for (const { access } of vaults.backups.named(command, false)) await access.checkMayAdminister(signal);
+  }
   switch (command.do) {
     case "plan":
       return await planVault(vaults, command, signal);
@@ -48,6 +55,9 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
     case "read":
       return await readSealed(vaults.host, placeOf(vaults.host, command.vault), command, signal);
     case "losses":
+      if (isRefusedToGuest(vaults, command.change)) {
+        return [{ text: guestRefusal().message, isRefused: true }];
+      }
       return await orAborted(vaults.guard.preview(command.change), signal);
     case "forget":
       for (const backup of vaults.backups.named(command, false)) {
@@ -94,4 +104,12 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
       return isCheck ? await afterCheck(rows, vaults.backups.all, { ...command, place, signal }) : rows;
     }
   }
+}
+
+/** A dry run asks only for the losses, and must be refused where its command would be. */
+function isRefusedToGuest({ backups }: VaultParts, change: Command<"losses">["change"]): boolean {
+  return (change.kind === "new-key" || change.kind === "drop-vault") &&
+    backups.active.some(({ file, name }) =>
+      file.volume === change.volume && name === change.vault && file.memory.isGuest
+    );
 }

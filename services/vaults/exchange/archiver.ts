@@ -38,6 +38,8 @@ export interface ArchiverOptions {
   readonly node: string;
   readonly key: string;
   readonly memory: Memory;
+  /** No point expires, and the replica's purges do not apply. */
+  readonly onlyAdds?: boolean;
   nowMs(): number;
   remember(changes: Partial<Memory>): Promise<void>;
   notice(text: string): Promise<void>;
@@ -139,7 +141,7 @@ export class Archiver implements Disposable {
     const states: (Pick<NewPoint, "timeMs" | "snapshot"> & { seq: number })[] = this.#matchSnapshots(tree);
     const snapshots = tree.past.snapshots().map(({ name, sec }) => snapshotKey(name, sec));
     const applied = this.#purged?.incarnation === incarnation ? this.#purged.number : 0;
-    this.#purges = tree.purges().filter(({ number }) => number > applied);
+    this.#purges = this.options.onlyAdds ? [] : tree.purges().filter(({ number }) => number > applied);
     this.#forgottenPurges = this.#purges.length > 0 ? this.#purges[0].number - 1 - applied : 0;
     this.#chunkKey = tree.chunkKey;
     const last = this.#lastRecorded(tree);
@@ -254,6 +256,7 @@ export class Archiver implements Disposable {
   }
 
   #expired(ageSec: number = this.#clock.ageSec): Set<number> {
+    if (this.options.onlyAdds) return new Set();
     return expiredPoints(this.table.points(), this.vault.head.retention!, ageSec);
   }
 

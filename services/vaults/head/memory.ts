@@ -5,6 +5,10 @@ export const MEMORY = z.object({
   /** The last head that this node trusted, and its name in the vault. */
   head: HEAD_SCHEMA.optional(),
   headName: z.string().optional(),
+  /** The keys of the guests that may have set the paper key of `head`. Absent until this node has judged that. */
+  paperSuspects: z.array(z.string()).optional(),
+  /** This node is a guest, and the vault is somebody else's. */
+  isGuest: z.boolean().optional(),
   /** Set while the replica has yet to exchange with `head`. */
   unmerged: z.object({
     /** The vault's records at the last exchange. */

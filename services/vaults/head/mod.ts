@@ -29,5 +29,12 @@ export {
   type Point,
   type RetentionDays,
 } from "./archive.ts";
+export {
+  guestRefusal,
+  type KnownPapers,
+  mayAdminister,
+  paperSuspects,
+  withoutGuestSettings,
+} from "./guests.ts";
 export { copiesOf, type Ref } from "./fields.ts";
 export { type Readiness, unreadyNodes } from "./readiness.ts";

@@ -3,8 +3,8 @@ import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { Channel, REQUEST, type Request } from "./channel.ts";
 import type { VaultStore } from "./vault_store.ts";
 
-/** The client's present right to a folder. It is asked for each request, so a revocation holds at once. */
-export type AccessTo = (folder: string) => "read" | "write" | undefined;
+/** The client's present right to a folder. It is asked for each request, so a revocation holds at once. A guest only reads. */
+export type AccessTo = (folder: string) => "read" | "write" | "guest" | undefined;
 
 /** Serves a vault to one member until the stream ends, and closes both. */
 export async function serveStore(
@@ -20,6 +20,13 @@ export async function serveStore(
   function check(folder: string, use: "read" | "write"): void {
     const access = accessTo(folder);
     if (access === "write" || access === use) return;
+    if (access === "guest") {
+      if (use === "read") return;
+      throw new NineError(
+        "EACCES",
+        "The vault lets a guest only read, and members store the guest's changes. Upgrade lux9 on this node, which then no longer tries to write",
+      );
+    }
     throw new NineError(
       "EACCES",
       `The vault does not let this node ${use} the volume: see lux9 mesh status there`,
@@ -33,11 +40,14 @@ export async function serveStore(
       case "heads":
         check(request.name, "read");
         return names(await store.heads(request.name));
-      case "lock":
-        check(request.name, request.mode === "read" || request.mode === "peek" ? "read" : "write");
-        await store.lock(request.name, request.mode);
+      case "lock": {
+        // A guest with 0.3.0 asks to write for every exchange, and must still get the changes of the others.
+        const mode = request.mode === "write" && accessTo(request.name) === "guest" ? "read" : request.mode;
+        check(request.name, mode === "read" || mode === "peek" ? "read" : "write");
+        await store.lock(request.name, mode);
         locked = request.name;
         return;
+      }
       case "list":
         check(locked, "read");
         return names(await store.list(request.name));

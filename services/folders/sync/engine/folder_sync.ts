@@ -8,6 +8,7 @@ import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
+import { endFirstSync } from "../ignore/incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { DeletionGuard } from "../pending/deletion_guard.ts";
 import { Look, Marks } from "../pending/marks.ts";
@@ -22,7 +23,7 @@ import { ContentChecks } from "../bases/content_checks.ts";
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
 
-export interface SyncOptions extends Omit<FolderSpec, "admit"> {
+export interface SyncOptions extends Omit<FolderSpec, "admit" | "isBackedUp"> {
   readonly hasAdmit: boolean;
   readonly indexFile: string;
   /** Absolute paths that are never synced. */
@@ -266,6 +267,8 @@ export class FolderSync implements Watcher {
           `${names}: ${unconfirmed.reason}. If the volume's version is lost, replace it with the folder's: ${command}`,
         "replace database":
           `Changes wait for databases that may be in use: ${names}. Close their programs, and then run ${command}`,
+        "accept rules":
+          `Another node has changed the ignore rules in ${names}. They do not apply here yet, as ignored files get no backup. ${unconfirmed.reason}. To accept the rules: ${command}`,
         "send ignored":
           `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`,
       };
@@ -390,6 +393,7 @@ export class FolderSync implements Watcher {
     const wasUnwatched = this.#isUnwatched;
     if (isFull) forgetRemovedHolds(disk, index);
     await this.#pass(disk, index, new Map());
+    endFirstSync(index, this.#backlog);
     if (isFull) noteJournalsSeen(index);
     if (isFull || this.#isUnwatched && !wasUnwatched) {
       this.#scanDueMs = performance.now() + (this.#isUnwatched ? UNWATCHED_SCAN_MS : SCAN_MS);

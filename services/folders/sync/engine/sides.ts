@@ -6,6 +6,7 @@ import { split } from "../entry.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
+import { beginFirstSync } from "../ignore/incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
@@ -76,6 +77,7 @@ export class Sides {
       // Without bases, each side gets the other's files.
       index.forgetAll();
       removeSendNotes(index);
+      beginFirstSync(index);
       index.setMeta("confirmed", String(await tree.confirmed()));
       index.setMeta("tree", identity);
       needsScan = true;

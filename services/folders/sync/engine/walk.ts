@@ -11,6 +11,7 @@ import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "../bases/base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
+import { checkRulesAccepted } from "../ignore/incoming_rules.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "../ignore/ignore_rules.ts";
 import { Look, type Marks } from "../pending/marks.ts";
 import { ObjectsFirst } from "./objects_first.ts";
@@ -331,6 +332,9 @@ class Visit {
     const pass = this.#pass;
     const { path, folder, tree, base } = found;
     const { database, suffix } = splitCompanion(name);
+    if (mayChangeRules(name) && tree?.stamp !== base?.tree.stamp) {
+      await checkRulesAccepted(pass.options, found);
+    }
     if (holdsRules(name) && tree?.stamp !== base?.tree.stamp) await holdIgnored(pass, this.#dir.path);
     // A journal is sent with its database, so it waits with it too.
     if (suffix !== "" && this.#local.has(database)) {

@@ -59,6 +59,16 @@ export class IgnoreRules {
   }
 }
 
+/** False if the change from one ignore file to another only removes rules that exclude, or adds negated ones. */
+export function mayIgnoreMore(before: string, after: string): boolean {
+  const linesOf = (text: string) => text.split(/\r?\n/).filter((line) => parseRule(line).length > 0);
+  const oldLines = linesOf(before);
+  const newLines = linesOf(after);
+  const common = new Set(oldLines).intersection(new Set(newLines));
+  return oldLines.filter((line) => common.has(line) || line.startsWith("!")).join("\n") !==
+    newLines.filter((line) => common.has(line) || !line.startsWith("!")).join("\n");
+}
+
 /** The journal of a database in conflict counts as that database. */
 function originalName(name: string): string {
   return lostName(splitCompanion(name).database) ?? name;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { which } from "../../../../tests/interop/command.ts";
-import { IgnoreRules } from "./ignore_rules.ts";
+import { IgnoreRules, mayIgnoreMore } from "./ignore_rules.ts";
 
 const TOP = "# note\n*.o\n!keep.o\n/top\nbuild/\ndoc/*.html\n**/cache\nlogs/**\na/**/z\n\\#hash\n\\!bang\n" +
   "space\\ \ntrail  \nv[0-9]\nw[!a]\nx[[:digit:]]\nq?\ndos\r\n" +
@@ -36,4 +36,14 @@ Deno.test("IgnoreRules ignores what git ignores", { ignore: which("git") === und
     (isIgnored(dirname(path), true) || (path.startsWith("sub/") ? below : top).ignores(path, isDirectory));
   assert.deepEqual(PATHS.filter((path) => !isIgnored(path)).sort(), kept.sort());
   assert.ok(kept.length > 10 && kept.length < PATHS.length - 10);
+});
+
+Deno.test("mayIgnoreMore is false only for changes that cannot exclude another file", () => {
+  const before = "*.log\n!keep.log\nbuild\n";
+  for (const after of [before, `# note\n\n${before}`, "*.log\r\n!keep.log", `${before}!other.log`]) {
+    assert.equal(mayIgnoreMore(before, after), false, after);
+  }
+  for (const after of [`${before}*.pdf`, `${before}*.log`, "!keep.log\n*.log\nbuild", "*.log\nbuild", ""]) {
+    assert.equal(mayIgnoreMore(before, after), true, after);
+  }
 });

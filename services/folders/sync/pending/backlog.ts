@@ -30,7 +30,7 @@ export type Item =
   | Deletion;
 
 /** The changes other than deletions that only the user can allow, in the order in which they are asked about. */
-const QUESTIONS = ["replace database", "send ignored", "replace unreadable"] as const;
+const QUESTIONS = ["replace database", "send ignored", "replace unreadable", "accept rules"] as const;
 export type Question = typeof QUESTIONS[number];
 
 export interface Deletion {
@@ -125,7 +125,7 @@ export class Backlog {
         kind: "skipped",
         reason: message,
         question,
-        isFailure: question !== "send ignored",
+        isFailure: question === "replace database",
       });
       return;
     }

@@ -62,6 +62,8 @@ export interface VolumeAccess {
   recorded(): Promise<void> | undefined;
   /** Whether the file has writes that are in no version yet. */
   isBeingWritten(node: object): boolean;
+  /** Whether this replica wrote the file's present contents. False for a path that merges, as the text may have other authors. */
+  isWrittenHere(id: number, path: string): Promise<boolean>;
   /** Names the stored contents of this version, if it is still the current one. */
   contentOf(id: number, version: number): Promise<Uint8Array | undefined>;
   /** For each block of `after`, 1 if `before` is known to have the same bytes there. */

@@ -376,6 +376,15 @@ export class TreeSide {
     await server.setxattr!(root, CONFIRMED_XATTR, new TextEncoder().encode(String(count)), 0, call);
   }
 
+  /** The folder's path in the tree, if a vault of this node stores it. */
+  async backedUpPath(): Promise<string | undefined> {
+    return await this.#spec.isBackedUp?.() ? this.#spec.path : undefined;
+  }
+
+  isWrittenHere(path: string, { id }: Entry): Promise<boolean> {
+    return this.#files.volume.isWrittenHere(Number(id), path);
+  }
+
   async admit(change: IncomingChange): Promise<boolean> {
     return await this.#spec.admit?.(change) ?? true;
   }

@@ -5,11 +5,15 @@ import { identityOf } from "../../format/mod.ts";
 import {
   type Claim,
   claimOf,
+  guestRefusal,
   type Head,
   longestRetention,
+  mayAdminister,
   type Memory,
+  paperSuspects,
   regression,
   unreadyNodes,
+  withoutGuestSettings,
 } from "../../head/mod.ts";
 import { writeCheckpoint } from "../checkpoint.ts";
 import { admit } from "../conversation.ts";
@@ -64,6 +68,8 @@ class Update implements AsyncDisposable {
   readonly #objects: Objects;
   readonly #keys: string[];
   readonly #mayWrite: boolean;
+  /** This node is a guest in somebody else's vault, so it at most adds changes. */
+  #isGuest = false;
   #memory: Memory;
   /** The head must be written even if nothing else has changed. */
   #isHeadDue = false;
@@ -76,14 +82,16 @@ class Update implements AsyncDisposable {
   constructor(readonly job: UpdateJob, readonly host: UpdateHost) {
     this.#objects = new Objects(host.store, job.work);
     this.#keys = job.secrets.map((secret) => signingKey(secret).publicKey.toHex());
-    this.#mayWrite = job.members?.writers.includes(this.#keys[0]) ?? true;
+    this.#mayWrite = !job.isReadOnly && (job.members?.writers.includes(this.#keys[0]) ?? true);
     this.#memory = job.memory;
   }
 
   async run(found: FoundHead): Promise<void> {
     const { job } = this;
     const seen = this.#memory.head;
-    const head = this.#withOwnFacts(await this.#withClaims(await this.#startingHead(found), seen));
+    const starting = await this.#startingHead(found);
+    await this.#checkRights(starting);
+    const head = this.#withOwnFacts(await this.#withClaims(starting, seen));
     const readers = this.#readersFor(head);
     const digest = readersDigest(readers);
     const paper = job.replacesPaper ? job.paper! : head.paper;
@@ -150,6 +158,20 @@ class Update implements AsyncDisposable {
     for (const name of this.#objects.uncommitted) await this.host.store.remove(name);
   }
 
+  /** Notes whether this node is a guest in the vault, and then refuses all requests but an exchange. */
+  async #checkRights(head: Head): Promise<void> {
+    const { members, isReadOnly, replacesPaper, paper, prunes, upgrades, forgets } = this.job;
+    const guests = members?.guests ?? [];
+    this.#isGuest = isReadOnly ? guests.includes(this.#keys[0]) : !mayAdminister(head, this.#keys, guests);
+    await this.#remember({ isGuest: this.#isGuest || undefined });
+    const administers = replacesPaper && paper !== head.paper || prunes || upgrades || forgets !== undefined;
+    if (this.#isGuest && administers) throw guestRefusal();
+  }
+
+  get #isWritingMember(): boolean {
+    return this.#mayWrite && !this.job.members?.guests?.includes(this.#keys[0]);
+  }
+
   /** Writes a checkpoint if one is needed or due, and otherwise a head that is due. */
   async #finish(vault: OpenVault, isEven: boolean): Promise<void> {
     const { volume } = this.job;
@@ -209,6 +231,8 @@ class Update implements AsyncDisposable {
   }
 
   #mayCheckpoint(head: Head): boolean {
+    // Before format 3, a checkpoint replaces the vault's history with that of its writer.
+    if (this.#isGuest && !head.archive) return false;
     return this.#mayWrite && (this.job.volume.isWhole || this.#isCache || head.checkpoint === undefined);
   }
 
@@ -225,7 +249,9 @@ class Update implements AsyncDisposable {
       );
     }
     if (!this.#mayWrite) return head;
-    const retention = longestRetention(volume.retention, prunes?.shortens ? undefined : head.retention);
+    const retention = this.#isGuest
+      ? head.retention
+      : longestRetention(volume.retention, prunes?.shortens ? undefined : head.retention);
     const own = readiness.isOnTrial ? [] : [...this.#keys, volume.key];
     const ready = head.archive ? undefined : [...new Set([...head.ready ?? [], ...own])];
     this.#isHeadDue ||=
@@ -252,6 +278,7 @@ class Update implements AsyncDisposable {
       node: job.node,
       key: this.#keys[0],
       memory: this.#memory,
+      onlyAdds: this.#isGuest,
       nowMs: host.nowMs,
       remember: (changes) => this.#remember(changes),
       notice: host.notice,
@@ -397,6 +424,25 @@ class Update implements AsyncDisposable {
         seen!,
       );
     }
+    return await this.#trusting(head, by, name);
+  }
+
+  /** Goes on from the vault's present head, but not with a paper key or a shorter retention from a guest. */
+  async #trusting(found: Head, by: string, name: string | undefined): Promise<Head> {
+    const { job, host } = this;
+    const seen = this.#memory.head;
+    const head = seen && this.#isWritingMember
+      ? withoutGuestSettings(found, by, seen, job.members?.guests ?? [])
+      : found;
+    if (head !== found) {
+      this.#isHeadDue = true;
+      await host.notice(
+        `A guest has ${
+          head.paper === found.paper ? "shortened the vault's retention" : "replaced the vault's paper key"
+        }, ` +
+          "and this node puts the earlier one back. Check with lux9 vault history that no restore point is missing",
+      );
+    }
     if (seen !== undefined && seen.paper !== head.paper) {
       await host.notice("Another node has changed the vault's paper key");
     }
@@ -442,7 +488,10 @@ class Update implements AsyncDisposable {
   #readersFor(head: Head): string[] {
     const { members, replacesPaper, paper } = this.job;
     const dropsReaders = replacesPaper && paper !== head.paper;
-    return [...new Set([...members?.readers ?? (dropsReaders ? [] : head.readers), ...this.#keys])].sort();
+    // A guest's own policies must not shut the owner out.
+    const kept = this.#isGuest ? head.readers.filter((key) => members!.writers.includes(key)) : [];
+    return [...new Set([...members?.readers ?? (dropsReaders ? [] : head.readers), ...kept, ...this.#keys])]
+      .sort();
   }
 
   /** Returns whether the vault's log now has all of the replica's records, or needs none of them. */
@@ -503,6 +552,11 @@ class Update implements AsyncDisposable {
 
   async #remember(changes: Partial<Memory>): Promise<void> {
     const memory = { ...this.#memory, ...changes };
+    const { members, papers = { hasRetired: false }, replacesPaper, paper } = this.job;
+    if (memory.head && this.#isWritingMember && (members || memory.paperSuspects)) {
+      const known = replacesPaper ? { ...papers, own: paper } : papers;
+      memory.paperSuspects = paperSuspects(memory.head, this.#memory, members?.guests ?? [], known);
+    }
     if (JSON.stringify(memory) !== JSON.stringify(this.#memory)) {
       await this.host.remember(this.#memory = memory);
     }

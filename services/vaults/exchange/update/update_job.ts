@@ -1,5 +1,5 @@
 /** What an update of a vault is told, and what it can call. */
-import type { Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
+import type { KnownPapers, Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
 import type { LockedStore } from "../../objects/mod.ts";
 import type { Replica } from "../conversation.ts";
 import type { Pass } from "../uploads.ts";
@@ -31,7 +31,15 @@ export interface UpdateJob {
   /** This node's Ed25519 secrets. All open heads, and the first signs them. */
   readonly secrets: readonly Uint8Array[];
   /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */
-  readonly members?: { readonly readers: readonly string[]; readonly writers: readonly string[] };
+  readonly members?: {
+    readonly readers: readonly string[];
+    readonly writers: readonly string[];
+    /** Also those that have been revoked. */
+    readonly guests?: readonly string[];
+  };
+  /** The store takes nothing from this node, even if it is one of the writers. */
+  readonly isReadOnly?: boolean;
+  readonly papers?: KnownPapers;
   readonly memory: Memory;
   /** The recipient of the paper key for a vault that is new. With `replacesPaper`, for any vault. */
   readonly paper?: string;

@@ -1,0 +1,73 @@
+/**
+ * A file that is ignored has no backup. So in a folder that is backed up, another node's ignore rules wait in the volume until the
+ * user accepts them here, and the folder goes on under the rules on its own disk.
+ */
+import { shellWord } from "../../../../lib/text/shell_word.ts";
+import { joinPath, NineError } from "../../../../os/mod.ts";
+import type { BaseIndex } from "../bases/base_index.ts";
+import type { Disk } from "../disk/disk.ts";
+import { BLOCK_BYTES, split } from "../entry.ts";
+import { type Backlog, Unconfirmed } from "../pending/backlog.ts";
+import type { TreeCalls } from "../tree/tree_side.ts";
+import type { Direction, Entry } from "../types.ts";
+import { holdsRules, mayIgnoreMore } from "./ignore_rules.ts";
+import { decodeRules, SYNCTHING_FILE } from "./rule_files.ts";
+import { hasSyncthingSyntax } from "./syncthing_rules.ts";
+
+const FIRST_SYNC = "firstSync";
+
+interface Folder {
+  readonly disk: Disk;
+  readonly tree: TreeCalls;
+  readonly index: BaseIndex;
+  readonly backlog: Backlog;
+  readonly direction: Direction;
+}
+
+/** Call it before a file of rules that has changed in the tree reaches the folder. Throws if it must wait for the user. */
+export async function checkRulesAccepted(
+  { disk, tree, index, backlog, direction }: Folder,
+  { path, folder: local, tree: remote }: { path: string; folder?: Entry; tree?: Entry },
+): Promise<void> {
+  if (direction !== "both" || index.meta(FIRST_SYNC) || backlog.released.has(path)) return;
+  const top = await tree.backedUpPath();
+  if (top === undefined) return;
+  // Another node may have moved a file that was written here.
+  const isMoved = remote && index.pathsOf("tree", remote.id).some((other) => other !== path);
+  if (remote?.kind === "file" && !isMoved && await tree.isWrittenHere(path, remote)) return;
+  const before = local?.kind === "file" ? decodeRules(disk.head(path, BLOCK_BYTES)) : "";
+  const after = remote ? await incomingText(tree, path) : "";
+  if (after !== undefined) {
+    const isSyncthings = split(path)[1] === SYNCTHING_FILE || hasSyncthingSyntax(after);
+    if (isSyncthings ? after === before || after === "" : !mayIgnoreMore(before, after)) return;
+  }
+  const inTree = shellWord(joinPath(top, path));
+  const undo = local ? `lux9 put ${shellWord(joinPath(disk.root, path))} ${inTree}` : `lux9 rm ${inTree}`;
+  throw new Unconfirmed(
+    "accept rules",
+    `${
+      remote ? `lux9 cat ${inTree} shows the new rules` : "The file was removed"
+    }, and ${undo} undoes the change on all nodes`,
+  );
+}
+
+/** Whoever adds a folder accepts the rules that its volume has then. Without them, it would send private files. */
+export function beginFirstSync(index: BaseIndex): void {
+  index.setMeta(FIRST_SYNC, "running");
+}
+
+/** Call after a pass. The first sync lasts until all rules have arrived. */
+export function endFirstSync(index: BaseIndex, backlog: Backlog): void {
+  if (!index.meta(FIRST_SYNC)) return;
+  if (backlog.retries().some(({ path, isUnfinished }) => isUnfinished || holdsRules(split(path)[1]))) return;
+  index.setMeta(FIRST_SYNC, "");
+  index.commit();
+}
+
+/** Undefined for a symlink or a large file, either of which would stop the sync of its directory. */
+async function incomingText(tree: TreeCalls, path: string): Promise<string | undefined> {
+  const [dir, name] = split(path);
+  const [loaded] = await tree.load(dir, [name]);
+  if (!("entry" in loaded)) throw new NineError(loaded.errno, loaded.message);
+  return loaded.entry.kind === "file" && loaded.bytes ? decodeRules(loaded.bytes) : undefined;
+}
