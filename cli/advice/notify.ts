@@ -4,7 +4,7 @@ import type { TestResult } from "../../services/notify/settings.ts";
 import type { Command } from "../command_line/command.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { note, print, printJson, visible, warn } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
@@ -28,6 +28,9 @@ async function test({ json, ...where }: WhereAndJson): Promise<void> {
   const results: TestResult[] = JSON.parse(await ask(tree, ["test"], "/notify.ctl"));
   if (json) printJson(results);
   else for (const { key, error } of results) print(visible(`${key}: ${error ?? "sent"}`));
+  for (const { key, reply } of json ? [] : results) {
+    if (reply) note(visible(`The ${key} was answered with: ${reply}`));
+  }
   // An owner who has just corrected a URL would otherwise believe that the new one was tried.
   const { configuration } = JSON.parse(await tree.readText("/status.json"));
   if (configuration) warn(configuration);

@@ -4,6 +4,9 @@ import { within } from "../../lib/async/pause.ts";
 import { trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Message } from "./message.ts";
+import { postOf } from "./formats.ts";
+import { deniesSuccess, quote, startOfBody } from "./replies.ts";
+import type { Format } from "./settings.ts";
 
 const TIMEOUT_SEC = 30;
 const OUTPUT_LENGTH_MAX = 500;
@@ -13,17 +16,23 @@ const OUTPUT_MS = 500;
 const CAUSES =
   /connection (refused|reset|closed)|network is unreachable|no route to host|dns error|invalid peer certificate|timed out/i;
 
-/** Posts a message, or without one sends a heartbeat by GET. Deno sends a user and password in the URL as Basic authentication. */
-export async function request(url: string, message: Message | undefined, stop: AbortSignal): Promise<void> {
+/** These say nothing about the message. */
+const BUSY_STATUSES = [408, 429, 502, 503, 504];
+const MALFORMED_STATUSES = [400, 415, 422];
+
+/**
+ * Posts a message, or without one sends a heartbeat by GET. Returns the start of the reply.
+ * Deno sends a user and password in the URL as Basic authentication.
+ */
+export async function request(
+  url: string,
+  post: { message: Message; format: Format } | undefined,
+  stop: AbortSignal,
+): Promise<string> {
   const timeout = AbortSignal.timeout(TIMEOUT_SEC * 1000);
   trustNoAuthority();
   const response = await webFetch(url, {
-    ...message &&
-      {
-        method: "POST",
-        body: message.body,
-        headers: { "title": message.title, "lux9-event": message.event },
-      },
+    ...post && postOf(post.format, post.message),
     // Following a redirect would turn the POST into a GET, and a page for signing in would pass for success.
     redirect: "manual",
     signal: AbortSignal.any([stop, timeout]),
@@ -37,16 +46,28 @@ export async function request(url: string, message: Message | undefined, stop: A
       `The server cannot be reached${cause ? `: ${cause.toLowerCase()}` : ""}`,
     );
   });
-  // The status is all that counts, also if the body breaks off.
-  await Promise.allSettled([response.body?.cancel()]);
-  if (response.ok) return;
-  const hint = response.status < 400 ? ": write the URL that it redirects to" : "";
-  throw new NineError("EIO", `The server answered with status ${response.status}${hint}`);
+  const { ok, status } = response;
+  const body = await startOfBody(response);
+  const reply = quote(body, url);
+  if (ok && !deniesSuccess(body)) return reply;
+  const said = `The server answered with status ${status}${reply && `: "${reply}"`}`;
+  if (ok) throw new Refusal(`${said}. It has not accepted the request: check the URL`);
+  if (status < 400) {
+    throw new NineError(
+      "EIO",
+      `The server answered with status ${status}: write the URL that it redirects to`,
+    );
+  }
+  if (BUSY_STATUSES.includes(status)) throw new NineError("EIO", said);
+  const mayWantJson = post?.format === "text" && MALFORMED_STATUSES.includes(status);
+  throw new Refusal(
+    mayWantJson ? `${said}. If it takes no plain text, set notify.format to gotify, slack or discord` : said,
+  );
 }
 
-/** `output` is the end of the command's standard error, which only the owner's test shows. */
-export class CommandFailure extends NineError {
-  constructor(message: string, readonly output: string) {
+/** A failure that the message itself may have caused. `output` is the end of a command's standard error, which only the owner's test shows. */
+export class Refusal extends NineError {
+  constructor(message: string, readonly output: string = "") {
     super("EIO", message);
   }
 }
@@ -90,5 +111,5 @@ export async function runCommand(
   ended.abort();
   if (code === 0) return;
   const how = timeout.aborted ? `did not end within ${TIMEOUT_SEC} s` : `ended with exit code ${code}`;
-  throw new CommandFailure(`The command ${how}`, output.trim());
+  throw new Refusal(`The command ${how}`, output.trim());
 }

@@ -3,12 +3,22 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { pause, within } from "../../lib/async/pause.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { readStateFile } from "../../lib/io/state_file.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { backOffMs, reasonOf, replaceFile } from "../../os/mod.ts";
 import type { Problems } from "../overview/mod.ts";
 import { ALERT, nextAlerts, NOTICE, type Notice, problemNotice } from "./alerts.ts";
-import { CommandFailure, request, runCommand } from "./deliver.ts";
+import { Refusal, request, runCommand } from "./deliver.ts";
 import { type Message, messageOf } from "./message.ts";
-import { type Channel, CHANNELS, NOTIFY_DEFAULTS, type NotifyConfig, type TestResult } from "./settings.ts";
+import { fits, formatFor } from "./formats.ts";
+import { type Outlet, sendFirst } from "./send_first.ts";
+import {
+  type Channel,
+  CHANNELS,
+  type Format,
+  NOTIFY_DEFAULTS,
+  type NotifyConfig,
+  type TestResult,
+} from "./settings.ts";
 
 export interface NotifierHost {
   readonly home: string;
@@ -46,6 +56,8 @@ export class Notifier {
   readonly #troubles = new Map<string, string>();
   readonly #draining = new Map<Channel, Promise<void>>();
   #state: z.infer<typeof STATE> = { alerts: [], queues: {} };
+  /** Aborts when notices are queued, so that they need not wait for the next retry of an earlier one. */
+  #news = new AbortController();
   #savedText = "";
   #looking: Promise<Problems> | undefined;
   #running: Promise<unknown> | undefined;
@@ -76,18 +88,22 @@ export class Notifier {
 
   /** Tries each channel and the heartbeat once. */
   test(): Promise<TestResult[]> {
-    const message = messageOf([{
-      event: "test",
-      text: "This is a test. Problems of this node will arrive here.",
-    }], this.#host.nodeName());
+    const message = messageOf(
+      [{
+        event: "test",
+        text: "This is a test. Problems of this node will arrive here.",
+      }],
+      this.#host.nodeName(),
+      () => true,
+    );
     const keys = ([...CHANNELS, "heartbeat"] as const).filter((key) => this.#settings[key] !== undefined);
     return Promise.all(keys.map(async (key) => {
       try {
-        await this.#send(key, message);
+        const reply = await this.#send(key, message);
         this.#troubles.delete(key);
-        return { key };
+        return reply ? { key, reply } : { key };
       } catch (thrown) {
-        const output = thrown instanceof CommandFailure && thrown.output ? `: ${thrown.output}` : "";
+        const output = thrown instanceof Refusal && thrown.output ? `: ${thrown.output}` : "";
         return { key, error: reasonOf(thrown) + output };
       }
     }));
@@ -123,6 +139,10 @@ export class Notifier {
         const max = this.#troubles.has(channel) ? BROKEN_QUEUE_MAX : QUEUE_MAX;
         this.#state.queues[channel] = [...this.#queueOf(channel), ...notices].slice(-max);
       }
+      if (notices.length > 0) {
+        this.#news.abort();
+        this.#news = new AbortController();
+      }
       await this.#save();
     }
   }
@@ -147,15 +167,31 @@ export class Notifier {
 
   async #drain(channel: Channel): Promise<void> {
     const { signal } = this.#stopping;
+    const format = channel === "url" ? this.#format : "text";
+    const outlet: Outlet = {
+      messageOf: (notices) => messageOf(notices, this.#host.nodeName(), (message) => fits(format, message)),
+      send: async (message) => {
+        await this.#send(channel, message);
+      },
+    };
     let failures = 0;
     while (this.#queueOf(channel).length > 0 && !signal.aborted) {
-      const message = messageOf(this.#queueOf(channel), this.#host.nodeName());
-      const sent = this.#queueOf(channel).slice(0, message.count);
-      if (await this.#attempt(channel, () => this.#send(channel, message))) {
-        failures = 0;
-        this.#state.queues[channel] = this.#queueOf(channel).filter((notice) => !sent.includes(notice));
-        await this.#save();
-      } else await pause(backOffMs(RETRY, ++failures), signal);
+      const news = this.#news.signal;
+      const hasAdvanced = await this.#attempt(channel, async () => {
+        const { sent, dropped } = await sendFirst(this.#queueOf(channel), outlet, failures);
+        if (dropped.length > 0) {
+          this.#host.log(
+            `its ${channel} refuses the event "${dropped[0].event}", so it misses ${
+              counted(dropped.length, "notification")
+            }`,
+          );
+        }
+        const done = new Set([...sent, ...dropped]);
+        this.#state.queues[channel] = this.#queueOf(channel).filter((notice) => !done.has(notice));
+      });
+      failures = hasAdvanced ? 0 : failures + 1;
+      if (hasAdvanced) await this.#save();
+      else await pause(backOffMs(RETRY, failures), AbortSignal.any([signal, news]));
     }
   }
 
@@ -170,11 +206,19 @@ export class Notifier {
     }
   }
 
-  #send(key: TestResult["key"], message: Message): Promise<void> {
+  /** Returns the start of a server's reply. */
+  async #send(key: TestResult["key"], message: Message): Promise<string> {
     const target = this.#settings[key]!;
     const { signal } = this.#stopped;
-    if (key === "command") return runCommand(target, message, this.#host.home, signal);
-    return request(target, key === "url" ? message : undefined, signal);
+    if (key !== "command") {
+      return await request(target, key === "url" ? { message, format: this.#format } : undefined, signal);
+    }
+    await runCommand(target, message, this.#host.home, signal);
+    return "";
+  }
+
+  get #format(): Format {
+    return this.#settings.format ?? formatFor(this.#settings.url!);
   }
 
   #queueOf(channel: Channel): Notice[] {
@@ -204,7 +248,7 @@ export class Notifier {
   }
 
   /** Returns whether `act` succeeded. A failure is logged unless the last one of this part had the same reason. */
-  async #attempt(part: string, act: () => Promise<void>): Promise<boolean> {
+  async #attempt(part: string, act: () => Promise<unknown>): Promise<boolean> {
     try {
       await act();
       this.#troubles.delete(part);
