@@ -23,7 +23,11 @@ Deno.test("nextAlerts announces a lasting problem and its lasting end, once each
 
 Deno.test("messageOf is bounded, and no file's name begins a line", () => {
   const name = `a\n~!reboot ${"語".repeat(5000)}`;
-  const { body, title } = messageOf(Array(50).fill(problemNotice({ text: name, command: name })), "büro", (message) => fits("text", message));
+  const { body, title } = messageOf(
+    Array(50).fill(problemNotice({ text: name, command: name })),
+    "büro",
+    (message) => fits("text", message),
+  );
   assert.equal(title, "Lux9 on b_ro: 2 problems");
   assert.ok(new TextEncoder().encode(body).length <= 4096);
   for (const line of body.split("\n")) assert.match(line, /^(Problem: a|Next step: lux9 status$|$)/);
