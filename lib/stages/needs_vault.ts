@@ -1,6 +1,8 @@
 interface Contents {
   readonly contents?: "whole" | "on-demand";
   readonly missing?: { readonly files: number };
+  /** It is bounded, and its synced folders have all files that it has evicted. */
+  readonly hasAllInFolders?: boolean;
 }
 
 /** This node's copy of a shared volume, with the others. */
@@ -17,5 +19,6 @@ export function needsVault({ contents, missing }: Contents, here: Copies): boole
     ...here.copies.filter(({ isBounded }) => isBounded),
   ];
   return contents === "whole" && !!missing?.files && here.complete?.length === 0 &&
-    bounded.some(({ missing }) => missing?.files);
+    bounded.some(({ missing }) => missing?.files) &&
+    !bounded.some(({ missing, hasAllInFolders }) => missing?.files && hasAllInFolders);
 }

@@ -52,6 +52,8 @@ export interface VolumeHealth {
   readonly contentBytes: number;
   /** Only with a bound or a pin. `vault` takes the contents that leave. */
   readonly cache?: CacheStatus & { readonly vault?: string };
+  /** It is bounded, and its synced folders have all files that it has evicted. */
+  readonly hasAllInFolders?: boolean;
   /** Writes stay in the log without a version, so no copy or vault gets them. */
   readonly hasStuckWrites?: boolean;
   /** When a peer or vault last showed that this copy had gone back in time. */

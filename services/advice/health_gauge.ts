@@ -117,12 +117,15 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
         const status = store.cache.status();
         const cache = status &&
           { cache: { ...status, vault: vaults.find(({ takesEvicted }) => takesEvicted)?.vault } };
+        const hasAllInFolders = store.cache.isBounded && !folders.some(({ state }) => state === "missing") &&
+          await store.syncedFolders.haveAll(isQuick ? QUICK_MS : LAG_MS);
         return [{
           name,
           at,
           ...facts,
           ...place,
           ...cache,
+          ...hasAllInFolders && { hasAllInFolders },
           rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },

@@ -4,3 +4,4 @@
  * @module
  */
 export { NodeFolders } from "./node_folders.ts";
+export { foldersInVolume } from "./namespace_access.ts";

@@ -7,6 +7,7 @@ import { ownAuthor } from "../../state/store/mod.ts";
 import { mergeText } from "../../state/text/mod.ts";
 import { MERGE_BYTES_MAX, MergeRules } from "../../state/tree/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { SyncedFolder } from "../../state/volume/for_worker.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { appendChunks } from "../../servers/volume/append_chunks.ts";
@@ -87,6 +88,22 @@ export async function volumeAt(
   }
   // A volume that is not mounted still has its folders, which are missing.
   return /^\/(?:vol\/([^/]+)|(data))(?:\/|$)/.exec(path)?.slice(1).find(Boolean);
+}
+
+/** The folders that are synced with a volume, also paused ones, each with its path from the volume's root. */
+export async function foldersInVolume(
+  { namespace, call, volumes }: Omit<FolderHost, "mergeGlobs">,
+  volume: string,
+  entries: readonly { readonly folder: string; readonly path: string }[],
+): Promise<SyncedFolder[]> {
+  const found: SyncedFolder[] = [];
+  for (const { folder, path } of entries) {
+    // The folder's status reports a path that cannot be reached.
+    const node = await namespace.walkPath(path, call).catch(() => undefined);
+    const place = node && volumeNameOf(volumes, node) === volume && backingOf(node)?.inner;
+    if (place instanceof Place) found.push({ folder, path: place.isRoot ? "" : place.path });
+  }
+  return found;
 }
 
 export function openingOf(store: VolumeStore): Opening {

@@ -83,6 +83,9 @@ export const folders = declareService({
     // Each request for the folders waits for this, and gets its error.
     starting.catch(() => {});
     needs.mesh.folders.facts = facts;
+    const host = { namespace, call, volumes: needs.volumes.volumes };
+    host.volumes.findFolders = async (volume) =>
+      declared.length === 0 ? [] : await (await load()).foldersInVolume(host, volume, declared);
     return {
       facts,
       vaults,

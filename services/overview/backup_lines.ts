@@ -6,8 +6,13 @@ import { commandOf, type Line } from "./line.ts";
 export function backupLines(facts: Facts): Line[] {
   const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [] } = facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
+  // The vault that takes evicted contents is a backup too, if a synced folder still has them.
+  const isInFolders = (name: string) =>
+    health?.volumes.find((volume) => volume.name === name)?.hasAllInFolders;
   const hasNoVault = (name: string) =>
-    !vaults.some(({ volume, takesEvicted, sameAs }) => volume === name && !sameAs && !takesEvicted);
+    !vaults.some(({ volume, takesEvicted, sameAs }) =>
+      volume === name && !sameAs && (!takesEvicted || isInFolders(name))
+    );
   const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
   return [
     ...volumes.map(({ name, at, otherCopies, cache }): Line => {

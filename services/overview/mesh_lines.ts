@@ -172,6 +172,7 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
   }
   const isAtRest = hasSameRecords && gaps.length === 0 && !here.unsent?.files && !copy.unsent?.files;
   if (contents === "on-demand" && isAtRest && state !== "equal" && missing?.files) {
+    if (copy.hasAllInFolders) return { level: "ok", text: "has a bound there, and its folder has all files" };
     return { level: isKept ? "ok" : "unknown", text: "is kept on demand there, and lacks contents" };
   }
   if (isAtRest && needsVault(copy, here)) {

@@ -256,7 +256,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     return line("ok", `${state}, and nothing has changed since its last backup`);
   }
   // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
-  const stored = row.takesEvicted
+  const stored = row.takesEvicted && !measured?.hasAllInFolders
     ? "has all changes, and the contents that have left this node"
     : "backed up";
   const text = measured?.hasLocalFiles

@@ -16,7 +16,9 @@ export interface VaultsHost {
   readonly isLasting: boolean;
   mesh(): RunningMesh | undefined;
   /** Undefined unless the mesh exchanges the volume now. */
-  copyOf(volume: string): Pick<MeshVolume, "choose" | "contentsOn" | "ifKeptElsewhere"> | undefined;
+  copyOf(
+    volume: string,
+  ): Pick<MeshVolume, "choose" | "contentsOn" | "ifKeptElsewhere" | "otherCopies"> | undefined;
   foldersOf(volume: string): Promise<FolderFacts[]>;
   /** Waits for the stages before the volume. Returns those that failed, or are unknown. */
   flush(volume: string, signal: AbortSignal): Promise<Gap[]>;

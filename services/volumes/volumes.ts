@@ -10,6 +10,7 @@ import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Annexes, LocalRule } from "./annexes/mod.ts";
 import { within } from "../../lib/async/pause.ts";
+import type { SyncedFolder } from "../../state/volume/for_worker.ts";
 import { openedOnDemand } from "../../node/service/opened_on_demand.ts";
 import {
   checkVolumeName,
@@ -82,6 +83,8 @@ export class Volumes {
   readonly purged = new Subscribers();
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
+  /** Filled in by the service `folders`, which starts later. See `VolumeStoreOptions`. */
+  findFolders: ((volume: string) => Promise<readonly SyncedFolder[]>) | undefined;
   /** Filled in by the service `vaults`, which starts later. See `VolumeStoreOptions`. */
   vaults: {
     fetch(volume: string, attempt: () => Promise<boolean>): Promise<boolean>;
@@ -328,6 +331,7 @@ export class Volumes {
       onTrouble: (message) => onTrouble(name, message),
       mergeRefusal: () => this.options.mergeRefusal?.(name),
       fromVaults: async (attempt) => await this.vaults?.fetch(name, attempt) ?? false,
+      findFolders: () => this.findFolders?.(name),
       onCacheDue: async () => await this.vaults?.evict(name),
       onRested,
       restMs,

@@ -7,3 +7,4 @@ export { ContentWriter } from "./content_writer.ts";
 export { FetchedChunks } from "./fetched_chunks.ts";
 export { bytesOf, mergedText } from "./merged_text.ts";
 export { TextMerger } from "./text_merger.ts";
+export { FolderChunks } from "./folder_chunks.ts";

@@ -89,6 +89,7 @@ export class ReplicaKeeper {
       write,
       rights,
       documents: this.#options.documents(),
+      folderChunks: this.#options.folderChunks,
       isOnDemand: (choice ?? before) === "on-demand",
       durable: beShared,
       putOff: this.#putOff,
@@ -98,7 +99,7 @@ export class ReplicaKeeper {
 
   /** The store for on-demand fetching. Chunks put into it are already referenced. */
   get demandStore(): DemandStore {
-    const { contents, fetched } = this.#options;
+    const { contents, fetched, folderChunks } = this.#options;
     return {
       lackingOf: ({ descriptor, start, end, withLists }) => {
         const lacking =
@@ -114,7 +115,7 @@ export class ReplicaKeeper {
       },
       matches: (id, bytes) => isSameId(contents.store.idOf(bytes), id),
       putChunk: (id, bytes) => fetched.put(id, bytes, undefined),
-      chunk: (id) => contents.chunk(id),
+      chunk: (id) => contents.chunk(id) ?? folderChunks.chunk(id),
     };
   }
 
@@ -263,7 +264,9 @@ export class ReplicaKeeper {
    */
   noteFound({ isLater, ...piece }: FoundRow): void {
     this.#options.index.setMeta(FOUND, 1);
-    if (piece.depth > 0) this.#noteLacking(piece, isLater);
+    if (piece.depth === 0) return;
+    this.#noteLacking(piece, isLater);
+    this.#options.folderChunks.noteList(piece.id);
   }
 
   /** Records the missing chunks of these contents as absent. */

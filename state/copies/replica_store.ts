@@ -26,7 +26,7 @@ import type { Rights } from "../volume/mod.ts";
 import { STATEMENT_SEC } from "../volume/for_worker.ts";
 import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { whyRefused } from "./rights.ts";
-import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
+import type { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
 import type { ArrivingContents } from "./arriving_contents.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
@@ -53,6 +53,7 @@ export interface ReplicaParts {
   readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
+  readonly folderChunks: FolderChunks;
   /** Which members may write. */
   rights(): Rights | undefined;
   /** Seconds since 1970. */
@@ -208,7 +209,7 @@ export class ReplicaStore implements SyncStore, Disposable {
   }
 
   chunk(id: Uint8Array, room?: Uint8Array): Uint8Array | undefined {
-    return this.#options.contents.chunk(id, room);
+    return this.#options.contents.chunk(id, room) ?? this.#options.folderChunks.chunk(id);
   }
 
   putChunk(id: Uint8Array, bytes: Uint8Array): boolean {

@@ -3,3 +3,4 @@ export { FRAME } from "./exchange_port.ts";
 export { COPY_DAYS, STATEMENT_SEC } from "./messages.ts";
 export { now } from "./now.ts";
 export type { StateCalls } from "./messages.ts";
+export { looksSynced, placesOf, type SyncedFolder } from "./folder_file.ts";

@@ -3,6 +3,7 @@ import type { Principal } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { LeftFile } from "../operation/mod.ts";
+import type { SyncedFolder } from "./folder_file.ts";
 import type { Frame } from "./exchange_port.ts";
 import type { Question, Reports } from "./reports.ts";
 
@@ -43,6 +44,8 @@ export interface KeeperOptions {
   readonly copyDays?: number;
   /** The home's key file, whose key new replicas sign with. Without it, each replica gets its own key. */
   readonly keyFile?: string;
+  /** The folders from which absent contents may be read. */
+  readonly syncedFolders?: readonly SyncedFolder[];
   /** The bound of a replica that is a cache. */
   readonly cacheBytes?: number;
 }
@@ -157,7 +160,10 @@ export type ToWorker =
   /** The rights have changed. */
   | { readonly kind: "rights"; readonly rights: Rights | undefined }
   /** These options have changed. */
-  | { readonly kind: "settings"; readonly settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes"> }
+  | {
+    readonly kind: "settings";
+    readonly settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">;
+  }
   /** Merge these changes, once the main isolate has blocked local ones. */
   | { readonly kind: "receive"; readonly news: News }
   /** A frame of an exchange with another replica. The first frame begins the exchange. */
@@ -174,6 +180,8 @@ export type ToWorker =
     readonly start: number;
     readonly end: number;
     readonly withLists: boolean;
+    /** Read them from the synced folders, and ask no peer. */
+    readonly isFromFolders?: boolean;
   }
   /** Like `demand`, for chunks that go on to a vault: they come with the answer, and are not stored. */
   | { readonly kind: "pass"; readonly id: number; readonly ids: readonly Uint8Array[] }

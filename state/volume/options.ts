@@ -1,3 +1,4 @@
+import type { SyncedFolder } from "./folder_file.ts";
 import type { Principal } from "../../9p/mod.ts";
 import type { JournalBounds } from "../store/mod.ts";
 import type { Retention, Rights } from "./messages.ts";
@@ -19,6 +20,8 @@ export interface VolumeStoreOptions {
   ) => void;
   /** Asked before each merge of other replicas' changes. If it returns a reason, the merge fails with EBUSY. */
   readonly mergeRefusal?: () => string | undefined;
+  /** Lists the folders of this machine that are synced with the volume. Evicted contents are read from them first. */
+  readonly findFolders?: () => Promise<readonly SyncedFolder[]> | undefined;
   /**
    * Called when no replica has some contents. It connects one vault after the other, until `attempt` returns true,
    * and returns whether it did. It throws if a vault that may have them cannot be read.

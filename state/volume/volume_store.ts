@@ -32,6 +32,7 @@ import { IndexView } from "./index/index_view.ts";
 import { WorkerListener } from "./worker_listener.ts";
 import { bytesOf, LentSpools } from "../ingest/mod.ts";
 import { ContentCache } from "./cache/content_cache.ts";
+import { SyncedFolders } from "./cache/synced_folders.ts";
 import { UsedPacks } from "./cache/used_packs.ts";
 
 /** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
@@ -60,6 +61,7 @@ export class VolumeStore {
   hasStuckWrites: (() => boolean) | undefined;
   readonly contents: ChunkReader;
   readonly cache: ContentCache;
+  readonly syncedFolders: SyncedFolders;
   readonly #packs: UsedPacks;
   readonly log: Log;
   /** The number of the last operation before this opening. */
@@ -146,7 +148,14 @@ export class VolumeStore {
       isFollowed: () => this.#groupCommit.isHurried,
     });
     this.#exchanges = new ExchangePorts(state, log, this.#progress, openWrites);
+    this.syncedFolders = new SyncedFolders({
+      state,
+      find: () => options.findFolders?.(),
+      index: () => this.index,
+      lacks: ({ content, size }) => content !== null && this.lacks(content, 0, size),
+    });
     this.#onDemand = new OnDemand({
+      hasFolders: () => this.syncedFolders.refresh(),
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
       meet: (search) => this.events.wanted.emitAndWait(search),
@@ -335,6 +344,12 @@ export class VolumeStore {
     await this.#onDemand.fetch(wanted, signal);
   }
 
+  /** Like `fetch`, for a replica without a bound, and only from its synced folders. Returns whether they had the chunks. */
+  fetchFromFolders(content: Uint8Array, start: number, end: number): Promise<boolean> {
+    const { size } = decodeDescriptor(content);
+    return this.#onDemand.fromFolders({ descriptor: content, size, start, end, withLists: false });
+  }
+
   /** The bytes of chunks, from here or from elsewhere, without keeping them. */
   pass(ids: readonly Uint8Array[], signal: AbortSignal): ReturnType<OnDemand["pass"]> {
     return this.#onDemand.pass(ids, signal);
@@ -491,7 +506,7 @@ export class VolumeStore {
 
   /** Begins an exchange with another replica. The caller provides the transport. */
   exchange(): Promise<ExchangePort> {
-    return this.#exchanges.begin();
+    return this.#exchanges.begin(this.cache.isBounded ? this.syncedFolders.refresh() : undefined);
   }
 
   /** Merges changes from other replicas, and returns the reason for each record that was refused. */
@@ -560,6 +575,7 @@ export class VolumeStore {
     this.events.closing.emit();
     this.spools.close();
     this.cache.close();
+    this.syncedFolders.close();
     this.#questions.close();
     this.#incoming.close();
     this.#collections.close();

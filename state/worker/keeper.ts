@@ -24,7 +24,7 @@ import {
   UnsettledWrites,
 } from "../apply/mod.ts";
 import { Collector } from "../collect/mod.ts";
-import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
+import { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
 import { ReplicaKeeper } from "../copies/mod.ts";
 import { Evictor } from "./evictor.ts";
 import { GarbageCollection } from "./garbage_collection.ts";
@@ -50,6 +50,7 @@ export class Keeper implements Disposable {
   readonly #copies: ReplicaRows;
   /** This replica's exchange with its peers. */
   readonly copy: ReplicaKeeper;
+  readonly folderChunks: FolderChunks;
   readonly garbage: GarbageCollection;
   readonly evictor: Evictor;
   readonly #fetched: FetchedChunks;
@@ -126,7 +127,16 @@ export class Keeper implements Disposable {
       });
       if (isDurable) this.makeDurable();
     });
+    this.folderChunks = new FolderChunks({
+      db: this.#db,
+      index: this.#index,
+      reader: this.#contents.reader,
+      fetched: this.#fetched,
+      idOf: (bytes) => this.#contents.store.idOf(bytes),
+      folders: () => this.#options.syncedFolders ?? [],
+    });
     this.copy = new ReplicaKeeper({
+      folderChunks: this.folderChunks,
       times: new RecordTimes(this.#db),
       copies: this.#copies,
       index: this.#index,
@@ -327,7 +337,7 @@ export class Keeper implements Disposable {
     this.#rights = rights;
   }
 
-  configure(settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes">): void {
+  configure(settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">): void {
     this.#options = { ...this.#options, ...settings };
     this.#incarnation.configure(settings);
     this.#contents.store.packs.fit(this.#options.cacheBytes);
@@ -471,6 +481,7 @@ export class Keeper implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.folderChunks[Symbol.dispose]();
     this.#incarnation.documents.free();
     this.#contents.close();
     this.#log.close();

@@ -181,7 +181,7 @@ function take(message: ToWorker): void {
     case "exchange":
       return exchanges.frame(message);
     case "demand":
-      return exchanges.demands.add(message.id, message);
+      return message.isFromFolders ? fillFromFolders(message) : exchanges.demands.add(message.id, message);
     case "pass":
       return exchanges.demands.pass(message.id, message.ids);
     case "undemand":
@@ -208,6 +208,13 @@ function take(message: ToWorker): void {
       exchanges.end();
       return whenRenewed === undefined ? applySome() : resume();
   }
+}
+
+function fillFromFolders(
+  { id, descriptor, start, end, withLists }: Extract<ToWorker, { kind: "demand" }>,
+): void {
+  const isComplete = currentKeeper().folderChunks.fill(descriptor, start, end, withLists);
+  scope.postMessage({ kind: "demanded", id, unmet: isComplete ? undefined : "nowhere" });
 }
 
 /**

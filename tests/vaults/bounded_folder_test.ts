@@ -114,7 +114,11 @@ Deno.test("a synced folder on a bounded volume", async (t) => {
     using away = new DisposableStack();
     away.defer(() => renameSync(`${usb}-away`, usb));
     // The vault's reader may have the film's first packs in memory, and the edit would then succeed. A failure empties it.
+    await order(`pause ${folder}`);
+    renameSync(folder, `${folder}-away`);
     await assert.rejects(node.read("/data/photos/small1"));
+    renameSync(`${folder}-away`, folder);
+    await order(`resume ${folder}`);
     edit(3 * MB);
     await until("the edit fails", async () => /renamed: .*mount its disk/.test((await row()).reason), 30_000);
     writeFileSync(`${folder}/late`, randomBytes(20 * MB));

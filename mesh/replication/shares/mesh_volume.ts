@@ -151,11 +151,8 @@ export class MeshVolume {
 
   /** The status of this replica and of the other holders, which are asked for it. `isPassive`: none is dialled for that. */
   async status(isPassive = false): Promise<CopyReport> {
-    const { mesh, id } = this.#options;
-    const shared = mesh.kept.membership.volumes.get(id);
-    const others = mesh.kept.members.filter((member) =>
-      member.key !== mesh.kept.key && shared?.holders.has(member.key) && accessTo(shared, member)
-    );
+    const { mesh } = this.#options;
+    const others = this.#otherHolders();
     const surveyed = this.#antiEntropy.survey.run(isPassive);
     // The answers of peers queue behind the contents of a first copy, which is not equal to any of them anyway.
     const isArriving = () => !this.#antiEntropy.isClosed && this.store.isArriving;
@@ -178,7 +175,8 @@ export class MeshVolume {
     if (this.#antiEntropy.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so the status is consistent.
     const peers = this.#antiEntropy.peers();
-    const { contents, unsent, missing, has, hasAll, folders } = this.#antiEntropy.survey.holding;
+    const { contents, unsent, missing, has, hasAll, hasAllInFolders, folders } =
+      this.#antiEntropy.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
       const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
@@ -202,6 +200,7 @@ export class MeshVolume {
       conflicts: this.store.index.conflicts(),
       ...missing && { missing },
       ...cache.isBounded && { evictsTo: cache.settings.vault ? "vault" : "copy" },
+      ...hasAllInFolders && { hasAllInFolders },
       gaps: [
         ...summaryGaps(folders?.gaps ?? []),
         ...peers.flatMap(({ peer, holding }) => summaryGaps(holding?.folders?.gaps ?? [], peer.name)),
@@ -218,6 +217,25 @@ export class MeshVolume {
   /** Waits for the changes that the connected holders and their folders have now. */
   catchUp(signal: AbortSignal): Promise<Gap[]> {
     return this.#antiEntropy.survey.catchUp(signal);
+  }
+
+  /** Asks the other holders which contents they keep. One that has never said so counts as whole, which is the default. */
+  async otherCopies(): Promise<{ node: string; isWhole: boolean; needsWholeCopy: boolean }[]> {
+    await this.#antiEntropy.survey.run();
+    const peers = this.#antiEntropy.peers();
+    return this.#otherHolders().map(({ key, name }) => ({
+      node: name,
+      isWhole: this.#antiEntropy.survey.choices.of(key) !== "on-demand",
+      needsWholeCopy: peers.find(({ peer }) => peer.key === key)?.holding?.needsWholeCopy === true,
+    }));
+  }
+
+  #otherHolders(): { readonly key: Key; readonly name: string }[] {
+    const { mesh, id } = this.#options;
+    const shared = mesh.kept.membership.volumes.get(id);
+    return mesh.kept.members.filter((member) =>
+      member.key !== mesh.kept.key && shared?.holders.has(member.key) && accessTo(shared, member)
+    );
   }
 
   /** Whether a member keeps all contents, by its last news. */
@@ -361,6 +379,7 @@ function connectedStatus(
     ...holding && { contents: holding.contents, unsent: holding.unsent },
     ...holding?.missing && { missing: holding.missing },
     ...holding?.isBounded && { isBounded: true },
+    ...holding?.hasAllInFolders && { hasAllInFolders: true },
     ...holding?.isReceiveOnly && { isReceiveOnly: true },
     ...holding && !holding.folders && { hasUnknownFolders: true },
     ...isOutdated && { isOutdated },

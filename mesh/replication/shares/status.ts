@@ -32,6 +32,8 @@ export interface CopyStatus {
   readonly isPaused?: boolean;
   /** That node evicts contents, and cannot send those. */
   readonly isBounded?: boolean;
+  /** It is bounded, and its synced folders have all files that it has evicted. */
+  readonly hasAllInFolders?: boolean;
   /** That node refuses local changes. */
   readonly isReceiveOnly?: boolean;
   readonly reason?: string;
@@ -81,6 +83,8 @@ export interface VolumeStatus {
     readonly isPaused?: boolean;
     /** Where the contents of a bounded replica leave to. */
     readonly evictsTo?: "vault" | "copy";
+    /** It is bounded, and its synced folders have all files that it has evicted. */
+    readonly hasAllInFolders?: boolean;
     /** Local changes are refused. */
     readonly isReceiveOnly?: boolean;
     /** The traffic with each member since this node started, first copies included. */

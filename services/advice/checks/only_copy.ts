@@ -13,6 +13,7 @@ export const onlyCopy: Check = {
       const gaps = volume.gaps.filter(({ stage }) => stage !== "folder");
       const isWhole = !gaps.some(({ stage }) => stage === "volume");
       if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
+      if (volume.hasAllInFolders && otherCopies > 0) return [];
       const size = `It has ${bytesText(contentBytes)} in ${counted(names, "name")}`;
       const count = isWhole || otherCopies > 0 ? "only one copy" : "no copy";
       if (cache?.bytesMax) return [boundedProblem(volume, cache.bytesMax)];
@@ -30,13 +31,13 @@ export const onlyCopy: Check = {
     }),
 };
 
-/** A bounded copy cannot become whole, and cannot fill another node. */
-function boundedProblem({ name, cache, gaps }: VolumeHealth, bytesMax: number): Problem {
+/** A bounded copy cannot become whole, so the remedy is a vault. */
+function boundedProblem({ name, cache, gaps, hasAllInFolders }: VolumeHealth, bytesMax: number): Problem {
   const others = gaps.filter(({ stage }) => stage === "copy" || stage === "vault");
   return {
     subject: name,
     summary: `The volume ${name} has no backup: ${
-      cache?.vault ?? "another node"
+      hasAllInFolders ? "its synced folder" : cache?.vault ?? "another node"
     } may have the only copy of its contents`,
     evidence: [
       `This node keeps at most ${bytesText(bytesMax)} of them`,

@@ -7,7 +7,9 @@ import { backupName } from "../backup_file.ts";
 import { isSamePlace, nameOf, type Place, shareOf } from "../places.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { type Destination, Evictor } from "./evictor.ts";
-import { checkRoomFor, fetchPins, keepPins } from "./pins.ts";
+import { checkKeepsSyncing } from "./check_keeps_syncing.ts";
+import { checkRoomFor, fetchFromFolders, fetchPins, hasCurrentFiles, keepPins } from "./pins.ts";
+import { successorOf } from "./successor.ts";
 
 const PINS_MAX = 1000;
 
@@ -95,6 +97,10 @@ export class Caches {
         );
       }
       if (backup) this.#checkMembers(backup);
+      // An existing bound can always be changed, since that may be the way out.
+      if (!store.cache.isBounded) {
+        checkKeepsSyncing(volume, backup !== undefined, await this.host.copyOf(volume)?.otherCopies() ?? []);
+      }
       const wasConfirmed = store.cache.isBounded && store.cache.settings.vault === undefined;
       const plan = {
         vault: backup?.name,
@@ -123,6 +129,7 @@ export class Caches {
         await checkRoomFor(store, "/", signal);
         await store.cache.configure({ bytesMax: undefined, vault: undefined });
         await this.#choose(volume, store, "whole");
+        await fetchFromFolders(store, signal);
         let failure = "lux9 status shows the progress";
         for (const backup of this.#backupsOf(volume)) {
           if (store.index.lacking() > 0) await backup.send({}).catch((thrown) => failure = reasonOf(thrown));
@@ -130,7 +137,10 @@ export class Caches {
         if (claimed.length > 0 && store.index.lacking() > 0) {
           throw new NineError(
             "EIO",
-            `${volume} has no bound now, but still lacks contents, so its vault keeps the claim: ${failure}`,
+            await hasCurrentFiles(store, signal)
+              ? `${volume} has no bound now and has all current files, but still lacks contents of earlier versions: ${failure}. ` +
+                "If that vault is gone for good, lux9 vault rm gives them up"
+              : `${volume} has no bound now, but still lacks contents, so its vault keeps the claim: ${failure}`,
           );
         }
         for (const backup of claimed) await backup.send({});
@@ -187,6 +197,15 @@ export class Caches {
     const { bytesMax, vault } = (await old.replica())?.cache.settings ?? {};
     if (bytesMax === undefined || vault !== backupName(old.file)) return;
     await this.bound({ volume, bytes: bytesMax, place: next.file.place, isRestored: sameAs?.isProven });
+  }
+
+  /** Before an unusable vault is removed: if the contents leave to it, lets them leave to another vault that has them. */
+  async replace(old: Backup): Promise<void> {
+    const { bytesMax, vault } = (await old.replica())?.cache.settings ?? {};
+    if (bytesMax === undefined || vault !== backupName(old.file)) return;
+    const next = successorOf(old, this.backups());
+    if (!next) throw new NineError("EBUSY", `No other vault can replace ${old.name}: see lux9 vault ls`);
+    await this.bound({ volume: old.file.volume, bytes: bytesMax, place: next.file.place });
   }
 
   async #watch(volume: string): Promise<Watched> {

@@ -80,11 +80,42 @@ export async function checkRoomFor(store: VolumeStore, path: string, signal: Abo
   }
 }
 
-async function fetchFile(store: VolumeStore, { content, size }: NodeRow, signal: AbortSignal): Promise<void> {
+/** Stores all absent contents that the volume's synced folders have. */
+export async function fetchFromFolders(store: VolumeStore, signal: AbortSignal): Promise<void> {
+  if (!await store.syncedFolders.refresh()) return;
+  for await (const files of lackingBelow(store, "/", signal)) {
+    for (const file of files) {
+      for await (const at of lackingSteps(store, file, signal)) {
+        if (!await store.fetchFromFolders(file.content!, at, at + STEP_BYTES)) break;
+      }
+    }
+  }
+}
+
+/** Whether the replica has the contents of all current files. It may still lack earlier versions. */
+export async function hasCurrentFiles(store: VolumeStore, signal: AbortSignal): Promise<boolean> {
+  for await (const files of lackingBelow(store, "/", signal)) {
+    if (files.length > 0) return false;
+  }
+  return true;
+}
+
+async function fetchFile(store: VolumeStore, file: NodeRow, signal: AbortSignal): Promise<void> {
+  for await (const at of lackingSteps(store, file, signal)) {
+    await store.fetch(file.content!, at, at + STEP_BYTES, signal);
+  }
+}
+
+/** The offsets of a file's steps that lack contents. */
+async function* lackingSteps(
+  store: VolumeStore,
+  { content, size }: NodeRow,
+  signal: AbortSignal,
+): AsyncGenerator<number> {
   const slice = new Slice();
   for (let at = 0; at < size; at += STEP_BYTES) {
     signal.throwIfAborted();
-    if (store.lacks(content!, at, at + STEP_BYTES)) await store.fetch(content!, at, at + STEP_BYTES, signal);
+    if (store.lacks(content!, at, at + STEP_BYTES)) yield at;
     else at = Math.max(at, nextData(store, content!, at) - STEP_BYTES);
     await slice.breathe();
   }

@@ -23,6 +23,7 @@ export function removeVault(
       const newAddress = vaults.aliases.originalOf(backup);
       if (newAddress) await orAborted(vaults.caches.follow(backup, newAddress), signal);
       await vaults.guard.check({ kind: "remove-vault", volume: command.volume, vault: backup.name });
+      await orAborted(vaults.caches.replace(backup), signal);
       await vaults.backups.leave(backup);
     }
     return warnings.length > 0 ? { warnings } : {};

@@ -3,6 +3,8 @@ import { accessTo, type SharedVolume } from "../../../mesh/membership/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { hasAllContents } from "../absent_contents.ts";
 import type { Backup } from "../backup/backup.ts";
+import { hasCurrentFiles } from "../cache/pins.ts";
+import { isUnusable, successorOf } from "../cache/successor.ts";
 import type { Claim } from "../head/mod.ts";
 import { compareStores } from "../identity/compare_stores.ts";
 import { shareOf } from "../places.ts";
@@ -110,7 +112,10 @@ export class LastCopyGuard {
       self,
       share: share && { name: share.name, sharer: mesh!.nameOf(share.sharer), require: share.require },
       copies,
-      vaults: await Promise.all(backups.map((one) => this.#vaultHolder(one, dropped))),
+      vaults: await Promise.all(backups.map(async (one) => ({
+        ...await this.#vaultHolder(one, dropped),
+        ...change.kind === "remove-vault" && isTarget(one) && { unusable: await this.#ifUnusable(one) },
+      }))),
       unreadVaults: local === undefined && copies.length > 0 ? vaultNodes.map(({ name }) => name) : [],
     };
   }
@@ -141,6 +146,18 @@ export class LastCopyGuard {
       hasEvicted,
       claims: head?.claims?.filter(({ by }) => by !== incarnation).map(shortClaim) ?? [],
       relation,
+    };
+  }
+
+  async #ifUnusable(backup: Backup): Promise<VaultHolder["unusable"]> {
+    const store = await backup.replica();
+    if (store === undefined || !backup.hasContentsOf(store)) return undefined;
+    await within(REFRESH_MS, backup.look().catch(this.host.onTrouble));
+    if (!isUnusable(backup)) return undefined;
+    if (!store.cache.isBounded) return { isAllHere: await hasCurrentFiles(store, this.stop) };
+    return {
+      successor: successorOf(backup, this.backups())?.name,
+      isInFolders: await store.syncedFolders.haveAll(REFRESH_MS),
     };
   }
 

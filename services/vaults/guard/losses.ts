@@ -1,7 +1,8 @@
 /**
  * The rules of the guard for the last copy. They are pure.
  *
- * 1. A change that would cut a bounded copy off from its vault is refused.
+ * 1. A change that would cut a bounded copy off from its vault is refused, unless that vault is unusable and the current
+ *    files are in another one, or all on this node.
  * 2. Taking rights from another node is never refused, since that node may be stolen. Nor is a pause, which loses nothing.
  * 3. Every other change that leaves contents without a known holder gets a warning.
  */
@@ -29,6 +30,12 @@ export interface VaultHolder {
   readonly hasEvicted: boolean;
   /** The claims of other bounded copies. */
   readonly claims: readonly { readonly id: string; readonly node: string }[];
+  /** Before a removal, if it `hasEvicted` and is away or failing: where else the current files are. */
+  readonly unusable?: {
+    readonly successor?: string;
+    readonly isAllHere?: boolean;
+    readonly isInFolders?: boolean;
+  };
   /** Before a drop: how this vault relates to the one that would be deleted. */
   readonly relation?: "same" | "separate" | "unknown";
 }
@@ -186,7 +193,7 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
       ),
     ];
   }
-  if (vault.hasEvicted) return [refusal(evictedText(vault, volume))];
+  if (vault.hasEvicted) return [lossOfEvicted(vault, volume)];
   if (drops && vault.claims.length > 0) {
     return vault.claims.map((claim) => refusal(claimText(vault, claim, volume)));
   }
@@ -229,6 +236,24 @@ function strandedLoss(
       `While they are connected, lux9 subscribe ${
         shellWord(share?.name ?? volume)
       } --contents whole there fetches them`,
+  );
+}
+
+function lossOfEvicted(vault: VaultHolder, volume: string): Loss {
+  const { successor, isAllHere, isInFolders } = vault.unusable ?? {};
+  const history = `${vault.name} may have the only copy of earlier versions and deleted files of ${volume}`;
+  if (isAllHere) return warning(`${history}. This node has all current files`);
+  if (successor) {
+    return warning(`${history}. ${successor} has the current files, and takes evicted contents from now on`);
+  }
+  if (!isInFolders) return refusal(evictedText(vault, volume));
+  return refusal(
+    `Without ${vault.name}, the bound of ${volume} would have no vault to evict to. First run lux9 vault add ${
+      shellWord(volume)
+    } VAULT, ` +
+      `which fills a new vault from the synced folder, or end the bound with lux9 volume cache ${
+        shellWord(volume)
+      } none`,
   );
 }
 

@@ -32,12 +32,14 @@ export class ExchangePorts {
     return this.isAny || this.#beginning > 0;
   }
 
-  async begin(): Promise<ExchangePort> {
+  /** The exchange also waits for `prepared`. */
+  async begin(prepared?: Promise<unknown>): Promise<ExchangePort> {
     this.#progress.checkAlive();
     // This starts the Worker if it has exited. It does not exit while an exchange is open.
     const id = ++this.#last;
     this.#beginning++;
     try {
+      if (prepared) await prepared;
       this.#state.say({ kind: "logged", last: this.#writes.applicable(this.#log.synced) });
       await this.#state.settled();
       // An exchange must include every change that was acknowledged before it: a part of them may be a state

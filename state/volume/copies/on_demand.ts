@@ -50,6 +50,8 @@ export interface OnDemandOptions {
    */
   meet?(search: FetchSearch): Promise<void> | undefined;
   readonly waitMs?: number;
+  /** Whether the Worker has synced folders to read from. */
+  hasFolders?(): Promise<boolean>;
   /** See `VolumeStoreOptions`. */
   fromVaults?(attempt: () => Promise<boolean>): Promise<boolean>;
   /** How far to fetch ahead of a sequential reader. */
@@ -58,8 +60,8 @@ export interface OnDemandOptions {
 }
 
 /**
- * Fetches absent contents from other replicas for the clients that need them. Requests for the same range
- * share one fetch.
+ * Fetches absent contents from synced folders, other replicas and vaults, for the clients that need them. Requests
+ * for the same range share one fetch.
  */
 export class OnDemand {
   readonly #options: OnDemandOptions;
@@ -75,9 +77,10 @@ export class OnDemand {
   }
 
   /** Resolves when the bytes are stored here. Throws EIO, with advice, if no peer delivers them in time. */
-  fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
+  async fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
     const isSequential = this.#noteRead(wanted);
-    return this.#search(() => {
+    if (await orAborted(this.fromFolders(wanted), signal)) return;
+    await this.#search(() => {
       const fetched = this.#fetched(wanted);
       if (isSequential && this.#usesVault) this.#fetchAhead(wanted);
       return fetched;
@@ -90,6 +93,8 @@ export class OnDemand {
     signal: AbortSignal,
   ): Promise<{ chunks: (Uint8Array | undefined)[]; failure?: string }> {
     const chunks: (Uint8Array | undefined)[] = ids.map(() => undefined);
+    // The Worker then looks in the folders before it asks a peer.
+    await this.#options.hasFolders?.();
     const failure = await this.#search(() => {
       const left = [...ids.keys()].filter((i) => chunks[i] === undefined);
       const id = ++this.#last;
@@ -100,6 +105,18 @@ export class OnDemand {
       );
     }, signal).then(() => undefined, (thrown) => thrown instanceof NotFound ? undefined : reasonOf(thrown));
     return { chunks, failure };
+  }
+
+  /** Like `fetch`, but asks only the synced folders. False if they do not have all of the range. */
+  async fromFolders(wanted: Wanted): Promise<boolean> {
+    if (!await this.#options.hasFolders?.()) return false;
+    try {
+      await this.#fetched(wanted, true);
+      return true;
+    } catch (thrown) {
+      if (thrown instanceof NotFound) return false;
+      throw thrown;
+    }
   }
 
   /** Repeats `ask` with ever more holders, and then with the vaults. */
@@ -164,12 +181,13 @@ export class OnDemand {
     for (const id of [...this.#waiting.keys()]) this.#end(id, error);
   }
 
-  #fetched(wanted: Wanted): Promise<void> {
+  #fetched(wanted: Wanted, isFromFolders = false): Promise<void> {
     const { descriptor, withLists } = wanted;
-    const { from, to, key } = blockOf(wanted);
+    const { from, to, key: block } = blockOf(wanted);
+    const key = `${block} ${isFromFolders}`;
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
-    if (!this.#options.isCarried()) {
+    if (!isFromFolders && !this.#options.isCarried()) {
       throw new NotFound("EIO", `The contents are on another copy, and none is connected: ${HOW}`);
     }
     if (this.#waiting.size >= WAITING_MAX) {
@@ -185,6 +203,7 @@ export class OnDemand {
       start: from,
       end: to,
       withLists,
+      isFromFolders,
     } as const;
     return this.#ask(key, demand, ({ unmet }) => unmet ?? this.#options.onFetched?.(Math.max(0, to - from)));
   }

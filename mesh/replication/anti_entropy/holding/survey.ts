@@ -40,6 +40,7 @@ export class Survey {
   readonly #options: SurveyOptions;
   /** The number of commands that are about to evict or delete the contents here. */
   #leaving = 0;
+  #hasAllInFolders = false;
   /** The last look at the folders here, and the heads before it. */
   #folders: { readonly summary: FolderSummary; readonly has: string } | undefined;
 
@@ -56,7 +57,16 @@ export class Survey {
     const folders = this.#folders?.has === own.has
       ? this.#folders.summary
       : outdated(this.#folders?.summary, "behind");
-    return { ...own, ...folders && { folders }, ...(isDamaged() || isDenied()) && { hasAll: false } };
+    const bound = own.isBounded && {
+      needsWholeCopy: this.#options.store.cache.settings.vault === undefined,
+      hasAllInFolders: this.#hasAllInFolders,
+    };
+    return {
+      ...own,
+      ...folders && { folders },
+      ...bound,
+      ...(isDamaged() || isDenied()) && { hasAll: false },
+    };
   }
 
   /** The state of each connected peer, by its answer to the last `run`. */
@@ -138,6 +148,7 @@ export class Survey {
     const has = store.index.heads();
     if (this.#folders?.summary.count !== 0) await this.#merged();
     this.#folders = { has, summary: summarize(await folders?.() ?? []) };
+    this.#hasAllInFolders = store.cache.isBounded && await store.syncedFolders.haveAll(SURVEY_MS / 8);
   }
 
   /**

@@ -127,6 +127,10 @@ const holding = z.object({
   /** It has the contents of all current files, and is not about to evict them. */
   hasAll: z.boolean(),
   isBounded: z.boolean().optional(),
+  /** It is bounded and has no vault, so it evicts only to a whole copy. */
+  needsWholeCopy: z.boolean().optional(),
+  /** It is bounded, and can send all evicted files from its synced folders. */
+  hasAllInFolders: z.boolean().optional(),
   /** It refuses local changes. */
   isReceiveOnly: z.boolean().optional(),
   /** A `FolderSummary`. Older versions send none of these three. */
