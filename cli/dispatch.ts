@@ -8,6 +8,10 @@ import { guessText, helpText, SHORT_HELP } from "./help/help.ts";
 import { print } from "./output.ts";
 import { VERSION } from "./version.ts";
 import { subcommand } from "./command_line/subcommands.ts";
+import { configureWeb } from "../lib/io/http_client.ts";
+
+const loadWebSettings = (): Promise<typeof import("./configuration/web_settings.ts")> =>
+  import(import.meta.resolve("./configuration/web_settings.ts"));
 
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
 export async function dispatch(typed: readonly string[]): Promise<number> {
@@ -53,6 +57,7 @@ export async function rootCommand(whole: (row: CommandRow) => boolean): Promise<
     .hook("preAction", (_, command) => {
       // JSON is read by programs, which need no progress line.
       if (!command.opts().json) progress.begin(nameOf(command));
+      configureWeb(async () => (await loadWebSettings()).webSettingsIn(command.opts().home));
     });
   root.helpInformation = () => SHORT_HELP;
   for (const row of COMMANDS) {

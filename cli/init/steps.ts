@@ -1,3 +1,4 @@
+import { proxyVariable } from "../../lib/io/http_client.ts";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
@@ -123,7 +124,14 @@ export function stepsFor(
       unit.text === undefined
         ? `Enable ${shortPath(unit.path)} as it is`
         : `Write and enable ${shortPath(unit.path)}`,
-      () => installUnit(unit),
+      async () => {
+        await installUnit(unit);
+        const variable = proxyVariable();
+        if (variable === undefined) return;
+        report.notes.push(
+          `The service does not get ${variable} from this shell. If buckets or notifications need that proxy, set outbound.proxy in lux9.yaml`,
+        );
+      },
     );
   }
   if (starter && found.needsLinger) {

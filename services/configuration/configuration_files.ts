@@ -7,7 +7,7 @@ import { isOwnerByName } from "../../node/users/mod.ts";
 import { answerRequest, parseRequest, type Request } from "./requests.ts";
 import { changeLines, generationLines, listGenerations } from "./descriptions.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
-import { checkNotifyChange, shownTo } from "./notify_guard.ts";
+import { checkOwnerKeys, shownTo } from "./owner_keys.ts";
 
 const LINE_BYTES_MAX = 16_384;
 const utf8 = new TextEncoder();
@@ -93,7 +93,7 @@ export function configurationFiles(
       configuration,
       request,
       contents,
-      (next) => checkNotifyChange(call, context.config, next),
+      (next) => checkOwnerKeys(call, context.config, next),
     );
     if (request.verb !== "plan") {
       audit.recordCommand(call.user.name, line, "/configuration/ctl");

@@ -1,6 +1,7 @@
 /** The two ways out. Their errors go to logs, so they quote neither a URL nor a command: both may hold secrets. */
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
+import { certificateAdvice } from "../../lib/io/certificate_advice.ts";
 import { trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Message } from "./message.ts";
@@ -40,10 +41,13 @@ export async function request(
     if (timeout.aborted) {
       throw new NineError("ETIMEDOUT", `The server did not answer within ${TIMEOUT_SEC} s`);
     }
-    const [cause] = CAUSES.exec(reasonOf(thrown.cause ?? thrown)) ?? [];
+    if (thrown instanceof NineError) throw thrown;
+    const reason = reasonOf(thrown.cause ?? thrown);
+    const [cause] = CAUSES.exec(reason) ?? [];
+    const advice = certificateAdvice(reason);
     throw new NineError(
       "EHOSTUNREACH",
-      `The server cannot be reached${cause ? `: ${cause.toLowerCase()}` : ""}`,
+      `The server cannot be reached${cause ? `: ${cause.toLowerCase()}` : ""}${advice ? `. ${advice}` : ""}`,
     );
   });
   const { ok, status } = response;

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { Serial } from "../../lib/async/serial.ts";
-import { NineError, replaceFile, unless } from "../../os/mod.ts";
+import { proxyAdvice } from "../../lib/io/http_client.ts";
+import { Errno, errnoOf, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
 import type { BandwidthSettings, S3, UploadLimit } from "./bucket/mod.ts";
 import { BUCKET, type BucketSettings, type VaultStore } from "./store/mod.ts";
 
@@ -129,7 +130,7 @@ export class Buckets {
     if (error) throw new NineError("EINVAL", `The bucket cannot be used: ${error.issues[0].message}`);
     const { S3, hasConditionalWrites } = await load();
     const s3 = new S3(settings, undefined, await this.#uploadLimit());
-    await s3.list("lux9-", signal, { folders: true });
+    await checkReachable(s3, signal);
     if (use === "add" && await hasConditionalWrites(s3, signal)) settings.isSingleWriter = undefined;
     else if (use === "add" && !settings.isSingleWriter) {
       throw new NineError(
@@ -164,6 +165,15 @@ export class Buckets {
       // The parser's message could quote a key.
       throw new NineError("EINVAL", `${this.file} is damaged: delete it, and run lux9 vault add again`);
     }
+  }
+}
+
+async function checkReachable(s3: S3, signal: AbortSignal): Promise<void> {
+  try {
+    await s3.list("lux9-", signal, { folders: true });
+  } catch (thrown) {
+    if (errnoOf(thrown) !== Errno.EHOSTUNREACH) throw thrown;
+    throw new NineError("EHOSTUNREACH", `${reasonOf(thrown)}. ${await proxyAdvice()}`);
   }
 }
 

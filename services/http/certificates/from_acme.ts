@@ -7,11 +7,10 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../../faces/certificates/mod.ts";
-import { httpClient, trustNoAuthority } from "../../../lib/io/http_client.ts";
+import { trustNoAuthority, webClient } from "../../../lib/io/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";
-import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
 
 type Acme = HttpTls & { by: "acme" };
 
@@ -120,7 +119,7 @@ async function order(tls: Acme, names: readonly string[], accountFile: string): 
   const answers = new Map<string, string>();
   await using _server = serveChallenges(tls.challenge, answers);
   trustNoAuthority();
-  using client = httpClient({ caCerts: await trustedRoots() });
+  using client = await webClient(new URL(tls.directory).origin);
   return await orderCertificate({ ...tls, accountKey, names, answers, client });
 }
 

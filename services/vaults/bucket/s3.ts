@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { pause } from "../../../lib/async/pause.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { httpClient, trustNoAuthority } from "../../../lib/io/http_client.ts";
-import { trustedRoots } from "../../../lib/io/trusted_roots.ts";
+import { trustNoAuthority, webFetch } from "../../../lib/io/http_client.ts";
+import { certificateAdvice } from "../../../lib/io/certificate_advice.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 import { type BucketSettings, OBJECT_BYTES_MAX, Outage } from "../store/mod.ts";
 import {
@@ -56,8 +56,6 @@ export interface Version {
   readonly isLatest: boolean;
   readonly timeMs: number;
 }
-
-let client: Promise<Deno.HttpClient> | undefined;
 
 /** The objects below one prefix. Calls retry, and throw EHOSTUNREACH if the provider cannot be reached. */
 export class S3 {
@@ -219,9 +217,8 @@ export class S3 {
           "",
         );
         const text = `${this.settings.endpoint} cannot be reached: ${reason}`;
-        if (/invalid peer certificate/i.test(reason)) {
-          throw new NineError("EACCES", `${text}. The system's authorities must have signed its certificate`);
-        }
+        const advice = certificateAdvice(reason);
+        if (advice) throw new NineError("EACCES", `${text}. ${advice}`);
         if (thrown instanceof DOMException) silences++;
         if (tries === TRIES || silences === (request.method === "GET" ? SILENT_READS : SILENT_TRIES)) {
           throw new Outage("EHOSTUNREACH", text);
@@ -244,16 +241,14 @@ export class S3 {
       silent.abort(new DOMException("it does not answer", "TimeoutError"));
     }, this.silentMs + uploadMs);
     trustNoAuthority();
-    client ??= trustedRoots("system,mozilla").then((caCerts) => httpClient({ caCerts }));
     const signal = AbortSignal.any([by, silent.signal]);
     this.requests++;
-    const response = await fetch(url, {
+    const response = await webFetch(url, {
       method,
       headers,
       body: body && limit ? limit.paced(body, signal, () => timer.refresh()) : body,
       signal,
       redirect: "manual",
-      client: await client,
     });
     this.mayKeepVersions ||= response.headers.has("x-amz-version-id");
     const dateMs = Date.parse(response.headers.get("date") ?? "");

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { Tree } from "../../9p/mod.ts";
+import { type CertifiedKey, issue, newAuthority } from "../../faces/certificates/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import { delegatedUname } from "../../node/users/mod.ts";
+import { LAUNCHER } from "../../os/mod.ts";
+import { run } from "../interop/command.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
+import { newPaperKey } from "../../services/vaults/format/mod.ts";
+
+const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen() {} };
+
+Deno.test("outbound: gives a running node a proxy and certificates", (t) =>
+  inFolder(async (home) => {
+    await using stack = new AsyncDisposableStack();
+    const serveTls = ({ cert, key }: CertifiedKey) =>
+      `https://127.0.0.1:${
+        stack.use(Deno.serve({ ...LOOPBACK, cert, key }, () => new Response())).addr.port
+      }`;
+    const system = `${home}/system.pem`;
+    await Deno.writeTextFile(system, newAuthority([]).cert);
+    stack.use(await TestNode.start({ home, env: { SSL_CERT_FILE: system, DENO_TLS_CA_STORE: "system" } }));
+    const testNotify = async () => (await lux9("notify", "test", "--home", home)).out;
+    async function apply(config: object): Promise<string> {
+      await Deno.writeTextFile(`${home}/lux9.yaml`, JSON.stringify(config));
+      return await ok("apply", "--home", home);
+    }
+
+    await t.step(
+      "a certificate holds for its endpoint alone, and a new authority needs no restart",
+      async () => {
+        const authority = newAuthority([]);
+        const url = serveTls(issue(authority, ["127.0.0.1"]));
+        const heartbeat = serveTls(issue(authority, ["127.0.0.1"]));
+        const config = {
+          notify: { url, heartbeat },
+          outbound: { certificates: [{ endpoint: url, file: "nas.pem" }] },
+        };
+        await Deno.writeTextFile(`${home}/nas.pem`, authority.key);
+        await assert.rejects(apply(config), /nas.pem has no certificate/);
+        await Deno.writeTextFile(`${home}/nas.pem`, authority.cert);
+        await apply(config);
+        assert.match(await testNotify(), /^url: sent\nheartbeat: .*outbound\.certificates/);
+        await Deno.writeTextFile(system, authority.cert);
+        assert.equal(await testNotify(), "url: sent\nheartbeat: sent\n");
+        await apply({ notify: { url: serveTls(authority) } });
+        assert.match(await testNotify(), /CA:FALSE/);
+      },
+    );
+
+    await t.step("the node and commands use the proxy, whose password no token gets", async () => {
+      const asked: string[] = [];
+      const { addr } = stack.use(Deno.serve(LOOPBACK, ({ url, headers }) => {
+        asked.push(`${new URL(url).host} ${headers.get("proxy-authorization")}`);
+        return new Response();
+      }));
+      const outbound = { proxy: `http://ann:SECRET@127.0.0.1:${addr.port}` };
+      assert.doesNotMatch(await apply({ outbound, notify: { url: "http://hook.invalid/" } }), /SECRET/);
+      assert.equal(await testNotify(), "url: sent\n");
+      await Deno.writeTextFile(`${home}/key`, await newPaperKey());
+      await run(
+        LAUNCHER,
+        [
+          "vault",
+          "history",
+          "s3://backups",
+          "--endpoint",
+          "http://s3.invalid",
+          "--key",
+          `${home}/key`,
+          "--home",
+          home,
+        ],
+        { env: { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" } },
+      );
+      assert.deepEqual(
+        asked,
+        ["hook.invalid", "s3.invalid"].map((host) => `${host} Basic ${btoa("ann:SECRET")}`),
+      );
+      await apply({ outbound });
+      await using token = await Tree.dial({ net: "unix", path: socketOf(home) }, {
+        uname: delegatedUname({}),
+      });
+      await assert.rejects(token.readText("/configuration/running.yaml"), /denied|owner/i);
+      await assert.rejects(token.writeFile("/configuration/ctl", "apply bytes=2\n{}"), /denied|owner/i);
+    });
+  }));
