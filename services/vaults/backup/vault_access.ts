@@ -3,7 +3,7 @@ import { NineError, unless } from "../../../os/mod.ts";
 import { secretInPem, signingKey } from "../../../lib/signing/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type Claim, guestRefusal, type Head, mayAdminister } from "../head/mod.ts";
-import { peekSignedHead } from "../identity/peek_head.ts";
+import { peekSignedHead } from "../peek_head.ts";
 import { runJob, type UpdateJob } from "../job/mod.ts";
 import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";

@@ -14,7 +14,7 @@ import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_ne
 import { watchForNews } from "./watch_for_news.ts";
 import { keyWarnings } from "./key_warnings.ts";
 import type { Head } from "../head/mod.ts";
-import { peekSignedHead } from "../identity/peek_head.ts";
+import { peekSignedHead } from "../peek_head.ts";
 import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";

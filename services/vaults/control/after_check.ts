@@ -2,7 +2,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { Head } from "../head/mod.ts";
-import { peekHead } from "../identity/peek_head.ts";
+import { peekHead } from "../peek_head.ts";
 import { isSamePlace, type Place } from "../places.ts";
 import type { RestoreRow } from "../restores.ts";
 

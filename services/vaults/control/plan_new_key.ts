@@ -4,7 +4,7 @@ import { signingKey } from "../../../lib/signing/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { NineError, unless } from "../../../os/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { peekSignedHead } from "../identity/peek_head.ts";
+import { peekSignedHead } from "../peek_head.ts";
 import type { VaultStore } from "../store/mod.ts";
 import type { VaultParts } from "./vault_parts.ts";
 

@@ -4,7 +4,7 @@ import type { BackupFile } from "../backup_file.ts";
 import { connect, isSamePlace, shareOf } from "../places.ts";
 import { folderName } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
-import { peekHead } from "./peek_head.ts";
+import { peekHead } from "../peek_head.ts";
 
 /**
  * Completes the record of a vault that is being added, by what the vault contains. It finds the volume's folder, which has

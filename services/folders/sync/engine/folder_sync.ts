@@ -8,7 +8,7 @@ import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
-import { endFirstSync } from "../ignore/incoming_rules.ts";
+import { endFirstSync } from "./incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { DeletionGuard } from "../pending/deletion_guard.ts";
 import { Look, Marks } from "../pending/marks.ts";

@@ -6,7 +6,7 @@ import { split } from "../entry.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
 import type { TreeCalls, TreeRoot } from "../tree/tree_side.ts";
 import type { FolderSpec } from "../types.ts";
-import { beginFirstSync } from "../ignore/incoming_rules.ts";
+import { beginFirstSync } from "./incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";

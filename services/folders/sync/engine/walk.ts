@@ -11,7 +11,7 @@ import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "../bases/base_index.ts";
 import { isGitScratch, isIgnoredByChance } from "./git.ts";
-import { checkRulesAccepted } from "../ignore/incoming_rules.ts";
+import { checkRulesAccepted } from "./incoming_rules.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "../ignore/ignore_rules.ts";
 import { Look, type Marks } from "../pending/marks.ts";
 import { ObjectsFirst } from "./objects_first.ts";

@@ -10,9 +10,9 @@ import { BLOCK_BYTES, split } from "../entry.ts";
 import { type Backlog, Unconfirmed } from "../pending/backlog.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Direction, Entry } from "../types.ts";
-import { holdsRules, mayIgnoreMore } from "./ignore_rules.ts";
-import { decodeRules, SYNCTHING_FILE } from "./rule_files.ts";
-import { hasSyncthingSyntax } from "./syncthing_rules.ts";
+import { holdsRules, mayIgnoreMore } from "../ignore/ignore_rules.ts";
+import { decodeRules, SYNCTHING_FILE } from "../ignore/rule_files.ts";
+import { hasSyncthingSyntax } from "../ignore/syncthing_rules.ts";
 
 const FIRST_SYNC = "firstSync";
 

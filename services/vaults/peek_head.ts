@@ -1,9 +1,9 @@
-import { orAborted } from "../../../lib/async/or_aborted.ts";
-import type { Head } from "../head/mod.ts";
-import { connect, type Place } from "../places.ts";
-import { HEADS } from "../store/mod.ts";
-import type { VaultsHost } from "../vaults_host.ts";
-import { unless } from "../../../os/mod.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
+import type { Head } from "./head/mod.ts";
+import { connect, type Place } from "./places.ts";
+import { HEADS } from "./store/mod.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+import { unless } from "../../os/mod.ts";
 
 /** The newest head of a folder, without waiting for its lock. Undefined if it cannot be read with this paper key. */
 export async function peekHead(
@@ -22,8 +22,8 @@ export async function peekSignedHead(
   keys: { paperKey: string } | { secrets: readonly Uint8Array[] },
   signal: AbortSignal,
 ): Promise<{ head: Head; by: string } | undefined> {
-  const { identityOf, openHead }: typeof import("../format/mod.ts") = await import(
-    import.meta.resolve("../format/mod.ts")
+  const { identityOf, openHead }: typeof import("./format/mod.ts") = await import(
+    import.meta.resolve("./format/mod.ts")
   );
   const identities = "paperKey" in keys ? [keys.paperKey] : keys.secrets.map(identityOf);
   const store = await connect(host, place, signal);
